@@ -130,9 +130,10 @@ rotate_left(uint64_t value, unsigned bits)
     return (value << bits) | (value >> (64 - bits));
 }
 
-static void
+static inline void
 sip_rounds(struct sip *sip, unsigned count)
 {
+#pragma GCC unroll 4
     for (unsigned i = 0; i < count; i++) {
         sip->v0 += sip->v1;
         sip->v1 = rotate_left(sip->v1, 13) ^ sip->v0;

@@ -66,7 +66,7 @@ digits_make(int64_t value, bool is_signed, char space[DIGITS_MAX])
 }
 
 /* Puts pieces together without formatting; returns null for formats that have
- * more than a few "%s", "%d", "%+d", "%u" and text in them. Planning makes
+ * more than a few "%s", "%d", "%+d", "%u", "%lld" and text in them. Planning makes
  * thousands of such sentences. */
 static char *
 plain_make(struct mu_arena *arena, const char *format, va_list args)
@@ -97,6 +97,9 @@ plain_make(struct mu_arena *arena, const char *format, va_list args)
             } else if (*c == 'u') {
                 word = digits_make(va_arg(args, unsigned), false,
                                    digits[count]);
+            } else if (strncmp(c, "lld", 3) == 0) {
+                word = digits_make(va_arg(args, long long), is_signed, digits[count]);
+                c += 2;
             }
             if (!word) {
                 return NULL;

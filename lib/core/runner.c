@@ -505,13 +505,15 @@ queue_release(struct mu_apply *apply, uint32_t queue)
 static void
 advance(struct mu_apply *apply)
 {
+    const struct mu_state *state = apply->state;
     bool is_released = true;
 
     while (is_released) {
         is_released = false;
-        for (uint32_t queue = 0; queue <= MU_NODES_COUNT_MAX; queue++) {
-            while (!apply->state->is_plan_dropped &&
-                   queue_release(apply, queue)) {
+        for (uint32_t i = 0; i <= state->nodes_count; i++) {
+            uint32_t queue = i < state->nodes_count ? i : MU_NODES_COUNT_MAX;
+
+            while (!state->is_plan_dropped && queue_release(apply, queue)) {
                 is_released = true;
             }
         }

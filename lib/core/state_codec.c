@@ -480,7 +480,7 @@ mu_state_decode(struct mu_state *state, struct mu_span bytes)
 void
 mu_state_compact(struct mu_state *state, struct mu_arena *scratch)
 {
-    struct mu_state fresh = *state;
+    struct mu_state fresh;
     struct mu_writer writer;
     struct mu_reader reader;
     struct mu_archive archive = {.writer = &writer};
@@ -489,6 +489,7 @@ mu_state_compact(struct mu_state *state, struct mu_arena *scratch)
         state->arena->used < 4 * state->live_bytes) {
         return;
     }
+    fresh = *state;
     mu_writer_init(&writer, scratch);
     visit_state(&archive, &fresh, true);
     mu_arena_reset(state->arena);

@@ -780,10 +780,8 @@ mu_view_deadline(const struct mu_core *core)
 /* Who is to be fenced coordinates only when nobody else is left: somebody must
  * let in those who can fence it. */
 static enum rank
-coordinator_rank(const struct mu_state *state, uint32_t node_id)
+coordinator_rank(const struct mu_state_node *node)
 {
-    const struct mu_state_node *node = mu_state_find_node(state, node_id);
-
     if (!node) {
         return RANK_NEVER;
     }
@@ -802,46 +800,47 @@ coordinator_rank(const struct mu_state *state, uint32_t node_id)
     mu_unreachable();
 }
 
+struct candidate {
+    const struct mu_state_member *member;
+    const struct mu_state_node *node;
+};
+
 static bool
-coordinates_before(const struct mu_state *state,
-                   const struct mu_state_member *a,
-                   const struct mu_state_member *b)
+coordinates_before(struct candidate a, struct candidate b)
 {
-    enum rank a_rank = coordinator_rank(state, a->node_id);
-    enum rank b_rank = coordinator_rank(state, b->node_id);
-    const struct mu_state_node *a_node = mu_state_find_node(state, a->node_id);
-    const struct mu_state_node *b_node = mu_state_find_node(state, b->node_id);
+    enum rank a_rank = coordinator_rank(a.node);
+    enum rank b_rank = coordinator_rank(b.node);
 
     if (a_rank != b_rank) {
         return a_rank < b_rank;
     }
-    if (a->feature_level != b->feature_level) {
-        return a->feature_level < b->feature_level;
+    if (a.member->feature_level != b.member->feature_level) {
+        return a.member->feature_level < b.member->feature_level;
     }
-    return a_node->joined_view < b_node->joined_view;
+    return a.node->joined_view < b.node->joined_view;
 }
 
 uint32_t
 mu_view_coordinator(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    const struct mu_state_member *best = NULL;
+    struct candidate best = {0};
 
     if (core->phase != MU_CORE_ACTIVE) {
         return 0;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {
         const struct mu_state_member *member = &state->members[i];
+        const struct candidate one = {member,
+                                      mu_state_find_node(state, member->node_id)};
 
-        if (coordinator_rank(state, member->node_id) == RANK_NEVER ||
-            (core->is_decided && member_is_lost(core, member))) {
-            continue;
-        }
-        if (!best || coordinates_before(state, member, best)) {
-            best = member;
+        if (coordinator_rank(one.node) != RANK_NEVER &&
+            (!best.member || coordinates_before(one, best)) &&
+            !(core->is_decided && member_is_lost(core, member))) {
+            best = one;
         }
     }
-    return best ? best->node_id : 0;
+    return best.member ? best.member->node_id : 0;
 }
 
 bool
@@ -853,7 +852,7 @@ mu_view_has_successor(const struct mu_core *core)
         const struct mu_state_member *member = &state->members[i];
 
         if (member->node_id != core->node_id &&
-            coordinator_rank(state, member->node_id) == RANK_FIRST &&
+            coordinator_rank(mu_state_find_node(state, member->node_id)) == RANK_FIRST &&
             !member_is_lost(core, member)) {
             return true;
         }

@@ -39,7 +39,7 @@ is_for_action(const char *pattern, const char *name)
     const char *hole = *pattern == *name ? strstr(pattern, "%s") : NULL;
     size_t before = hole ? (size_t)(hole - pattern) : 0;
     size_t after = hole ? strlen(hole + 2) : 0;
-    size_t length = strlen(name);
+    size_t length = hole ? strlen(name) : 0;
     char action[16];
 
     if (!hole || length <= before + after ||

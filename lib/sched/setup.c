@@ -547,7 +547,8 @@ unheeded_warn(struct mu_sched *sched)
     const struct mu_option *option = NULL;
 
     while ((option = mu_option_next(MU_SCOPE_CLUSTER, option))) {
-        const char *value = mu_config_option(sched->config, option->name);
+        const char *value =
+            option->obeyer ? NULL : mu_config_option(sched->config, option->name);
 
         if (value && mu_option_effect(option, value) == MU_OPTION_IS_MISSED) {
             mu_explain_warn(

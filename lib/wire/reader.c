@@ -14,7 +14,8 @@ mu_reader_init(struct mu_reader *reader, struct mu_span bytes)
     reader->has_failed = false;
 }
 
-static uint64_t
+/* Unrolled, so that the compiler sees a single load. */
+static inline uint64_t
 number_read(struct mu_reader *reader, size_t size)
 {
     uint64_t value = 0;
@@ -23,6 +24,7 @@ number_read(struct mu_reader *reader, size_t size)
         reader->has_failed = true;
         return 0;
     }
+#pragma GCC unroll 8
     for (size_t i = 0; i < size; i++) {
         value |= (uint64_t)reader->data[i] << (8 * i);
     }

@@ -13,14 +13,43 @@ mu_writer_init(struct mu_writer *writer, struct mu_arena *arena)
 }
 
 static void
+grow(struct mu_writer *writer, size_t size)
+{
+    size_t capacity = writer->capacity ? writer->capacity * 2 : 512;
+    unsigned char *grown;
+
+    while (capacity < writer->size + size) {
+        capacity *= 2;
+    }
+    grown = mu_arena_new(writer->arena, unsigned char, capacity);
+    if (writer->size > 0) {
+        memcpy(grown, writer->data, writer->size);
+    }
+    writer->data = grown;
+    writer->capacity = capacity;
+}
+
+/* Returns where the next 'size' bytes go; they count as written. */
+static inline unsigned char *
+room_take(struct mu_writer *writer, size_t size)
+{
+    if (size > writer->capacity - writer->size) {
+        grow(writer, size);
+    }
+    writer->size += size;
+    return writer->data + writer->size - size;
+}
+
+/* Unrolled, so that the compiler sees a single store. */
+static inline void
 number_write(struct mu_writer *writer, uint64_t value, size_t size)
 {
-    unsigned char bytes[8];
+    unsigned char *bytes = room_take(writer, size);
 
+#pragma GCC unroll 8
     for (size_t i = 0; i < size; i++) {
         bytes[i] = (unsigned char)(value >> (8 * i));
     }
-    mu_writer_raw(writer, bytes, size);
 }
 
 void
@@ -78,7 +107,7 @@ void
 mu_writer_text(struct mu_writer *writer, const char *text)
 {
     struct mu_span span = {(const unsigned char *)text,
-                           text ? strlen(text) : 0};
+                           text && *text ? strlen(text) : 0};
 
     mu_writer_span(writer, span);
 }
@@ -86,25 +115,9 @@ mu_writer_text(struct mu_writer *writer, const char *text)
 void
 mu_writer_raw(struct mu_writer *writer, const void *data, size_t size)
 {
-    if (size == 0) {
-        return;
+    if (size > 0) {
+        memcpy(room_take(writer, size), data, size);
     }
-    if (size > writer->capacity - writer->size) {
-        size_t capacity = writer->capacity ? writer->capacity * 2 : 512;
-        unsigned char *grown;
-
-        while (capacity < writer->size + size) {
-            capacity *= 2;
-        }
-        grown = mu_arena_new(writer->arena, unsigned char, capacity);
-        if (writer->size > 0) {
-            memcpy(grown, writer->data, writer->size);
-        }
-        writer->data = grown;
-        writer->capacity = capacity;
-    }
-    memcpy(writer->data + writer->size, data, size);
-    writer->size += size;
 }
 
 struct mu_span
