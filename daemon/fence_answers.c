@@ -27,9 +27,10 @@ fault_of(const json_t *way, bool is_member)
         return NULL;
     }
     if (state && strcmp(state, "off") == 0) {
-        return is_member ? "says that the node is off, but it is here: it "
-                           "switches another machine, or has not let it in"
-                         : NULL;
+        return is_member && !json_is_true(json_object_get(way, "was_away"))
+                   ? "says that the node is off, but it is here: it switches another "
+                     "machine, or has not let it in"
+                   : NULL;
     }
     if (state && strcmp(state, "nobody") == 0) {
         return "no node may run its agent: see its location constraints";

@@ -27,7 +27,7 @@ struct mu_fence_watch {
     json_t *answers;          /* Of each node, by its name. */
 };
 
-/* Adds which devices would end a node, and who would ask them. */
+/* Adds which devices would end this life of a node, and who would ask them. */
 static void
 ways_add(struct mu_text_buffer *text, const struct mu_state *state,
          const struct mu_state_node *node, struct mu_arena *arena)
@@ -35,7 +35,7 @@ ways_add(struct mu_text_buffer *text, const struct mu_state *state,
     const struct mu_fence_way *ways;
     uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
 
-    mu_text_buffer_add(text, "%s:", node->name);
+    mu_text_buffer_add(text, "%s %s:", node->name, node->boot_id);
     for (uint32_t i = 0; i < count; i++) {
         mu_text_buffer_add(text, "%" PRIu32 " %" PRIu32 " %" PRIu32 " %s,",
                            ways[i].device, ways[i].level, ways[i].executor_id,
@@ -162,6 +162,25 @@ mu_fence_watch_asked(struct mu_fence_watch *watch)
     watch->asked = mu_clock_now();
 }
 
+/* That a node is off was right while it was away, also once it is back. */
+static void
+absent_mark(const struct mu_fence_watch *watch, json_t *ways)
+{
+    const struct mu_core *core = watch->config.core(watch->config.user);
+    const struct mu_state *state = core ? mu_core_get_state(core) : NULL;
+
+    for (size_t i = 0; state && i < json_array_size(ways); i++) {
+        json_t *way = json_array_get(ways, i);
+        const char *name = json_string_value(json_object_get(way, "node"));
+        const struct mu_state_node *node =
+            name ? mu_state_find_node_by_name(state, name) : NULL;
+
+        if (node && !mu_state_find_member(state, node->id)) {
+            (void)json_object_set_new(way, "was_away", json_true());
+        }
+    }
+}
+
 void
 mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
                     const char *facts)
@@ -169,6 +188,7 @@ mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
 
     if (json_is_array(json_object_get(found, "fencing"))) {
+        absent_mark(watch, json_object_get(found, "fencing"));
         (void)json_object_set(watch->answers, node, found);
     }
     json_decref(found);

@@ -177,6 +177,8 @@ child_start(struct mu_outlook *outlook)
     }
     outlook->pid = fork();
     if (outlook->pid == 0) {
+        /* Who looks for the daemon by its name is to find one. */
+        (void)prctl(PR_SET_NAME, "muster-outlook");
         if (dup2(pipe_fds[1], ANSWER_FD) < 0 && pipe_fds[1] != ANSWER_FD) {
             _exit(EXIT_FAILURE);
         }
