@@ -790,6 +790,23 @@ START_TEST(verify_names_roles_that_never_come)
 }
 END_TEST
 
+START_TEST(verify_says_what_an_ignored_stop_or_demote_means)
+{
+    static const char *const expected[] = {
+        "\"mail\": stop has on-fail=ignore: it is started elsewhere",
+        "\"base\": demote has on-fail=ignore: no other copy is promoted"};
+    struct mu_verify_options options = {0};
+
+    ck_assert_int_eq(apply(MU_CRM_TYPED,
+                           "primitive mail ocf:heartbeat:Dummy op stop on-fail=ignore\n"
+                           "primitive base ocf:heartbeat:Dummy op demote on-fail=ignore\n"
+                           "clone bases base meta promotable=true"),
+                     0);
+    ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
+    check_reported(expected, COUNT(expected));
+}
+END_TEST
+
 /* Such a setting is noticed when rows are missing. */
 START_TEST(verify_names_settings_of_agents_that_cost_data)
 {
@@ -935,6 +952,7 @@ main(void)
     tcase_add_test(language, verify_names_options_without_effect);
     tcase_add_test(language, verify_names_roles_that_never_come);
     tcase_add_test(language, verify_names_settings_of_agents_that_cost_data);
+    tcase_add_test(language, verify_says_what_an_ignored_stop_or_demote_means);
     tcase_add_test(language, verify_names_options_with_two_values);
     tcase_add_test(language, sec_a_huge_text_is_refused);
     suite_add_tcase(suite, words_case());

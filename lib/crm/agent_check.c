@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "crm/role_check.h"
 #include "model/names.h"
 #include "model/params.h"
 
@@ -49,6 +48,32 @@ param_of(const struct mu_params_context *context, const char *name,
     return NULL;
 }
 
+/* What on-fail=ignore costs where a service is to end, and where it does not hold. */
+static void
+ignored_check(const struct mu_params_context *context, struct mu_report *report)
+{
+    const struct mu_config_resource *resource =
+        &context->config->resources[context->resource];
+    const struct mu_rule_input input = {.now_ms = context->now_ms};
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        const struct mu_config_op *op = &resource->ops[i];
+        const char *value = mu_config_lookup(&op->meta, "on-fail", &input, NULL);
+
+        if (!value || strcmp(value, "ignore") != 0 ||
+            !mu_names_is_among(op->name, "stop demote")) {
+            continue;
+        }
+        mu_report_warning(
+            report, NULL, resource->id,
+            "\"%.80s\": %s has on-fail=ignore: %s; on-fail=fence recovers it safely",
+            resource->id, op->name,
+            mu_params_is_promotable(context->config, context->resource, context->now_ms)
+                ? "no other copy is promoted while this one may still be"
+                : "it is started elsewhere while it may still run");
+    }
+}
+
 void
 mu_agent_check(const struct mu_config *config, int64_t now_ms,
                struct mu_report *report)
@@ -58,6 +83,7 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
         const struct mu_params_context context = {
             .config = config, .resource = i, .now_ms = now_ms};
 
+        ignored_check(&context, report);
         for (size_t k = 0; k < sizeof(rows) / sizeof(rows[0]); k++) {
             const char *value;
             const char *end;
@@ -65,7 +91,7 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
             if (resource->agent_class != MU_AGENT_OCF || !resource->type ||
                 !resource->provider || strcmp(resource->provider, "heartbeat") != 0 ||
                 strcmp(resource->type, rows[k].type) != 0 ||
-                !mu_role_is_promotable(config, i, now_ms)) {
+                !mu_params_is_promotable(config, i, now_ms)) {
                 continue;
             }
             value = rows[k].is_meta ? mu_params_meta(&context, rows[k].name, NULL)

@@ -16,27 +16,6 @@ struct check {
     struct mu_report *report;
 };
 
-bool
-mu_role_is_promotable(const struct mu_config *config, uint32_t index, int64_t now_ms)
-{
-    struct mu_params_context context = {
-        .config = config,
-        .resource = mu_config_outermost(config, index),
-        .now_ms = now_ms,
-    };
-    const struct mu_config_resource *resource = &config->resources[context.resource];
-    const char *text;
-    bool is_true = false;
-
-    if (resource->kind == MU_RESOURCE_BUNDLE) {
-        return resource->bundle->promoted_max > 0;
-    }
-    text = resource->kind == MU_RESOURCE_CLONE
-               ? mu_params_meta(&context, "promotable", NULL)
-               : NULL;
-    return text && mu_text_parse_bool(text, &is_true) == 0 && is_true;
-}
-
 /* Tells whether the operation recurs, and in which role. */
 static bool
 role_of(const struct check *check, uint32_t index,
@@ -155,7 +134,7 @@ role_check(const struct check *check, const char *constraint, uint32_t resource,
            enum mu_role role)
 {
     if (resource != MU_CONFIG_NONE && role >= MU_ROLE_UNPROMOTED &&
-        !mu_role_is_promotable(check->config, resource, check->now_ms)) {
+        !mu_params_is_promotable(check->config, resource, check->now_ms)) {
         mu_report_warning(check->report, NULL, constraint,
                           "constraint \"%.80s\" is for the role %s of "
                           "\"%.80s\", which never has it; " REMEDY,
@@ -170,7 +149,7 @@ action_check(const struct check *check, const char *order, uint32_t resource,
 {
     if (resource != MU_CONFIG_NONE && action &&
         mu_names_is_among(action, "promote demote") &&
-        !mu_role_is_promotable(check->config, resource, check->now_ms)) {
+        !mu_params_is_promotable(check->config, resource, check->now_ms)) {
         const char *id = check->config->resources[resource].id;
 
         mu_report_warning(check->report, NULL, order,
@@ -238,7 +217,7 @@ mu_role_check(const struct mu_config *config, int64_t now_ms,
     struct check check = {config, now_ms, report};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (mu_role_is_promotable(config, i, now_ms)) {
+        if (mu_params_is_promotable(config, i, now_ms)) {
             promotable_ops_check(&check, i);
         } else {
             plain_ops_check(&check, i);

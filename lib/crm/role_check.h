@@ -15,10 +15,6 @@
 #include "crm/report.h"
 #include "model/config.h"
 
-/* Tells whether copies of the resource at 'index' may be promoted. */
-bool mu_role_is_promotable(const struct mu_config *config, uint32_t index,
-                           int64_t now_ms);
-
 /* Warns of all such places. 'now_ms' is for rules. */
 void mu_role_check(const struct mu_config *config, int64_t now_ms,
                    struct mu_report *report);

@@ -561,6 +561,27 @@ mu_params_meta(const struct mu_params_context *context, const char *name,
     return legacy_meta(config, name);
 }
 
+bool
+mu_params_is_promotable(const struct mu_config *config, uint32_t index, int64_t now_ms)
+{
+    struct mu_params_context context = {
+        .config = config,
+        .resource = mu_config_outermost(config, index),
+        .now_ms = now_ms,
+    };
+    const struct mu_config_resource *resource = &config->resources[context.resource];
+    const char *text;
+    bool is_true = false;
+
+    if (resource->kind == MU_RESOURCE_BUNDLE) {
+        return resource->bundle->promoted_max > 0;
+    }
+    text = resource->kind == MU_RESOURCE_CLONE
+               ? mu_params_meta(&context, "promotable", NULL)
+               : NULL;
+    return text && mu_text_parse_bool(text, &is_true) == 0 && is_true;
+}
+
 const char *
 mu_params_node_attribute(const struct mu_params_context *context,
                          const char *name, struct mu_instant *next)

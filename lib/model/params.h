@@ -80,6 +80,10 @@ int64_t mu_params_timeout_default_ms(const struct mu_config *config,
 const char *mu_params_meta(const struct mu_params_context *context,
                            const char *name, struct mu_instant *next);
 
+/* Tells whether copies of the resource at 'index' may be promoted. */
+bool mu_params_is_promotable(const struct mu_config *config, uint32_t index,
+                           int64_t now_ms);
+
 /* Returns an attribute of 'context->node': built-in (#uname, #id, #kind,
  * #is_dc, #cluster-name, #site-name), transient, or configured; or null. */
 const char *mu_params_node_attribute(const struct mu_params_context *context,
