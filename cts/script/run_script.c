@@ -15,7 +15,7 @@
  *   set NODE cluster|RESOURCE NAME VALUE
  *                          it asks for the same one with an option more: a
  *                          property, a meta attribute, or pcmk_... of a device
- *   agent NODE|all RESOURCE|all OP slow SECONDS|hang|fail|disks|ok
+ *   agent NODE|all RESOURCE|all OP slow SECONDS|hang|fail [CODE]|disks|ok
  *                          how such operations go from now on; the operation
  *                          "fence" means what a device does to power, or, with
  *                          "disks", to the disks of a node that runs on
@@ -32,6 +32,7 @@
  *   elapse SECONDS         shows what happens
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
  *   show                   shows what runs where, in truth
+ *   held                   shows what is planned and would not be safe, and why
  *   locks                  shows what waits for a node that has left
  *   ticket TICKET grant|revoke|standby|activate
  *   tickets                shows those of this site
@@ -49,6 +50,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "core/core.h"
+#include "core/kernel.h"
 #include "core/state.h"
 #include "cts/sim/sim.h"
 
@@ -273,6 +275,23 @@ show_rest(const struct script *script)
 }
 
 static void
+show_held(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+
+    for (uint32_t i = 0; state && i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+        struct mu_errbuf why;
+
+        if (mu_kernel_holds_back(state, action, &why)) {
+            fprintf(script->out, "  %s %s on n%" PRIu32 ": %s\n",
+                    mu_plan_word(action->task, action->op_name), action->resource,
+                    action->node_id, why.text);
+        }
+    }
+}
+
+static void
 show_locks(const struct script *script)
 {
     const struct mu_state *state = state_of_any(script->sim);
@@ -440,6 +459,7 @@ set_agent(struct script *script, char **words, unsigned count)
         trouble.kind = MU_SIM_TROUBLE_HANG;
     } else if (strcmp(words[4], "fail") == 0) {
         trouble.kind = MU_SIM_TROUBLE_FAIL;
+        trouble.rc = count > 5 ? (int32_t)strtol(words[5], NULL, 10) : 0;
     } else if (strcmp(words[4], "disks") == 0) {
         trouble.kind = MU_SIM_TROUBLE_DISKS;
     } else if (strcmp(words[4], "ok") == 0) {
@@ -580,6 +600,8 @@ play_line(struct script *script, char *line)
         show_truth(script);
     } else if (is_command(words, count, "rest", 1)) {
         show_rest(script);
+    } else if (is_command(words, count, "held", 1)) {
+        show_held(script);
     } else if (is_command(words, count, "locks", 1)) {
         show_locks(script);
     } else if (is_command(words, count, "tickets", 1)) {

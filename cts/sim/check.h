@@ -79,8 +79,14 @@ struct mu_check_repeat { /* How often something was done without any news. */
 struct mu_check_plans { /* Numbers of plans, in one epoch. */
     uint64_t epoch;
     uint64_t newest; /* That anybody has seen. */
+    uint64_t held_version; /* Of the state for which one could begin nothing. */
     uint64_t since;  /* The one after the newest news. */
     uint64_t news;   /* As they were then. */
+};
+
+struct mu_check_released { /* What a node had released at its last position. */
+    uint64_t position;
+    uint64_t next_op_id;
 };
 
 struct mu_check {
@@ -101,6 +107,7 @@ struct mu_check {
     uint64_t news_count;
     struct mu_check_repeat repeats[MU_CHECK_REPEATS];
     struct mu_check_plans plans;
+    struct mu_check_released released[8]; /* By node. */
     struct mu_arena scratch;
     const char *waits_for; /* Why the cluster is not well yet. */
     uint32_t waits_node;
@@ -145,6 +152,9 @@ void mu_check_repeats_op(struct mu_sim *sim, uint32_t node,
                          const char *target);
 void mu_check_repeats_plan(struct mu_sim *sim, uint32_t node,
                            const struct mu_state *state);
+
+/* 'node' has stepped: it has begun no move that must wait for a fencing. */
+void mu_check_moves(struct mu_sim *sim, uint32_t node, const struct mu_state *state);
 
 /* 'node' has told a client that 'version' is acknowledged. */
 void mu_check_state_acked(struct mu_sim *sim, uint32_t node, uint32_t version);

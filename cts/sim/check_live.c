@@ -6,7 +6,7 @@
 #include "core/state.h"
 #include "cts/sim/sim.h"
 
-enum { LOOK_US = 500000, CALM_US = 3000000, LOCKED_US = 30000000 };
+enum { LOOK_US = 500000, CALM_US = 3000000, OVERDUE_US = 5000000, LOCKED_US = 30000000 };
 
 static void on_look(struct mu_sim *sim, const struct mu_sim_event *event);
 
@@ -120,28 +120,65 @@ wanted_count(const struct mu_sim *sim, const struct mu_sim_version *version,
     return 1;
 }
 
-/* What really runs is what is wanted. */
+struct census { /* Of the instances of one primitive. */
+    uint32_t active;
+    uint32_t promoted;
+    uint32_t scored;    /* Active where their agent has said that they would do. */
+    uint32_t unwatched; /* Active, and the next run of their monitor is overdue. */
+};
+
+static struct census
+census_take(struct mu_sim *sim, const char *name, int32_t monitor_s)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[1].core);
+    uint32_t resource = mu_sim_agent_resource(sim, name);
+    int64_t due_us = sim->world.now_us - monitor_s * INT64_C(1000000) - OVERDUE_US;
+    struct census census = {0};
+    char score[32];
+
+    (void)mu_text_format(score, sizeof(score), "master-%s", name);
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const struct mu_sim_instance *instance =
+            &sim->agents.instances[node->id][resource];
+
+        if (instance->is_active) {
+            census.active++;
+            census.promoted += instance->is_promoted;
+            census.scored += mu_state_get_attribute(node, score) != NULL;
+            census.unwatched += monitor_s > 0 && instance->watched_us < due_us;
+        }
+    }
+    return census;
+}
+
+/* What really runs is what is wanted, in the role that is wanted, and is watched. */
 static bool
 is_truth_well(struct mu_sim *sim, const struct mu_sim_version *version)
 {
     static char text[64];
 
     for (uint32_t i = 0; i < MU_SIM_PRIMITIVES_MAX; i++) {
+        const struct mu_sim_primitive *primitive = &version->wishes.primitives[i];
         char name[16];
-        uint32_t resource;
-        uint32_t active = 0;
+        struct census census;
 
         (void)mu_text_format(name, sizeof(name), "p%" PRIu32, i);
-        resource = mu_sim_agent_resource(sim, name);
-        for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-            active += sim->agents.instances[node][resource].is_active;
-        }
-        if (active != wanted_count(sim, version, i)) {
+        census = census_take(sim, name, primitive->monitor_s);
+        if (census.active != wanted_count(sim, version, i)) {
             (void)mu_text_format(text, sizeof(text),
                                  "%s: %" PRIu32 " active, not %" PRIu32, name,
-                                 active, wanted_count(sim, version, i));
-            return wait_for(sim, 0, text);
+                                 census.active, wanted_count(sim, version, i));
+        } else if (primitive->promoted && census.promoted != 1 &&
+                   (primitive->is_scored ? census.scored : census.active) > 0) {
+            (void)mu_text_format(text, sizeof(text), "%s: %" PRIu32 " promoted, not 1",
+                                 name, census.promoted);
+        } else if (census.unwatched > 0) {
+            (void)mu_text_format(text, sizeof(text), "a monitor of %s", name);
+        } else {
+            continue;
         }
+        return wait_for(sim, 0, text);
     }
     return true;
 }

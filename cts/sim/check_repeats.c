@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "core/kernel.h"
 #include "core/state.h"
 #include "cts/sim/sim.h"
 
@@ -47,6 +48,52 @@ mu_check_repeats_op(struct mu_sim *sim, uint32_t node, const char *resource,
     }
 }
 
+/* Whether nothing is left that would end by itself, and nothing waits for a person. */
+static bool
+is_all_known(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        enum mu_node_state node = state->nodes[i].state;
+
+        if (node != MU_NODE_STATE_ACTIVE && node != MU_NODE_STATE_LEAVING &&
+            node != MU_NODE_STATE_DOWN) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        if (state->actions[i].run == MU_RUN_RUNNING) {
+            return false;
+        }
+    }
+    return state->is_quorate && state->flights_count == 0 && state->config &&
+           state->config->options.fencing_enabled &&
+           !state->config->options.maintenance_mode;
+}
+
+/* The second plan for one state that begins nothing, because the kernel refuses it, will
+ * come again and again: the two read the same records differently. */
+static void
+stalemate_check(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
+{
+    if (sim->configs.versions_count == 0 || !is_all_known(state)) {
+        return; /* Scripts show it, where that is what they are about. */
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+        struct mu_errbuf why;
+
+        if (!mu_kernel_holds_back(state, action, &why)) {
+            continue;
+        }
+        if (sim->checks.plans.held_version == state->version) {
+            mu_sim_fail(sim, "L3: n%" PRIu32 " holds back %s %s for good: %s", node,
+                        mu_plan_task_name(action->task), action->resource, why.text);
+        }
+        sim->checks.plans.held_version = state->version;
+        return;
+    }
+}
+
 void
 mu_check_repeats_plan(struct mu_sim *sim, uint32_t node,
                       const struct mu_state *state)
@@ -64,6 +111,7 @@ mu_check_repeats_plan(struct mu_sim *sim, uint32_t node,
         return;
     }
     plans->newest = state->plan_number;
+    stalemate_check(sim, node, state);
     if (plans->news != sim->checks.news_count) {
         plans->news = sim->checks.news_count;
         plans->since = state->plan_number;

@@ -99,6 +99,27 @@ add_file(const char *path)
     fclose(file);
 }
 
+/* Of the seeds named so far only those stay that play the scene with that number. */
+static void
+keep_scene(const char *number)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < seeds_count; i++) {
+        struct mu_sim_options options;
+
+        mu_sim_draw_options(seeds[i], &options);
+        if (options.scene == strtoul(number, NULL, 10)) {
+            seeds[kept++] = seeds[i];
+        }
+    }
+    if (kept == 0) {
+        fprintf(stderr, "sim: no seed before --scene plays scene %s; name more\n", number);
+        exit(2);
+    }
+    seeds_count = kept;
+}
+
 static struct mu_sim *
 make_run(uint64_t seed)
 {
@@ -390,6 +411,7 @@ main(int argc, char **argv)
     static const struct option options[] = {
         {"seeds", required_argument, NULL, 's'},
         {"file", required_argument, NULL, 'f'},
+        {"scene", required_argument, NULL, 'c'},
         {"jobs", required_argument, NULL, 'j'},
         {"skip", required_argument, NULL, 'k'},
         {"story", no_argument, NULL, 't'},
@@ -418,6 +440,9 @@ main(int argc, char **argv)
         case 'f':
             add_file(optarg);
             break;
+        case 'c':
+            keep_scene(optarg);
+            break;
         case 'j':
             jobs = (unsigned)strtoul(optarg, NULL, 10);
             break;
@@ -436,8 +461,8 @@ main(int argc, char **argv)
             break;
         default:
             fprintf(stderr, "usage: sim [--jobs N] [--brief] [--seeds A-B]... "
-                            "[--file FILE]... | --story|--detail --seeds N [--skip "
-                            "MASK]\n");
+                            "[--file FILE]... [--scene N] | --story|--detail --seeds N "
+                            "[--skip MASK]\n");
             return 2;
         }
     }

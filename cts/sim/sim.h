@@ -31,6 +31,7 @@ struct mu_sim_options {
     uint64_t seed;
     uint32_t nodes_count;
     bool is_cloned;         /* For scripts: resources may run on all nodes. */
+    bool has_exit_codes;    /* Agents that fail have more than one way to say so. */
     uint32_t faults_count;
     uint32_t changes_count; /* Requests of operators. */
     int64_t faults_us;      /* Faults begin before this time. */

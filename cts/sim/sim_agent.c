@@ -22,11 +22,13 @@ struct mu_sim_op {
     uint32_t node;
     uint32_t resource;
     char name[20];
+    const char *about; /* For the story: " of n2", " (post-demote)"; or empty. */
     int64_t interval_ms;
     int64_t timeout_us;
     int64_t asked_us, began_us;
     uint32_t target; /* Fencing: whose power; else 0. */
     uint32_t arrival; /* migrate_to: where it goes; else 0. */
+    uint64_t arrival_boots; /* Its connection does not outlast a reset of that. */
     bool is_fence_device;
     bool is_tunable; /* Its agent takes new parameters while it runs. */
     bool is_beside; /* It has no predecessor to wait for. */
@@ -35,6 +37,7 @@ struct mu_sim_op {
     bool is_killed;
     enum mu_op_end end; /* How it will end. */
     bool will_work;     /* What it is for will have happened. */
+    int32_t failure_rc; /* Else it says this; 0: the general error. */
     bool takes_disks;   /* Fencing: instead of the power. */
 };
 
@@ -104,28 +107,42 @@ find_node(const struct mu_sim *sim, const char *name)
     return 0;
 }
 
-/* What the agent is told of its clone: the last value of a name counts. */
+/* The last value of a name counts. */
+static const char *
+meta_of(const struct mu_effect_exec *effect, const char *name)
+{
+    for (uint32_t i = effect->meta_count; i-- > 0;) {
+        if (mu_text_equal(effect->meta[i].name, name)) {
+            return effect->meta[i].value;
+        }
+    }
+    return "-";
+}
+
+static const char *
+about_make(struct mu_sim *sim, const struct mu_effect_exec *effect)
+{
+    if (strcmp(effect->op_name, "notify") == 0) {
+        return mu_text_make(&sim->world.arena, " (%s-%s)", meta_of(effect, "notify_type"),
+                            meta_of(effect, "notify_operation"));
+    }
+    return effect->target ? mu_text_make(&sim->world.arena, " of %s", effect->target) : "";
+}
+
+/* What the agent is told of its clone. */
 static struct mu_digest
 clone_told(const struct mu_effect_exec *effect)
 {
     static const char *const names[] = {"clone", "clone_max", "clone_node_max",
                                         "globally_unique", "notify"};
-    char text[256];
-    size_t size = 0;
+    struct mu_digest told = {0};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *value = "-";
+        const char *value = meta_of(effect, names[i]);
 
-        for (uint32_t k = 0; k < effect->meta_count; k++) {
-            if (strcmp(effect->meta[k].name, names[i]) == 0) {
-                value = effect->meta[k].value;
-            }
-        }
-        mu_assert(
-            mu_text_format(text + size, sizeof(text) - size, "%s ", value));
-        size += strlen(text + size);
+        told = mu_digest_join(told, mu_digest_of(value, strlen(value)));
     }
-    return mu_digest_of(text, size);
+    return told;
 }
 
 /* Agents of clones look for what is theirs by their number among so many: a
@@ -211,12 +228,10 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
             return;
         }
     }
-    for (uint32_t i = 0; i < effect->meta_count; i++) {
-        if (is_named(op, "migrate_to") &&
-            strcmp(effect->meta[i].name, "migrate_target") == 0) {
-            op->arrival = find_node(sim, effect->meta[i].value);
-        }
+    if (is_named(op, "migrate_to")) {
+        op->arrival = find_node(sim, meta_of(effect, "migrate_target"));
     }
+    op->about = sim->story.file ? about_make(sim, effect) : "";
     if (op->interval_ms > 0) {
         check_told(sim, node, effect);
     }
@@ -295,6 +310,7 @@ draw_fate(struct mu_sim *sim, struct mu_sim_op *op)
         break;
     case MU_SIM_TROUBLE_FAIL:
         op->will_work = false;
+        op->failure_rc = trouble->rc;
         break;
     case MU_SIM_TROUBLE_DISKS:
         op->takes_disks = true;
@@ -321,6 +337,7 @@ on_begin(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     op->is_running = true;
     op->began_us = sim->world.now_us;
+    op->arrival_boots = sim->nodes[op->arrival].boots_count;
     duration_us = draw_fate(sim, op);
     if (duration_us >= op->timeout_us) {
         duration_us = op->timeout_us;
@@ -330,10 +347,8 @@ on_begin(struct mu_sim *sim, const struct mu_sim_event *event)
         mu_check_repeats_op(sim, op->node, sim->agents.names[op->resource],
                             op->name,
                             op->target ? sim->nodes[op->target].name : "");
-        mu_sim_story_tell(sim, op->node, "agent: %s %s%s%s begins", op->name,
-                          sim->agents.names[op->resource],
-                          op->target ? " of " : "",
-                          op->target ? sim->nodes[op->target].name : "");
+        mu_sim_story_tell(sim, op->node, "agent: %s %s%s begins", op->name,
+                          sim->agents.names[op->resource], op->about);
     }
     if (op->target) {
         mu_check_safety_shot(sim, op->node, op->target, op->name);
@@ -439,7 +454,8 @@ on_change(struct mu_sim *sim, const struct mu_sim_event *event)
     } else if (is_named(op, "promote")) {
         instance->is_promoted = instance->is_active;
     } else if (op->arrival && instance->is_active &&
-               sim->nodes[op->arrival].is_powered) {
+               sim->nodes[op->arrival].is_powered &&
+               sim->nodes[op->arrival].boots_count == op->arrival_boots) {
         move(sim, op);
     } else if (is_named(op, "demote")) {
         instance->is_promoted = false;
@@ -449,6 +465,15 @@ on_change(struct mu_sim *sim, const struct mu_sim_event *event)
     }
 }
 
+/* Whether that exit code of 'op' says that nothing runs. */
+static bool
+denies(const struct mu_sim_op *op, int32_t rc)
+{
+    return rc == RC_NOT_RUNNING ||
+           (is_named(op, "monitor") && op->interval_ms == 0 &&
+            (rc == MU_RC_INVALID_PARAM || rc == MU_RC_NOT_INSTALLED));
+}
+
 static int32_t
 result_code(struct mu_sim *sim, const struct mu_sim_op *op)
 {
@@ -456,7 +481,10 @@ result_code(struct mu_sim *sim, const struct mu_sim_op *op)
         &sim->agents.instances[op->node][op->resource];
 
     if (!op->will_work) {
-        return RC_ERROR;
+        /* Nothing can be promised of an agent that denies what runs. */
+        return op->failure_rc == 0 || (instance->is_active && denies(op, op->failure_rc))
+                   ? RC_ERROR
+                   : op->failure_rc;
     }
     if (is_named(op, "migrate_from")) {
         return instance->is_active ? RC_OK : RC_ERROR;
@@ -500,7 +528,7 @@ report(struct mu_sim *sim, const struct mu_sim_op *op, int32_t rc)
     }
     if (op->end == MU_OP_END_EXITED &&
         ((is_named(op, "stop") && rc == RC_OK) ||
-         (is_named(op, "monitor") && rc == RC_NOT_RUNNING))) {
+         (is_named(op, "monitor") && denies(op, rc)))) {
         instance->undone_us = instance->may_be_known_active
                                   ? sim->world.now_us
                                   : instance->undone_us;
@@ -554,15 +582,16 @@ on_end(struct mu_sim *sim, const struct mu_sim_event *event)
     if (is_activation(op)) {
         instance->is_starting = false;
     }
-    if (op->end != MU_OP_END_EXITED || rc == RC_ERROR) {
+    if (op->interval_ms > 0) {
+        instance->watched_us = sim->world.now_us;
+    }
+    if (op->end != MU_OP_END_EXITED || rc == RC_ERROR || op->failure_rc != 0) {
         mu_check_repeats_news(sim);
         sim->agents.has_op_failed[op->node] = true;
     }
     if (op->interval_ms == 0 || op->target || rc != RC_OK) {
-        mu_sim_story_tell(sim, op->node, "agent: %s %s%s%s ends%s: %" PRId32,
-                          op->name, sim->agents.names[op->resource],
-                          op->target ? " of " : "",
-                          op->target ? sim->nodes[op->target].name : "",
+        mu_sim_story_tell(sim, op->node, "agent: %s %s%s ends%s: %" PRId32,
+                          op->name, sim->agents.names[op->resource], op->about,
                           op->end == MU_OP_END_TIMEOUT     ? " (timeout)"
                           : op->end == MU_OP_END_CANCELLED ? " (cancelled)"
                                                            : "",

@@ -34,6 +34,7 @@ struct mu_sim_instance {
     bool may_be_known_active; /* A start has begun here and no stop, probe or
                          power cut has been seen to undo it. */
     int64_t undone_us; /* When this node was told of the undoing; -1: power. */
+    int64_t watched_us; /* When a run of a recurring monitor has ended last. */
     uint64_t crashes_count; /* Died by itself so often. */
     bool has_lost_move; /* The daemon that moved it away from here is gone. */
     struct mu_sim_op *ops;  /* First is the one running. */
@@ -59,6 +60,7 @@ struct mu_sim_trouble {
     uint32_t resource;   /* Index; UINT32_MAX: all. */
     char op_name[16];    /* "start", ...; "fence" for power operations. */
     int64_t duration_us; /* SLOW: exactly so long; 0: drawn. */
+    int32_t rc;          /* FAIL: with this exit code; 0: the general error. */
 };
 
 enum { MU_SIM_TROUBLES_MAX = 16 };

@@ -613,6 +613,36 @@ mu_sim_config_is_monitored(const struct mu_sim *sim, uint32_t resource)
     return index < COUNT;
 }
 
+static bool
+is_tied(const struct mu_sim_wishes *wishes, uint32_t index)
+{
+    const struct mu_sim_primitive *self = &wishes->primitives[index];
+
+    for (uint32_t i = index + 1; i < COUNT; i++) {
+        const struct mu_sim_primitive *other = &wishes->primitives[i];
+
+        if (other->exists && (other->after == index || other->with == index)) {
+            return true;
+        }
+    }
+    return !is_plain(self) || self->after != index || self->with != index;
+}
+
+bool
+mu_sim_config_is_independent(const struct mu_sim *sim, uint32_t resource)
+{
+    uint32_t index = primitive_of(sim, resource);
+
+    for (uint32_t i = 0; index < COUNT && i < sim->configs.versions_count; i++) {
+        const struct mu_sim_wishes *wishes = &sim->configs.versions[i].wishes;
+
+        if (is_tied(wishes, index) || wishes->primitives[index].may_migrate) {
+            return false;
+        }
+    }
+    return index < COUNT && sim->configs.versions_count > 0;
+}
+
 uint32_t
 mu_sim_config_instances_max(const struct mu_sim *sim, uint32_t resource)
 {

@@ -102,6 +102,10 @@ uint32_t mu_sim_config_recognise(const struct mu_sim *sim, struct mu_span xml);
  * (see mu_sim_agent_resource()), so that its death will be noticed. */
 bool mu_sim_config_is_monitored(const struct mu_sim *sim, uint32_t resource);
 
+/* Tells whether it is a service that moves by a stop and a start, and is tied to no
+ * other, in every version. */
+bool mu_sim_config_is_independent(const struct mu_sim *sim, uint32_t resource);
+
 /* How many instances of the resource may be active at once, in any version. */
 uint32_t mu_sim_config_instances_max(const struct mu_sim *sim,
                                      uint32_t resource);

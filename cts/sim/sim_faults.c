@@ -42,6 +42,8 @@ static const struct {
     [MU_SIM_FAULT_SLOW_NOTIFY] = {"slow-notify", 0},
     [MU_SIM_FAULT_SLOW_FENCE] = {"slow-fence", 0},
     [MU_SIM_FAULT_HUNG_FENCE] = {"hung-fence", 0},
+    [MU_SIM_FAULT_ROLE] = {"role", 0},
+    [MU_SIM_FAULT_MIGRATION] = {"migration", 0},
 };
 
 static enum mu_sim_fault_kind
@@ -144,23 +146,26 @@ set_links(struct mu_sim *sim, const struct mu_sim_fault *fault, bool is_linked)
 static void
 begin_agent_trouble(struct mu_sim *sim, const struct mu_sim_fault *fault)
 {
-    static const char *const names[] = {"start", "stop", "monitor", "start"};
+    static const char *const names[MU_SIM_FAULT_COUNT][4] = {
+        [MU_SIM_FAULT_AGENT] = {"start", "stop", "monitor", "start"},
+        [MU_SIM_FAULT_FENCE] = {"fence", "fence", "fence", "fence"},
+        [MU_SIM_FAULT_ROLE] = {"promote", "demote", "notify", "promote"},
+        [MU_SIM_FAULT_MIGRATION] = {"migrate_to", "migrate_from", "migrate_to", "stop"},
+    };
     struct mu_sim_trouble trouble = {
         .until_us = sim->world.now_us + fault->duration_us,
         .kind = (enum mu_sim_trouble_kind)(1 + fault->random % 3),
         .node = fault->random >> 8 & 1 ? fault->node : 0,
+        .rc = sim->options.has_exit_codes ? (int32_t)(fault->random >> 10 & 7) : 0,
         .resource = UINT32_MAX,
     };
     uint32_t names_count = sim->agents.names_count;
 
-    if (fault->kind == MU_SIM_FAULT_FENCE) {
-        (void)mu_text_format(trouble.op_name, sizeof(trouble.op_name), "fence");
-    } else {
-        (void)mu_text_format(trouble.op_name, sizeof(trouble.op_name), "%s",
-                             names[fault->random >> 16 & 3]);
-        if (names_count > 0 && (fault->random >> 24 & 3)) {
-            trouble.resource = (uint32_t)(fault->random >> 32) % names_count;
-        }
+    (void)mu_text_format(trouble.op_name, sizeof(trouble.op_name), "%s",
+                         names[fault->kind][fault->random >> 16 & 3]);
+    if (fault->kind == MU_SIM_FAULT_AGENT && names_count > 0 &&
+        (fault->random >> 24 & 3)) {
+        trouble.resource = (uint32_t)(fault->random >> 32) % names_count;
     }
     mu_sim_agent_trouble(sim, &trouble);
 }
@@ -288,6 +293,8 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
         break;
     case MU_SIM_FAULT_AGENT:
     case MU_SIM_FAULT_FENCE:
+    case MU_SIM_FAULT_ROLE:
+    case MU_SIM_FAULT_MIGRATION:
         begin_agent_trouble(sim, fault);
         break;
     case MU_SIM_FAULT_DISK_SLOW:
@@ -420,6 +427,8 @@ on_over(struct mu_sim *sim, const struct mu_sim_event *event)
     case MU_SIM_FAULT_RESOURCE:
     case MU_SIM_FAULT_AGENT:
     case MU_SIM_FAULT_FENCE:
+    case MU_SIM_FAULT_ROLE:
+    case MU_SIM_FAULT_MIGRATION:
     case MU_SIM_FAULT_DISK_SLOW:
     case MU_SIM_FAULT_DISK_FULL:
     case MU_SIM_FAULT_DISK_FAIL:

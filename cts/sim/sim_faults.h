@@ -48,6 +48,8 @@ enum mu_sim_fault_kind {
     MU_SIM_FAULT_SLOW_NOTIFY, /* So do notifications, */
     MU_SIM_FAULT_SLOW_FENCE,  /* or cutting the power. */
     MU_SIM_FAULT_HUNG_FENCE,
+    MU_SIM_FAULT_ROLE,      /* Promotes, demotes or notifications are slow, hang or fail; */
+    MU_SIM_FAULT_MIGRATION, /* or one half of live moves. */
     MU_SIM_FAULT_COUNT,
 };
 

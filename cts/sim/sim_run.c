@@ -11,12 +11,15 @@ enum { EVENTS_MAX = 3000000 };
 static void on_heal(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_power_on(struct mu_sim *sim, const struct mu_sim_event *event);
 
-/* Users submit jobs from JOBS_SEED on, and clusters are upgraded from UPGRADES_SEED
- * on. */
+/* Users submit jobs from JOBS_SEED on; from MIXED_SEED on in every third run, which
+ * may have any scene; and clusters are upgraded from UPGRADES_SEED on. */
 enum {
     FIRST_SCENES = 9,
+    ROLE_SCENE = 11, /* Every other mixed seed plays one of these two. */
+    MIGRATION_SCENE = 12,
     LATER_SEED = 500000,
     JOBS_SEED = 1000000,
+    MIXED_SEED = 10000000,
     UPGRADES_SEED = 1000000000,
     LEVEL_MIN = 2, /* Level 1 chooses states by rules that lose changes. */
 };
@@ -39,19 +42,28 @@ draw_chance(struct mu_prng *prng, uint32_t runs_per_thousand, uint32_t most)
                : 0;
 }
 
-/* Half of the runs have a scene, half of those little else. Scenes that were added
- * later are played by later seeds: the others keep their stories. */
+static bool
+is_mixed(uint64_t seed)
+{
+    return seed >= MIXED_SEED && seed < UPGRADES_SEED;
+}
+
+/* Half of the runs have a scene, and all mixed ones; half of those little else. Scenes
+ * that were added later are played by later seeds: the others keep their stories. */
 static void
 draw_scene(struct mu_prng *prng, uint64_t seed, struct mu_sim_options *options)
 {
-    uint32_t later = mu_sim_scenes_count() - FIRST_SCENES;
-
-    if (!mu_sim_world_chance(prng, 500)) {
+    if (is_mixed(seed)) {
+        options->scene =
+            (uint32_t)(seed % 2 ? mu_sim_world_draw(prng, 1, mu_sim_scenes_count())
+                                : mu_sim_world_draw(prng, ROLE_SCENE, MIGRATION_SCENE));
+    } else if (!mu_sim_world_chance(prng, 500)) {
         return;
+    } else if (seed < LATER_SEED) {
+        options->scene = (uint32_t)mu_sim_world_draw(prng, 1, FIRST_SCENES);
+    } else {
+        options->scene = FIRST_SCENES + 1;
     }
-    options->scene = seed < LATER_SEED
-                         ? (uint32_t)mu_sim_world_draw(prng, 1, FIRST_SCENES)
-                         : FIRST_SCENES + 1 + (uint32_t)(seed % later);
     options->scene_us = mu_sim_world_draw(prng, 5000000, 12000000);
     if (mu_sim_world_chance(prng, 500)) {
         options->faults_count = (uint32_t)mu_sim_world_draw(prng, 0, 1);
@@ -91,6 +103,7 @@ mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
     ring->tells_nodes = mu_sim_world_chance(&prng, 200);
     ring->is_two_node =
         options.nodes_count == 2 && mu_sim_world_chance(&prng, 800);
+    options.has_exit_codes = is_mixed(seed);
     draw_scene(&prng, seed, &options);
     *ret_options = options;
 }
@@ -178,7 +191,8 @@ prepare(struct mu_sim *sim)
         mu_sim_scenes_init(sim, sim->options.scene, sim->options.scene_us);
     }
     mu_sim_client_init(sim, sim->options.changes_count, sim->options.faults_us);
-    if (sim->options.seed >= JOBS_SEED) {
+    if (is_mixed(sim->options.seed) ? sim->options.seed % 3 == 0
+                                    : sim->options.seed >= JOBS_SEED) {
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
         mu_sim_job_init(sim, sim->options.faults_us);
     }

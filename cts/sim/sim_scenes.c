@@ -130,6 +130,36 @@ static const struct part scenes[][PARTS_MAX] = {
         {MU_SIM_FAULT_CHANGE, A, 600, 9000, 16000, 0, 0},
         {MU_SIM_FAULT_ISOLATE, A, 300, 10000, 14000, 300, 3000},
     },
+    /* The promoted role has to move, and that goes wrong. */
+    {
+        {MU_SIM_FAULT_ROLE, A, 1000, 0, 500, 3000, 20000},
+        {MU_SIM_FAULT_ROLE, B, 700, 0, 5000, 3000, 20000},
+        {MU_SIM_FAULT_SHUTDOWN, A, 500, 500, 3000, 3000, 15000},
+        {MU_SIM_FAULT_RESOURCE, A, 500, 500, 4000, 0, 0},
+        {MU_SIM_FAULT_POWER, A, 400, 500, 9000, 1000, 9000},
+        {MU_SIM_FAULT_KILL_NOW, B, 500, 1000, 12000, 0, 0},
+        {MU_SIM_FAULT_KILL_AGAIN, C, 300, 1000, 12000, 0, 0},
+        {MU_SIM_FAULT_CHANGE, C, 600, 1000, 15000, 0, 0},
+    },
+    /* Live moves go wrong while a node is emptied, and when it is back. */
+    {
+        {MU_SIM_FAULT_MIGRATION, A, 1000, 0, 500, 3000, 25000},
+        {MU_SIM_FAULT_MIGRATION, B, 500, 0, 5000, 3000, 20000},
+        {MU_SIM_FAULT_SHUTDOWN, A, 900, 500, 3000, 3000, 15000},
+        {MU_SIM_FAULT_KILL_NOW, A, 300, 1000, 12000, 0, 0},
+        {MU_SIM_FAULT_KILL_NOW, B, 400, 1000, 12000, 0, 0},
+        {MU_SIM_FAULT_POWER, B, 300, 1000, 15000, 1000, 9000},
+        {MU_SIM_FAULT_CHANGE, C, 600, 1000, 15000, 0, 0},
+    },
+    /* Who is back while its fencing hangs starts its daemon again. */
+    {
+        {MU_SIM_FAULT_HUNG_FENCE, ALL, 1000, 0, 0, 20000, 40000},
+        {MU_SIM_FAULT_FREEZE, A, 700, 100, 200, 9000, 12000},
+        {MU_SIM_FAULT_ISOLATE, A, 1000, 200, 500, 4000, 5000},
+        {MU_SIM_FAULT_KILL_NOW, A, 1000, 7000, 11000, 0, 0},
+        {MU_SIM_FAULT_CHANGE, B, 500, 5000, 20000, 0, 0},
+        {MU_SIM_FAULT_KILL_NOW, B, 200, 12000, 25000, 0, 0},
+    },
 };
 
 uint32_t

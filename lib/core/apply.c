@@ -47,7 +47,7 @@ node_reset(struct mu_apply *apply, struct mu_state_node *node)
 
         if (is_ours && (!resource || strcmp(resource, row->resource) != 0)) {
             resource = row->resource;
-            is_left = mu_kernel_find_primitive(state->config, resource) ==
+            is_left = mu_state_find_primitive(state->config, resource) ==
                           MU_CONFIG_NONE &&
                       mu_kernel_hold(state, node, resource) == MU_HOLD_YES;
         }
@@ -268,7 +268,7 @@ mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node)
             mu_apply_move_lost(state, &flight);
         }
         (void)mu_apply_moves_doubt(state, node, flight.resource);
-        row = mu_state_put_history(state, &key);
+        row = mu_evidence_put(state, &key);
         row->call_id = state->next_call_id++;
         row->rc = -1;
         row->expected_rc = flight.expected_rc;

@@ -101,7 +101,7 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
         mu_state_forget(state, &filter) == 0) {
         return false;
     }
-    if (row && mu_kernel_find_primitive(state->config, resource) ==
+    if (row && mu_state_find_primitive(state->config, resource) ==
                    MU_CONFIG_NONE) {
         target_presume(state, target_id, &like);
     }

@@ -10,6 +10,7 @@
 #include "core/apply.h"
 #include "core/fence.h"
 #include "core/kernel.h"
+#include "core/removed.h"
 #include "core/runner.h"
 #include "model/failcount.h"
 #include "model/status_edit.h"
@@ -59,43 +60,12 @@ has_failed(const struct mu_state *state, const struct mu_state_node *node,
     for (uint32_t i = 0; i < state->histories_count; i++) {
         const struct mu_state_history *row = &state->histories[i];
 
-        if (row->node_id == node->id && row->slot == MU_SLOT_FAILURE &&
-            strcmp(row->resource, resource) == 0) {
+        if (row->node_id == node->id && strcmp(row->resource, resource) == 0 &&
+            mu_evidence_is_failure(state, row)) {
             return true;
         }
     }
     return false;
-}
-
-/* A resource that is no longer configured is not looked for again: what is
- * known of it must stay, or it would run for ever. Only its failures go, so
- * that stopping it is tried again. Returns whether there were any. */
-static bool
-removed_clean(struct mu_apply *apply, struct mu_state_node *node,
-              const char *resource)
-{
-    struct mu_state *state = apply->state;
-    const struct mu_state_filter filter = {.node_id = node->id,
-                                           .resource = resource};
-    const struct mu_state_history key = {
-        .node_id = node->id, .resource = resource, .slot = MU_SLOT_LAST};
-    const struct mu_state_history *found = mu_state_find_history(state, &key);
-    struct mu_state_history last;
-    struct mu_state_history *row;
-
-    if (!found || !has_failed(state, node, resource)) {
-        return false;
-    }
-    last = *found;
-    (void)mu_state_forget(state, &filter);
-    row = mu_state_put_history(state, &last);
-    *row = last;
-    row->op_name = mu_state_text(state, "monitor");
-    row->interval_ms = 0;
-    row->rc = 0;
-    row->status = MU_OP_STATUS_DONE;
-    row->exit_reason = mu_state_text(state, "");
-    return true;
 }
 
 /* Forgets one resource on one node, so that it is looked at again. Not while
@@ -123,9 +93,13 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
             return false;
         }
     }
-    if (mu_kernel_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
+    if (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
         mu_kernel_hold(state, node, resource) == MU_HOLD_YES) {
-        return removed_clean(apply, node, filter.resource);
+        return has_failed(state, node, resource) &&
+               mu_removed_retry(state, node->id, filter.resource);
+    }
+    if (mu_state_level(state) >= 6) {
+        (void)mu_apply_moves_doubt(state, node, filter.resource);
     }
     return mu_state_forget(state, &filter) > 0;
 }
@@ -213,12 +187,15 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
         }
         while (k < state->histories_count) {
             const struct mu_state_history *row = &state->histories[k];
+            bool is_move = *row->migrate_target != '\0';
 
             if (row->node_id == node->id &&
                 (resource == MU_CONFIG_NONE ||
                  mu_apply_belongs_to(config, row->resource, resource)) &&
                 cleanup_one(apply, node, row->resource, body->is_all)) {
-                is_changed = true; /* Its rows were those from 'k' on. */
+                /* Its rows were those from 'k' on, and those of a move's target. */
+                k = is_move ? 0 : k;
+                is_changed = true;
             } else {
                 k++;
             }

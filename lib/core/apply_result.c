@@ -6,8 +6,8 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "core/apply.h"
+#include "core/evidence.h"
 #include "core/fence.h"
-#include "core/kernel.h"
 #include "core/runner.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -93,10 +93,10 @@ row_write(struct mu_apply *apply, const struct mu_state_flight *flight,
                                          .class_name = flight->class_name,
                                          .provider = flight->provider,
                                          .type = flight->type};
-    struct mu_state_history *row = mu_state_put_history(state, &key);
+    struct mu_state_history *row = mu_evidence_put(state, &key);
     const struct mu_status_op op = op_make(flight, body);
     uint32_t primitive =
-        mu_kernel_find_primitive(state->config, flight->resource);
+        mu_state_find_primitive(state->config, flight->resource);
 
     row->agent_class = primitive == MU_CONFIG_NONE
                            ? MU_AGENT_OTHER

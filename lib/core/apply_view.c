@@ -202,6 +202,9 @@ level_settle(struct mu_apply *apply, uint32_t level_before)
         state->removed_count = 0;
         state->removed_index = 0;
     }
+    for (uint32_t i = 0; level < 6 && i < state->histories_count; i++) {
+        state->histories[i].was_promoted = false;
+    }
     if (level >= 3 && level_before < 3) {
         mu_removed_load(state, apply->scratch);
     }

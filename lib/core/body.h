@@ -15,7 +15,7 @@
 
 /* Rules that replicas share change only with this number; see
  * muster-protocol(7), FEATURE LEVELS. */
-enum { MU_FEATURE_LEVEL = 5 };
+enum { MU_FEATURE_LEVEL = 6 };
 
 /* From this level on a CONFIG may hold a difference. */
 enum { MU_BODY_DIFFERENCE_LEVEL = 4 };

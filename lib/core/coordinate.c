@@ -18,7 +18,9 @@ static const int64_t TICK_MS_MIN = 20;
 static const int64_t HOLD_MS_MAX = 30000;
 static const int64_t CHECK_MS = 5000;
 static const int64_t DECIDE_LOST_MS = 2000;
-static const int64_t QUORUM_BACK_MS = 1000;
+static const int64_t MERGE_MS = 1000;
+/* However many rings follow each other, no fencing waits for longer. */
+static const int64_t TORN_MS = 5000;
 /* Further ahead no clock is that somebody looks after. */
 static const int64_t CLOCK_AHEAD_MS = 60000;
 
@@ -134,22 +136,39 @@ is_waiting_for_nodes(const struct mu_state *state)
     return false;
 }
 
-/* Until then services run on without quorum. A node that boots reaches some of
- * the others first and takes them into a ring of its own, for a fifth of a
- * second: that must not stop what runs there. Who has quorum meanwhile fences
- * before it starts anything; where nobody is fenced nothing waits. */
+/* Whether several nodes have just been lost, and are not being fenced yet. */
+static bool
+is_torn(const struct mu_state *state)
+{
+    uint32_t lost = 0;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        lost += node->state == MU_NODE_STATE_UNCLEAN && state->wall_ms >= node->since_ms &&
+                state->wall_ms - node->since_ms < TORN_MS;
+    }
+    for (uint32_t i = 0; lost > 1 && i < state->fences_count; i++) {
+        lost -= state->fences[i].state == MU_FENCE_RUNNING;
+    }
+    return lost > 1;
+}
+
+/* A node that boots, or whose link comes and goes, reaches some of the others first
+ * and takes them into a ring of its own, for a fifth of a second. That must cost them
+ * neither their services nor their power: until then neither side plans. Who has quorum
+ * fences before it starts anything; where nobody is fenced nothing waits. */
 static struct mu_instant
-quorum_awaited(const struct mu_core *core)
+merge_awaited(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_config_options *options = &state->config->options;
+    bool is_harmful = state->is_quorate ? is_torn(state)
+                                        : options->quorum_policy != MU_QUORUM_IGNORE &&
+                                              options->quorum_policy != MU_QUORUM_FREEZE;
 
-    if (state->is_quorate || !options->fencing_enabled ||
-        options->quorum_policy == MU_QUORUM_IGNORE ||
-        options->quorum_policy == MU_QUORUM_FREEZE) {
-        return core->ring_begun;
-    }
-    return mu_instant_after(core->ring_begun, QUORUM_BACK_MS);
+    return mu_instant_after(core->ring_begun,
+                            is_harmful && options->fencing_enabled ? MERGE_MS : 0);
 }
 
 static bool
@@ -164,7 +183,7 @@ is_plan_due(const struct mu_core *core)
 
     if (!state->config || core->decide_sequence != 0 ||
         is_waiting_for_nodes(state) || has_other_zone(core) ||
-        !mu_instant_is_due(quorum_awaited(core), core->now)) {
+        !mu_instant_is_due(merge_awaited(core), core->now)) {
         return false;
     }
     if (core->plan_hold.ms != INT64_MAX &&
@@ -411,8 +430,8 @@ mu_coordinate_deadline(const struct mu_core *core)
         has_other_zone(core)) {
         return deadline; /* The next TICK looks again. */
     }
-    if (!mu_instant_is_due(quorum_awaited(core), core->now)) {
-        return mu_instant_min(deadline, quorum_awaited(core));
+    if (!mu_instant_is_due(merge_awaited(core), core->now)) {
+        return mu_instant_min(deadline, merge_awaited(core));
     }
     if (core->plan_hold.ms != INT64_MAX &&
         core->plan_version == core->state.version) {

@@ -88,6 +88,7 @@ struct mu_core_recurring {
     struct mu_instant reported; /* When a change was last sent. */
     bool is_wanted;             /* Seen in the state in this pass. */
     struct mu_instant rests_until; /* A plan is about to end it; or 0. */
+    bool is_to_choose; /* It has not run since a demotion; see vacancy.c. */
 };
 
 /* Something that we owe the others until it is applied. */
@@ -512,5 +513,11 @@ void mu_jobs_disown(struct mu_core *core);
 void mu_jobs_leave(struct mu_core *core);
 /* What runs here has to end: this node was fenced. */
 void mu_jobs_stop_all(struct mu_core *core);
+
+/* vacancy.c: an instance here is being told something; and whether a monitor is to run
+ * before its time because of that. */
+void mu_vacancy_hear(struct mu_core *core, const struct mu_state_flight *notify);
+bool mu_vacancy_is_due(const struct mu_core *core,
+                       const struct mu_core_recurring *recurring);
 
 #endif /* MU_CORE_CORE_PRIVATE_H */

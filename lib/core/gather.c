@@ -13,6 +13,9 @@ static const uint64_t COLD_EPOCHS = 100000;
 /* A quarter of what the others wait for an objection. */
 static const int64_t HELLO_AGAIN_MS = 250;
 
+/* Less than the silence for which a source is left out. */
+static const int64_t ABSENT_MS = 2000;
+
 struct choice {
     const struct mu_core_hello *source; /* Null: nobody can start. */
     bool is_cold;
@@ -378,6 +381,17 @@ view_first_send(struct mu_core *core, struct choice choice)
     mu_view_announce(core, &view);
 }
 
+/* Nodes that boot together find each other a moment before they find one that has
+ * lived on without them. Until then they do not begin from their disks. */
+static struct mu_instant
+absent_awaited(const struct mu_core *core)
+{
+    bool may_live =
+        core->promised_epoch > 0 && core->ring_nodes_count < core->nodelist_count;
+
+    return mu_instant_after(core->ring_begun, may_live ? ABSENT_MS : 0);
+}
+
 void
 mu_gather_consider(struct mu_core *core)
 {
@@ -418,6 +432,9 @@ mu_gather_consider(struct mu_core *core)
             !mu_instant_is_due(core->objection_deadline, core->now)) {
             return;
         }
+        if (choice.is_cold && !mu_instant_is_due(absent_awaited(core), core->now)) {
+            return;
+        }
         if (!core->is_view_sent) {
             view_first_send(core, choice);
         }
@@ -429,9 +446,15 @@ mu_gather_consider(struct mu_core *core)
 struct mu_instant
 mu_gather_deadline(const struct mu_core *core)
 {
-    return mu_instant_is_due(core->objection_deadline, core->now)
-               ? core->view_deadline
-               : mu_instant_min(core->objection_deadline, core->view_deadline);
+    const struct mu_instant waits[] = {core->objection_deadline, absent_awaited(core)};
+    struct mu_instant deadline = core->view_deadline;
+
+    for (size_t i = 0; i < sizeof(waits) / sizeof(waits[0]); i++) {
+        if (!mu_instant_is_due(waits[i], core->now)) {
+            deadline = mu_instant_min(deadline, waits[i]);
+        }
+    }
+    return deadline;
 }
 
 /* A node that has spoken and now does not do its part is left out by the lowest

@@ -176,7 +176,7 @@ services_count(const struct making *making, const struct mu_state_node *node,
             mu_kernel_hold(state, node, row->resource) != MU_HOLD_YES) {
             continue;
         }
-        primitive = mu_kernel_find_primitive(state->config, row->resource);
+        primitive = mu_state_find_primitive(state->config, row->resource);
         if (primitive == MU_CONFIG_NONE) {
             continue;
         }
@@ -196,7 +196,7 @@ services_count(const struct making *making, const struct mu_state_node *node,
             mu_kernel_hold(state, node, action->resource) == MU_HOLD_YES) {
             continue;
         }
-        primitive = mu_kernel_find_primitive(state->config, action->resource);
+        primitive = mu_state_find_primitive(state->config, action->resource);
         if (primitive != MU_CONFIG_NONE) {
             service_book(making, &state->config->resources[primitive], to);
         }
@@ -281,7 +281,7 @@ mu_jobs_is_deserted(const struct mu_state *state, const struct mu_job_run *run,
 
         if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
             !is_part_of(state->config,
-                        mu_kernel_find_primitive(state->config, row->resource),
+                        mu_state_find_primitive(state->config, row->resource),
                         resource)) {
             continue;
         }

@@ -46,37 +46,6 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
     return false;
 }
 
-static bool
-is_running_op(const char *op_name)
-{
-    return strcmp(op_name, "monitor") != 0;
-}
-
-/* What the newest operation without interval says about the resource. When in
- * doubt it runs: a failed start may have left something behind, and only a
- * successful stop or a look proves the contrary. */
-static enum mu_hold
-row_hold(const struct mu_state_history *row)
-{
-    bool is_stopped_rc =
-        row->rc == MU_RC_NOT_RUNNING || row->rc == MU_RC_NOT_INSTALLED;
-
-    if (row->status == MU_OP_STATUS_PENDING) {
-        return is_running_op(row->op_name) ? MU_HOLD_YES : MU_HOLD_UNKNOWN;
-    }
-    if (strcmp(row->op_name, "stop") == 0) {
-        return row->rc == 0 ? MU_HOLD_NO : MU_HOLD_YES;
-    }
-    if (strcmp(row->op_name, "monitor") == 0 &&
-        (is_stopped_rc || row->status == MU_OP_STATUS_NOT_INSTALLED)) {
-        return MU_HOLD_NO;
-    }
-    if (row->status == MU_OP_STATUS_NOT_INSTALLED) {
-        return MU_HOLD_NO;
-    }
-    return MU_HOLD_YES;
-}
-
 enum mu_hold
 mu_kernel_hold(const struct mu_state *state, const struct mu_state_node *node,
                const char *resource)
@@ -98,7 +67,7 @@ mu_kernel_hold(const struct mu_state *state, const struct mu_state_node *node,
             return MU_HOLD_YES;
         }
     }
-    return row ? row_hold(row) : MU_HOLD_UNKNOWN;
+    return row ? mu_evidence_hold(state, row) : MU_HOLD_UNKNOWN;
 }
 
 static bool
@@ -187,7 +156,7 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
             return false;
         }
         if (must_wait_for_fencing(state, primitive) &&
-            row_hold(row) != MU_HOLD_NO) {
+            mu_evidence_hold(state, row) != MU_HOLD_NO) {
             return true;
         }
     }
@@ -200,15 +169,7 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
             return true;
         }
     }
-    if (strcmp(row->op_name, "promote") == 0) {
-        return true;
-    }
-    if (strcmp(row->op_name, "demote") == 0) {
-        return row->rc != 0 || row->status == MU_OP_STATUS_PENDING;
-    }
-    return strcmp(row->op_name, "monitor") == 0 &&
-           (row->rc == MU_RC_PROMOTED || row->rc == MU_RC_FAILED_PROMOTED ||
-            row->rc == MU_RC_DEGRADED_PROMOTED);
+    return mu_evidence_may_be_promoted(state, row);
 }
 
 /* Who was lost, or returns and was not asked yet, may have seen messages that
@@ -350,7 +311,7 @@ promote_is_safe(const struct mu_state *state,
                 const struct mu_state_action *action, struct mu_errbuf *err)
 {
     uint32_t primitive =
-        mu_kernel_find_primitive(state->config, action->resource);
+        mu_state_find_primitive(state->config, action->resource);
     int32_t left = promoted_max(state, primitive);
 
     if (primitive == MU_CONFIG_NONE) {
@@ -415,7 +376,7 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
              const struct mu_state_action *action, struct mu_errbuf *err)
 {
     const struct mu_config *config = state->config;
-    uint32_t primitive = mu_kernel_find_primitive(config, action->resource);
+    uint32_t primitive = mu_state_find_primitive(config, action->resource);
     bool needs_fencing = !config || config->options.fencing_enabled;
     enum mu_hold hold = mu_kernel_hold(state, node, action->resource);
     bool is_other = node->id != action->node_id;
@@ -468,7 +429,7 @@ is_clone_full(const struct mu_state *state,
               const struct mu_state_action *action, struct mu_errbuf *err)
 {
     uint32_t primitive =
-        mu_kernel_find_primitive(state->config, action->resource);
+        mu_state_find_primitive(state->config, action->resource);
     const char *text = meta_of(state, primitive, "clone-max");
     int32_t left;
 
@@ -563,7 +524,7 @@ static bool
 is_managed(const struct mu_state *state, const char *resource)
 {
     const struct mu_config *config = state->config;
-    uint32_t primitive = mu_kernel_find_primitive(config, resource);
+    uint32_t primitive = mu_state_find_primitive(config, resource);
     const char *value = meta_of(state, primitive, "is-managed");
     const char *maintenance = meta_of(state, primitive, "maintenance");
     bool is_wanted = true;
@@ -642,7 +603,7 @@ mu_kernel_may_leave(const struct mu_state *state,
 
         if (row->node_id == node->id && row->slot == MU_SLOT_LAST &&
             strcmp(row->class_name, "stonith") != 0 &&
-            row_hold(row) == MU_HOLD_YES &&
+            mu_evidence_hold(state, row) == MU_HOLD_YES &&
             is_managed(state, row->resource)) {
             mu_errbuf_set(err, "it still holds %s", row->resource);
             return false;
@@ -653,6 +614,22 @@ mu_kernel_may_leave(const struct mu_state *state,
         return false;
     }
     return true;
+}
+
+bool
+mu_kernel_holds_back(const struct mu_state *state, const struct mu_state_action *action,
+                     struct mu_errbuf *why)
+{
+    const struct mu_state_node *node;
+
+    if (action->run != MU_RUN_HELD || state->is_plan_dropped) {
+        return false;
+    }
+    if (action->kind == MU_ACTION_RESOURCE) {
+        return !mu_kernel_may_release(state, action, why);
+    }
+    node = mu_state_find_node(state, action->node_id);
+    return node && !mu_kernel_may_leave(state, node, why);
 }
 
 bool
@@ -670,7 +647,7 @@ mu_kernel_is_left_alone(const struct mu_state *state,
 
         if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
             strcmp(row->class_name, "stonith") == 0 ||
-            row_hold(row) != MU_HOLD_YES) {
+            mu_evidence_hold(state, row) != MU_HOLD_YES) {
             continue;
         }
         if (!is_all && is_managed(state, row->resource)) {
@@ -679,31 +656,6 @@ mu_kernel_is_left_alone(const struct mu_state *state,
         is_any = true;
     }
     return is_any;
-}
-
-uint32_t
-mu_kernel_find_primitive(const struct mu_config *config, const char *resource)
-{
-    uint32_t found;
-    const char *colon;
-    char id[MU_NAME_SIZE_MAX];
-    size_t length;
-
-    if (!config) {
-        return MU_CONFIG_NONE;
-    }
-    found = mu_config_find_resource(config, resource);
-    colon = strrchr(resource, ':');
-    if (found != MU_CONFIG_NONE || !colon) {
-        return found;
-    }
-    length = (size_t)(colon - resource);
-    if (length >= sizeof(id)) {
-        return MU_CONFIG_NONE;
-    }
-    memcpy(id, resource, length);
-    id[length] = '\0';
-    return mu_config_find_resource(config, id);
 }
 
 bool

@@ -11,13 +11,8 @@
  * cluster slow, never unsafe. */
 
 #include "base/errbuf.h"
+#include "core/evidence.h"
 #include "core/state.h"
-
-enum mu_hold {
-    MU_HOLD_NO,      /* Known not to run there. */
-    MU_HOLD_YES,     /* Runs there, or may. */
-    MU_HOLD_UNKNOWN, /* Nobody has looked yet. */
-};
 
 /* Tells whether 'node' holds the resource with history id 'resource'. */
 enum mu_hold mu_kernel_hold(const struct mu_state *state,
@@ -36,6 +31,11 @@ bool mu_kernel_may_leave(const struct mu_state *state,
                          const struct mu_state_node *node,
                          struct mu_errbuf *err);
 
+/* Tells whether 'action' of the current plan was refused by one of these, and would be
+ * again; then 'why' says why. */
+bool mu_kernel_holds_back(const struct mu_state *state,
+                          const struct mu_state_action *action, struct mu_errbuf *why);
+
 /* Tells whether something runs on 'node', and all of it is in maintenance or not
  * managed: when its daemon leaves, that runs on. */
 bool mu_kernel_is_left_alone(const struct mu_state *state,
@@ -47,10 +47,5 @@ bool mu_kernel_has_runs(const struct mu_state *state, uint32_t node_id);
 /* Tells whether the attribute 'attribute' of 'node' is on, such as "standby". */
 bool mu_kernel_is_said_of(const struct mu_state *state,
                           const struct mu_state_node *node, const char *attribute);
-
-/* Returns the primitive that the history id 'resource' belongs to (with or
- * without an instance number), or MU_CONFIG_NONE. */
-uint32_t mu_kernel_find_primitive(const struct mu_config *config,
-                                  const char *resource);
 
 #endif /* MU_CORE_KERNEL_H */

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "core/core_private.h"
 #include "core/fence.h"
-#include "core/kernel.h"
 #include "core/runner.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -382,7 +381,7 @@ launch(struct mu_core *core, uint64_t op_id)
         *mu_vec_add(&core->local_arena, &core->deferred) = op_id;
         return;
     }
-    primitive = mu_kernel_find_primitive(core->state.config, flight->resource);
+    primitive = mu_state_find_primitive(core->state.config, flight->resource);
     exec = exec_add(core, MU_CORE_EXEC_FLIGHT);
     exec->op_id = op_id;
     text_copy(exec->resource, sizeof(exec->resource), flight->resource);
@@ -395,6 +394,9 @@ launch(struct mu_core *core, uint64_t op_id)
     effect->type = flight->type;
     effect->timeout_ms = flight->timeout_ms;
     meta_add(core, effect, flight->meta, flight->meta_count);
+    if (flight->task == MU_TASK_NOTIFY) {
+        mu_vacancy_hear(core, flight);
+    }
     if (flight->interval_ms > 0) {
         remember(core,
                  &(struct mu_core_memory){.interval_ms = flight->interval_ms,
@@ -648,7 +650,7 @@ end_result(struct mu_core *core, const struct mu_core_exec *exec,
            const struct mu_event_op_result *event)
 {
     uint32_t primitive =
-        mu_kernel_find_primitive(core->state.config, exec->resource);
+        mu_state_find_primitive(core->state.config, exec->resource);
 
     core->ends_count--;
     if (event->end != MU_OP_END_EXITED || event->rc != 0) {
@@ -686,7 +688,7 @@ ends_begin(struct mu_core *core)
     }
     for (size_t i = 0; i < count; i++) {
         uint32_t primitive =
-            mu_kernel_find_primitive(core->state.config, resources[i]);
+            mu_state_find_primitive(core->state.config, resources[i]);
 
         if (primitive != MU_CONFIG_NONE &&
             core->state.config->resources[primitive].agent_class !=
@@ -897,7 +899,7 @@ recurring_add(struct mu_core *core, const struct mu_state_history *row)
     struct mu_core_recurring *recurring = recurring_find(
         core, row->resource, row->op_name, row->interval_ms);
     uint32_t primitive =
-        mu_kernel_find_primitive(core->state.config, row->resource);
+        mu_state_find_primitive(core->state.config, row->resource);
     struct mu_params params = {.has_origin = false};
     struct mu_digest digest;
 
@@ -1025,11 +1027,22 @@ is_of_former_role(const struct mu_core *core,
                             : task == MU_OP_TASK_PROMOTE);
 }
 
+/* Until its node has joined, what is recorded of it is an earlier daemon's. Who is to be
+ * fenced meanwhile stays so for long. */
+static bool
+has_joined(const struct mu_core *core)
+{
+    const struct mu_state_node *own = mu_state_find_node(&core->state, core->node_id);
+
+    return own &&
+           (own->state == MU_NODE_STATE_ACTIVE || own->state == MU_NODE_STATE_LEAVING);
+}
+
 static void
 recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
 {
     uint32_t primitive =
-        mu_kernel_find_primitive(core->state.config, recurring->resource);
+        mu_state_find_primitive(core->state.config, recurring->resource);
     const struct mu_core_memory *memory;
     struct mu_core_exec *exec;
     struct mu_effect_exec *effect;
@@ -1040,11 +1053,16 @@ recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
         primitive == MU_CONFIG_NONE || is_of_former_role(core, recurring)) {
         return;
     }
+    if (!has_joined(core) && !memory_find(core, recurring->resource, recurring->op_name,
+                                          recurring->interval_ms)) {
+        return; /* Told less than before, its agent might find a fault where none is. */
+    }
     exec = exec_add(core, MU_CORE_EXEC_RECURRING);
     text_copy(exec->resource, sizeof(exec->resource), recurring->resource);
     text_copy(exec->op_name, sizeof(exec->op_name), recurring->op_name);
     exec->interval_ms = recurring->interval_ms;
     recurring->exec_id = exec->exec_id;
+    recurring->is_to_choose = false;
     effect = effect_fill(core, exec, primitive);
     recurring->due = mu_instant_after(core->now, exec->again_ms);
     mu_assert(effect->timeout_ms >= 0);
@@ -1086,6 +1104,10 @@ mu_local_consider(struct mu_core *core)
     for (size_t i = 0; i < core->recurring.count; i++) {
         struct mu_core_recurring *recurring = &core->recurring.items[i];
 
+        if (mu_vacancy_is_due(core, recurring)) {
+            recurring->is_to_choose = false;
+            recurring->due = core->now;
+        }
         if (recurring->resource[0] &&
             mu_instant_is_due(recurring->due, core->now)) {
             recurring_run(core, recurring);

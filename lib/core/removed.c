@@ -255,3 +255,28 @@ mu_removed_expect(struct mu_state *state)
         expect(state, &state->removed[i]);
     }
 }
+
+bool
+mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_filter filter = {.node_id = node_id, .resource = resource};
+    const struct mu_state_history key = {
+        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *found = mu_state_find_history(state, &key);
+    struct mu_state_history last;
+    struct mu_state_history *row;
+
+    if (!found) {
+        return false;
+    }
+    last = *found;
+    (void)mu_state_forget(state, &filter);
+    row = mu_state_put_history(state, &last);
+    *row = last;
+    row->op_name = "monitor";
+    row->interval_ms = 0;
+    row->rc = 0;
+    row->status = MU_OP_STATUS_DONE;
+    row->exit_reason = "";
+    return true;
+}

@@ -42,4 +42,8 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 /* Its first view is known: what is in the list is looked for everywhere. */
 void mu_removed_expect(struct mu_state *state);
 
+/* Forgets the failures of a removed resource on a node. Nobody would look for it again:
+ * it counts as running, so that it is stopped. False when nothing is recorded of it. */
+bool mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource);
+
 #endif /* MU_CORE_REMOVED_H */

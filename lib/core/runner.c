@@ -6,6 +6,7 @@
 #include "base/panic.h"
 #include "core/fence.h"
 #include "core/kernel.h"
+#include "core/removed.h"
 #include "model/failcount.h"
 
 /* What level 1 has for cluster-delay. */
@@ -331,6 +332,27 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     outcome->node_id = action->node_id;
 }
 
+/* A plan knows nothing of a failure that has expired, and takes what was removed for
+ * gone. It may still run: its stop is tried again. */
+static void
+history_delete(struct mu_apply *apply, const struct mu_state_action *action)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_history key = {
+        .node_id = action->node_id, .resource = action->resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *last = mu_state_find_history(state, &key);
+
+    if (last && mu_evidence_is_failure(state, last) &&
+        mu_evidence_hold(state, last) == MU_HOLD_YES &&
+        mu_state_find_primitive(state->config, action->resource) == MU_CONFIG_NONE) {
+        (void)mu_removed_retry(state, action->node_id, action->resource);
+        mu_apply_touch(apply);
+        return;
+    }
+    (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = action->node_id,
+                                                           .resource = action->resource});
+}
+
 static void
 release_resource(struct mu_apply *apply, uint32_t index)
 {
@@ -352,7 +374,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
         return;
     }
     if (action->task == MU_TASK_DELETE) {
-        (void)mu_state_forget(state, &filter);
+        history_delete(apply, action);
         action_done(state, index);
         return;
     }
@@ -420,10 +442,7 @@ release_node(struct mu_apply *apply, uint32_t index)
         failcount_clear(apply, action);
     } else if (action->task == MU_TASK_LRM_DELETE ||
                action->task == MU_TASK_DELETE) {
-        const struct mu_state_filter filter = {.node_id = action->node_id,
-                                               .resource = action->resource};
-
-        (void)mu_state_forget(state, &filter);
+        history_delete(apply, action);
         (void)mu_state_end_locks(state, action->node_id, action->resource);
     } else if (action->task == MU_TASK_SHUTDOWN && node) {
         struct mu_errbuf err;

@@ -654,6 +654,31 @@ mu_state_epoch_of_few(uint64_t epoch)
 }
 
 uint32_t
+mu_state_find_primitive(const struct mu_config *config, const char *resource)
+{
+    uint32_t found;
+    const char *colon;
+    char id[MU_NAME_SIZE_MAX];
+    size_t length;
+
+    if (!config) {
+        return MU_CONFIG_NONE;
+    }
+    found = mu_config_find_resource(config, resource);
+    colon = strrchr(resource, ':');
+    if (found != MU_CONFIG_NONE || !colon) {
+        return found;
+    }
+    length = (size_t)(colon - resource);
+    if (length >= sizeof(id)) {
+        return MU_CONFIG_NONE;
+    }
+    memcpy(id, resource, length);
+    id[length] = '\0';
+    return mu_config_find_resource(config, id);
+}
+
+uint32_t
 mu_state_level(const struct mu_state *state)
 {
     uint32_t level = UINT32_MAX;

@@ -95,6 +95,7 @@ struct mu_state_history {
     const char *migrate_source; /* Empty except for migrations. */
     const char *migrate_target;
     struct mu_state_parts parts; /* From level 2 on, LAST only. */
+    bool was_promoted; /* Or may have been, before this. From level 6 on, LAST only. */
 };
 
 /* An agent's operation that has been released and has not answered. */
@@ -541,6 +542,10 @@ const struct mu_state_node *mu_state_find_node(const struct mu_state *state,
  * MU_CONFIG_NONE. */
 uint32_t mu_state_find_configured(const struct mu_state *state,
                                   const char *name);
+
+/* Returns the primitive that the history id 'resource' belongs to (with or
+ * without an instance number), or MU_CONFIG_NONE. */
+uint32_t mu_state_find_primitive(const struct mu_config *config, const char *resource);
 
 /* Returns the node called 'name', or null. */
 const struct mu_state_node *

@@ -411,6 +411,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         mu_job_table_visit_refused(archive, &state->jobs);
         visit_removed(archive, state);
     }
+    if (is_own || mu_state_level(state) >= 6) {
+        for (uint32_t i = 0; i < state->histories_count; i++) {
+            mu_archive_bool(archive, &state->histories[i].was_promoted);
+        }
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }

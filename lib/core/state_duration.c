@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/rows.h"
-#include "core/kernel.h"
 #include "core/state.h"
 
 static int
@@ -62,7 +61,7 @@ mu_state_forget_durations(struct mu_state *state)
     for (uint32_t i = 0; i < state->durations_count; i++) {
         const struct mu_state_duration *row = &state->durations[i];
 
-        if (mu_kernel_find_primitive(state->config, row->name) !=
+        if (mu_state_find_primitive(state->config, row->name) !=
                 MU_CONFIG_NONE ||
             mu_state_find_node_by_name(state, row->name)) {
             state->durations[kept++] = *row;

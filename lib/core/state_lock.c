@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#include "core/kernel.h"
 #include "core/state.h"
 
 static int
@@ -65,7 +64,7 @@ mu_state_forget_locks(struct mu_state *state)
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < state->locks_count; i++) {
-        if (mu_kernel_find_primitive(state->config,
+        if (mu_state_find_primitive(state->config,
                                      state->locks[i].resource) !=
             MU_CONFIG_NONE) {
             state->locks[kept++] = state->locks[i];

@@ -7,7 +7,6 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "core/kernel.h"
 #include "core/state.h"
 #include "model/names.h"
 
@@ -171,7 +170,7 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
 static struct mu_status_resource
 unknown_make(const struct mu_state *state, const char *id)
 {
-    uint32_t primitive = mu_kernel_find_primitive(state->config, id);
+    uint32_t primitive = mu_state_find_primitive(state->config, id);
     struct mu_status_resource row = {.id = id, .class_name = "", .type = ""};
 
     if (primitive != MU_CONFIG_NONE) {
@@ -329,14 +328,17 @@ word_cut(const char **text)
     return (struct mu_span){(const unsigned char *)word, length};
 }
 
-/* Tells whether what has got so far is news to who hears of it before or, with
- * 'is_post', afterwards. */
+/* Tells whether what has got so far is news to who hears 'notice'. A demote that fails,
+ * as that of a dead primary does, is not tried again: replicas that were not told of its
+ * end would go on following, and fail. */
 static bool
-is_news(enum mu_run run, bool is_post)
+is_news(enum mu_run run, const struct mu_status_notice *notice)
 {
-    return is_post ? run == MU_RUN_DONE
-                   : run == MU_RUN_WAITING || run == MU_RUN_HELD ||
-                         run == MU_RUN_DROPPED;
+    if (!notice->is_post) {
+        return run == MU_RUN_WAITING || run == MU_RUN_HELD || run == MU_RUN_DROPPED;
+    }
+    return run == MU_RUN_DONE ||
+           (run == MU_RUN_FAILED && strcmp(notice->task, "demote") == 0);
 }
 
 static bool
@@ -398,8 +400,7 @@ about_make(const struct mu_state *state, const struct mu_state_action *action,
 
     mu_text_buffer_init(&text, arena);
     while (instance.size > 0 && node.size > 0) {
-        if (!state || is_news(run_find(state, notice, instance, node),
-                              notice->is_post)) {
+        if (!state || is_news(run_find(state, notice, instance, node), notice)) {
             mu_text_buffer_add(&text, "%s%.*s@%.*s", text.data ? " " : "",
                                (int)instance.size, instance.data,
                                (int)node.size, node.data);

@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "base/vec.h"
 #include "core/fence.h"
+#include "core/kernel.h"
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -743,6 +744,35 @@ add_vacant(struct report *report)
     }
 }
 
+/* What every plan wants, and the kernel refuses. While operations are in flight, that
+ * is the usual wait for them. */
+static void
+add_held(struct report *report)
+{
+    const struct mu_state *state = report->sight->state;
+
+    for (uint32_t i = 0; state->flights_count == 0 && i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+        struct mu_errbuf why;
+
+        if ((action->task != MU_TASK_START && action->task != MU_TASK_PROMOTE) ||
+            !mu_kernel_holds_back(state, action, &why)) {
+            continue;
+        }
+        add(report,
+            &(struct problem){
+                .severity = ERROR,
+                .what = action->resource,
+                .node = mu_show_node(state, action->node_id),
+                .text = mu_text_make(report->arena, "%s is held back: %s",
+                                     mu_plan_task_name(action->task), why.text),
+                .next = "waits for proof that it is safe: that node reports, or is fenced; "
+                        "after a failure there, end the service by hand and clean up",
+                .clear = mu_text_make(report->arena, "muster resource cleanup %s",
+                                      action->resource)});
+    }
+}
+
 static void
 add_warnings(struct report *report)
 {
@@ -804,6 +834,7 @@ mu_show_problems(const struct mu_sight *sight,
         add_failures(&report);
         add_unplaced(&report);
         add_vacant(&report);
+        add_held(&report);
         add_warnings(&report);
         add_outlook(&report);
     }

@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Does the simulator find what it is there for?
+
+Takes one rule at a time out of the code, and runs seed after seed until one shows
+the harm that the rule prevents. Run it with "make check-mutants". Without a compiler
+it only looks whether each rule still stands where it is expected.
+"""
+
+import argparse
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+SOURCE = Path(__file__).resolve().parents[2]
+BATCH = 50
+STEP_S = 900
+
+
+class Edit(NamedTuple):
+    path: str
+    old: str
+    new: str
+
+
+class Mutant(NamedTuple):
+    name: str
+    harm: str  # What the simulator must say, as a regular expression.
+    edits: list[Edit]
+    first_seed: int = 1
+
+
+MIXED_SEED = 10000001
+KEEP_STRAYS = Edit("lib/core/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
+BEGIN_ALONE = [
+    Edit("lib/core/view.c", "if (view.members_count > 0) {", "if (false) {"),
+    Edit("lib/core/view.c", "OBJECTION_MS = 1000", "OBJECTION_MS = 0"),
+    Edit("lib/core/gather.c", "(core) || !is_newest_here(core)", "(core)")]
+# A run ends at its first fault: to see what comes of that, its check goes, too.
+MUTANTS = [
+    Mutant("promoted-twice", "S1: .* is promoted on", [
+        Edit("lib/core/kernel.c",
+             "node->id != action->node_id && is_unseen(state, node, primitive)", "false")]),
+    Mutant("refused-in-force", "every client that asked for it was refused", [KEEP_STRAYS]),
+    Mutant("acknowledged-lost", "S3: .* was acknowledged", [
+        KEEP_STRAYS, Edit("cts/sim/check_changes.c", "if (wrong) {", "if (false) {")]),
+    Mutant("living-state-discarded", "starts the cluster from its disk", BEGIN_ALONE),
+    Mutant("two-coordinators", "have both coordinated", [
+        *BEGIN_ALONE,
+        Edit("lib/core/view.c", "!is_expected && !is_of_others(core, &view)", "!is_expected"),
+        Edit("cts/sim/check_rings.c", "cold->victim != 0", "false")], MIXED_SEED),
+    Mutant("notified-for-ever", "L1: |I6: ", [
+        Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
+    Mutant("monitor-told-less", "tells it something else", [
+        Edit("lib/core/local.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
+    Mutant("stopped-while-fencing", "L2: ", [
+        Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
+]
+
+
+def sources_of(mutant: Mutant) -> dict[str, str]:
+    """The files that differ, by their paths."""
+    texts: dict[str, str] = {}
+    for edit in mutant.edits:
+        text = texts.get(edit.path) or (SOURCE / edit.path).read_text(encoding="utf-8")
+        if text.count(edit.old) != 1:
+            sys.exit(f"{mutant.name}: {edit.path} has {edit.old!r} {text.count(edit.old)}"
+                     f" times, not once; say in {__file__} where the rule stands now")
+        texts[edit.path] = text.replace(edit.old, edit.new)
+    return texts
+
+
+def build(mutant: Mutant, compiler: str, parts: str, folder: Path) -> Path:
+    """What is named before an archive is linked instead of its member."""
+    files = []
+    for path, text in sources_of(mutant).items():
+        files.append(folder / path.replace("/", "_"))
+        files[-1].write_text(text, encoding="utf-8")
+    program = folder / "sim"
+    subprocess.run([*shlex.split(compiler), "-w", "-o", str(program), *map(str, files),
+                    *shlex.split(parts)], check=True, timeout=STEP_S)
+    return program
+
+
+def first_harm(program: Path, mutant: Mutant, seeds_max: int) -> str | None:
+    for first in range(mutant.first_seed, mutant.first_seed + seeds_max, BATCH):
+        done = subprocess.run([program, "--brief", "--seeds", f"{first}-{first + BATCH - 1}"],
+                              capture_output=True, text=True, check=False, timeout=STEP_S)
+        found = re.search(rf"^\d+: .*({mutant.harm}).*", done.stdout, re.M)
+        if found:
+            return found[0]
+    return None
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--compiler", help="the command, with its options")
+    parser.add_argument("--parts", default="", help="what the simulator is linked of")
+    parser.add_argument("--seeds-max", type=int, default=5000)
+    parser.add_argument("names", nargs="*", help="only these")
+    options = parser.parse_args()
+    known = {mutant.name: mutant for mutant in MUTANTS}
+    if not set(options.names) <= set(known):
+        parser.error("the names are " + ", ".join(known))
+    chosen = [known[name] for name in options.names or known]
+    failed = 0
+    for mutant in chosen:
+        if not options.compiler:
+            sources_of(mutant)
+            continue
+        with tempfile.TemporaryDirectory(prefix="muster-mutant.") as folder:
+            program = build(mutant, options.compiler, options.parts, Path(folder))
+            harm = first_harm(program, mutant, options.seeds_max)
+        failed += harm is None
+        print(f"{mutant.name:24}{harm or f'not found in {options.seeds_max} seeds'}", flush=True)
+    print(f"{len(chosen) - failed} passed, {failed} failed")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "core/evidence.h"
+
+#include <string.h>
+
+#include "model/names.h"
+#include "model/params.h"
+#include "model/status_edit.h"
+
+static const size_t PARAMS_SIZE_MAX = (size_t)1 << 30;
+
+static bool
+is_op(const struct mu_state_history *row, const char *op_name)
+{
+    return strcmp(row->op_name, op_name) == 0;
+}
+
+/* The operator has said that this failure is to count as a success. */
+static bool
+is_ignored(const struct mu_state *state, const struct mu_state_history *row)
+{
+    struct mu_params_context context = {
+        .config = state->config,
+        .resource = mu_state_find_primitive(state->config, row->resource),
+        .now_ms = state->wall_ms};
+    struct mu_params params;
+    struct mu_arena arena;
+
+    if (context.resource == MU_CONFIG_NONE || mu_state_level(state) < 6 ||
+        row->status == MU_OP_STATUS_NOT_INSTALLED) {
+        return false;
+    }
+    mu_arena_init(&arena, PARAMS_SIZE_MAX);
+    context.node = mu_state_node_status(state, row->node_id, &arena);
+    mu_params_resolve_values(&arena, &context, row->op_name, 0, &params);
+    mu_arena_done(&arena);
+    return params.on_fail == MU_ON_FAIL_IGNORE;
+}
+
+static bool
+has_succeeded(const struct mu_state_history *row)
+{
+    return row->status != MU_OP_STATUS_PENDING && row->rc == MU_RC_OK;
+}
+
+/* An agent that is missing, or refuses its parameters, runs nothing. No plan stops it
+ * there: a doubt would last for ever. */
+static bool
+has_found_nothing(const struct mu_state *state, const struct mu_state_history *probe)
+{
+    return probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED ||
+           (probe->rc == MU_RC_INVALID_PARAM && mu_state_level(state) >= 6);
+}
+
+/* When in doubt it runs: a failed start may have left something behind. */
+enum mu_hold
+mu_evidence_hold(const struct mu_state *state, const struct mu_state_history *row)
+{
+    if (row->status == MU_OP_STATUS_PENDING) {
+        return is_op(row, "monitor") ? MU_HOLD_UNKNOWN : MU_HOLD_YES;
+    }
+    if (is_op(row, "stop")) {
+        return has_succeeded(row) || (!row->was_promoted && is_ignored(state, row))
+                   ? MU_HOLD_NO
+                   : MU_HOLD_YES;
+    }
+    return row->status == MU_OP_STATUS_NOT_INSTALLED ||
+                   (is_op(row, "monitor") && has_found_nothing(state, row))
+               ? MU_HOLD_NO
+               : MU_HOLD_YES;
+}
+
+static bool
+says_promoted(const struct mu_state_history *row)
+{
+    return row->rc == MU_RC_PROMOTED || row->rc == MU_RC_FAILED_PROMOTED ||
+           row->rc == MU_RC_DEGRADED_PROMOTED;
+}
+
+static bool
+says_unpromoted(const struct mu_state_history *row)
+{
+    return row->status == MU_OP_STATUS_DONE &&
+           (row->rc == MU_RC_OK || row->rc == MU_RC_DEGRADED ||
+            row->rc == MU_RC_NOT_RUNNING);
+}
+
+/* Returns the newest run of a monitor since 'last' that has told the role, or null. The
+ * other rows of a resource follow its last. */
+static const struct mu_state_history *
+later_look(const struct mu_state *state, const struct mu_state_history *last)
+{
+    const struct mu_state_history *end = state->histories + state->histories_count;
+    const struct mu_state_history *newest = last;
+
+    for (const struct mu_state_history *row = last + 1;
+         row < end && row->node_id == last->node_id &&
+         strcmp(row->resource, last->resource) == 0;
+         row++) {
+        if (row->interval_ms > 0 && row->call_id > newest->call_id &&
+            (says_promoted(row) || says_unpromoted(row))) {
+            newest = row;
+        }
+    }
+    return newest == last ? NULL : newest;
+}
+
+bool
+mu_evidence_may_be_promoted(const struct mu_state *state,
+                            const struct mu_state_history *row)
+{
+    const struct mu_state_history *look;
+
+    if (mu_state_level(state) < 6) {
+        return is_op(row, "promote") ||
+               (is_op(row, "demote") && !has_succeeded(row)) ||
+               (is_op(row, "monitor") && says_promoted(row));
+    }
+    look = later_look(state, row);
+    if (is_op(row, "promote") || (is_op(row, "monitor") && says_promoted(row))) {
+        return true; /* Whatever a monitor says: each plan demotes it first. */
+    }
+    if (look) {
+        return says_promoted(look);
+    }
+    if (is_op(row, "demote")) {
+        return !says_unpromoted(row);
+    }
+    return (is_op(row, "monitor") ? !says_unpromoted(row) : row->was_promoted) &&
+           mu_evidence_hold(state, row) != MU_HOLD_NO;
+}
+
+bool
+mu_evidence_is_failure(const struct mu_state *state, const struct mu_state_history *row)
+{
+    const struct mu_status_op op = {.task = mu_names_op_task(row->op_name),
+                                    .rc = row->rc,
+                                    .expected_rc = row->expected_rc,
+                                    .status = row->status};
+
+    return row->slot == MU_SLOT_FAILURE ||
+           (row->slot == MU_SLOT_LAST && row->status != MU_OP_STATUS_PENDING &&
+            mu_status_mark(&op).is_failure && mu_state_level(state) >= 6);
+}
+
+static bool
+is_promotable(const struct mu_state *state, const char *resource)
+{
+    uint32_t primitive = mu_state_find_primitive(state->config, resource);
+
+    return primitive != MU_CONFIG_NONE &&
+           mu_params_is_promotable(state->config, primitive, state->wall_ms);
+}
+
+struct mu_state_history *
+mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
+{
+    bool was_promoted = false;
+    struct mu_state_history *row;
+
+    if (key->slot == MU_SLOT_LAST && mu_state_level(state) >= 6) {
+        const struct mu_state_history *before = mu_state_find_history(state, key);
+
+        was_promoted = before && mu_evidence_may_be_promoted(state, before) &&
+                       is_promotable(state, key->resource);
+    }
+    row = mu_state_put_history(state, key);
+    row->was_promoted = was_promoted;
+    return row;
+}

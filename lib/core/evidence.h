@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_CORE_EVIDENCE_H
+#define MU_CORE_EVIDENCE_H
+
+/* Evidence: what does the newest operation of a resource on a node prove?
+ *
+ * Rows here are those of MU_SLOT_LAST. Whether their node is there, and what is in
+ * flight, is the kernel's to ask.
+ *
+ * Invariant: an operation that failed, or whose end nobody saw, ends no doubt. The one
+ * exception is a stop with on-fail=ignore of what was not promoted. */
+
+#include "core/state.h"
+
+enum mu_hold {
+    MU_HOLD_NO,      /* Known not to run there. */
+    MU_HOLD_YES,     /* Runs there, or may. */
+    MU_HOLD_UNKNOWN, /* Nobody has looked yet. */
+};
+
+/* Tells whether the resource runs. */
+enum mu_hold mu_evidence_hold(const struct mu_state *state,
+                              const struct mu_state_history *row);
+
+/* Tells whether it is promoted, or may be. */
+bool mu_evidence_may_be_promoted(const struct mu_state *state,
+                                 const struct mu_state_history *row);
+
+/* Tells whether a row of any slot records a failure. One that has expired stays on record
+ * as the newest operation, and may still block its resource. */
+bool mu_evidence_is_failure(const struct mu_state *state,
+                            const struct mu_state_history *row);
+
+/* As mu_state_put_history(), for a row of any slot: it keeps what was known of the role
+ * before, for operations that say nothing of that. */
+struct mu_state_history *mu_evidence_put(struct mu_state *state,
+                                         const struct mu_state_history *key);
+
+#endif /* MU_CORE_EVIDENCE_H */
