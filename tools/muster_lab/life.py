@@ -32,7 +32,8 @@ def up(arguments):
         start_keeper(options, places)
         if not arguments.no_wait:
             wait_quorate(arguments.name, options["count"])
-            if options["daemon"]:
+            # The peer would never answer muster.
+            if options["daemon"] and os.path.basename(arguments.musterd or "") != "pacemakerd":
                 wait_answered(arguments.name, options["count"])
     except BaseException:
         # What went wrong first is what people have to hear.
