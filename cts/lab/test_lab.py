@@ -5,6 +5,7 @@
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -14,7 +15,7 @@ import unittest
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import (  # noqa: E402
-    Lab, LabError, LabTest, PROGRAM, client, kernel, place, run_tests)
+    DEADLINE_S, Lab, LabError, LabTest, PROGRAM, client, kernel, place, run_tests)
 
 AGENTS = "/usr/lib/ocf/resource.d/heartbeat"
 ADDRESS = "10.77.0.100"
@@ -116,6 +117,20 @@ except ConnectionRefusedError:
         boot_id = lab.node("node3")["boot_id"]
         self.assertNotEqual(boot_id, before)
         self.assertEqual(seen, [boot_id, boot_id, "kept", "kept"])
+        self.wait_members(lab.nodes, lab.nodes)
+
+    def test_a_boot_outlasts_a_reset_that_comes_between(self):
+        """A cluster fences what it has missed, whether that boots by now or not."""
+        lab = self.lab
+        lab.cut("node3")
+        with socket.socket(socket.AF_UNIX) as switch, socket.socket(socket.AF_UNIX) as keeper:
+            switch.connect(f"{lab.places.power}/socket")
+            keeper.connect(lab.places.control)
+            keeper.settimeout(DEADLINE_S)
+            lab.node("node3")  # Both are accepted.
+            keeper.sendall(b'{"op": "boot", "node": "node3"}\n')
+            switch.sendall(b'{"action": "reboot", "plug": "node3"}\n')
+            self.assertIn(b'"ok": true', keeper.recv(65536))
         self.wait_members(lab.nodes, lab.nodes)
 
     def test_isolation_is_silent_and_seen_on_both_sides(self):

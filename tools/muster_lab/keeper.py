@@ -244,6 +244,8 @@ class Keeper:
         def answer():
             if node.is_ready:
                 reply(ok=True, node=self.describe(node))
+            elif node.is_to_boot and node.has_mains:  # A fencing came between.
+                node.ready_waiters.append(answer)
             else:
                 reply(ok=False, error=f"{node.name} did not boot; see"
                       f" {self.places.keeper_log}")

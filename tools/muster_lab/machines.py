@@ -31,6 +31,7 @@ class Node:
         self.ready_waiters = []    # called when it is, or it is off again
         self.off_waiters = []      # called when its last process is gone
         self.switched_count = 0    # a later switch overrides a planned boot
+        self.is_to_boot = False    # one is planned
 
 
 class Machines:
@@ -141,16 +142,27 @@ class Machines:
         if is_ready and node.pid:
             node.is_ready = True
             self.journal.log("ready", node=node.name)
+        self.tell_ready(node)
+
+    @staticmethod
+    def tell_ready(node):
         waiters, node.ready_waiters = node.ready_waiters, []
         for then in waiters:
             then()
 
     def boot_later(self, node):
         switched_count = node.switched_count
+        node.is_to_boot = True
 
         def boot_if_powered():
             if node.has_mains and node.switched_count == switched_count:
+                if node.off_waiters:  # Its processes have outlived the delay.
+                    node.off_waiters.append(boot_if_powered)
+                    return
+                node.is_to_boot = False
                 self.boot(node)
+            elif not node.pid:
+                self.tell_ready(node)
         self.loop.after(self.options["boot_delay_ms"], boot_if_powered)
 
     # -- off
@@ -158,6 +170,7 @@ class Machines:
     def power_off(self, node, then, cause):
         """Cut the power; 'then' runs when the last process is gone."""
         node.switched_count += 1
+        node.is_to_boot = False
         if not node.pid:
             then()
             return
