@@ -86,6 +86,11 @@ mu_ring_view_ring(struct mu_ring_view *view, struct cpg_ring_id ring,
                   const uint32_t *nodes, uint32_t nodes_count,
                   struct mu_event_ring *ret_ring)
 {
+    /* Totem counts on by this with each attempt at a ring. */
+    enum { SEQ_STEP = 4 };
+    bool is_contested = view->has_ring && nodes_count < view->ring_nodes_count &&
+                        ring.seq > view->ring.seq + SEQ_STEP;
+
     if (view->has_ring && view->ring.node == ring.nodeid &&
         view->ring.seq == ring.seq) {
         return false;
@@ -98,6 +103,7 @@ mu_ring_view_ring(struct mu_ring_view *view, struct cpg_ring_id ring,
     }
     *ret_ring = (struct mu_event_ring){
         .ring = view->ring,
+        .is_contested = is_contested,
         .ring_nodes = view->ring_nodes,
         .ring_nodes_count = view->ring_nodes_count,
         .members = view->members,

@@ -28,6 +28,7 @@
  *   refresh RESOURCE NODE  what happened to one resource on one node
  *   split NODE...          these no longer hear the others
  *   heal                   all links work
+ *   contest                from now on nodes do not agree on a ring at once
  *   die RESOURCE NODE      it dies by itself
  *   elapse SECONDS         shows what happens
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
@@ -550,6 +551,8 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "split", 2) ||
                is_command(words, count, "heal", 1)) {
         set_links(script, words, count);
+    } else if (is_command(words, count, "contest", 1)) {
+        script->sim->ring.options.is_contested = true;
     } else if (is_command(words, count, "die", 3)) {
         mu_sim_agent_die(sim, node_of(script, words[2]),
                          mu_sim_agent_resource(sim, words[1]));

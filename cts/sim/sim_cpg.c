@@ -106,6 +106,7 @@ tell_ring(struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
     }
     mu_sim_members_sort(&corosync->told);
     event.ring.ring = totem->id;
+    event.ring.is_contested = sim->ring.options.is_contested;
     event.ring.ring_nodes = nodes;
     event.ring.ring_nodes_count = count;
     event.ring.members =

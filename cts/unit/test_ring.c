@@ -177,6 +177,24 @@ START_TEST(queue_has_an_end)
 }
 END_TEST
 
+START_TEST(a_loss_that_took_several_attempts_is_contested)
+{
+    static const uint32_t nodes[] = {1, 2, 3};
+    static const struct {
+        uint64_t seq;
+        uint32_t nodes_count;
+        bool is_contested;
+    } rings[] = {{9, 3, false}, {13, 2, false}, {41, 3, false}, {49, 2, true}};
+    struct mu_event_ring ring;
+
+    for (size_t i = 0; i < sizeof(rings) / sizeof(rings[0]); i++) {
+        ck_assert(mu_ring_view_ring(&view, (struct cpg_ring_id){1, rings[i].seq}, nodes,
+                                    rings[i].nodes_count, &ring));
+        ck_assert(ring.is_contested == rings[i].is_contested);
+    }
+}
+END_TEST
+
 int
 main(void)
 {
@@ -190,6 +208,7 @@ main(void)
     tcase_add_test(tcase, reconfiguration_is_told_at_its_end);
     tcase_add_test(tcase, process_that_dies_is_told_with_its_reason);
     tcase_add_test(tcase, rings_differ_by_either_half_of_their_id);
+    tcase_add_test(tcase, a_loss_that_took_several_attempts_is_contested);
     tcase_add_test(tcase, higher_lanes_overtake_and_keep_their_order);
     tcase_add_test(tcase, messages_for_another_ring_are_dropped);
     tcase_add_test(tcase, queue_has_an_end);

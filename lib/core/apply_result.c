@@ -209,6 +209,11 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_fence_result(apply, body);
         return;
     }
+    if (body->rc == MU_RESULT_NOT_BEGUN && mu_state_level(state) >= 6) {
+        mu_state_remove_flight(state, body->op_id);
+        mu_apply_touch(apply);
+        return;
+    }
     flight = *found;
     op = op_make(&flight, body);
     mark = mu_status_mark(&op);

@@ -17,6 +17,9 @@
  * muster-protocol(7), FEATURE LEVELS. */
 enum { MU_FEATURE_LEVEL = 6 };
 
+/* In place of an exit code, from level 6 on: its node gives an operation back. */
+enum { MU_RESULT_NOT_BEGUN = -1000 };
+
 /* From this level on a CONFIG may hold a difference. */
 enum { MU_BODY_DIFFERENCE_LEVEL = 4 };
 

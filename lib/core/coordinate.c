@@ -136,10 +136,14 @@ is_waiting_for_nodes(const struct mu_state *state)
     return false;
 }
 
-/* Whether several nodes have just been lost, and are not being fenced yet. */
+/* Whether nodes have just been lost that may be well, and are not being fenced yet:
+ * several at once, or one about which the others did not agree. */
 static bool
-is_torn(const struct mu_state *state)
+is_torn(const struct mu_core *core)
 {
+    const struct mu_state *state = &core->state;
+    bool is_contested = core->ring_contested.ms != 0 &&
+                        core->ring_begun.ms - core->ring_contested.ms < TORN_MS;
     uint32_t lost = 0;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -148,10 +152,10 @@ is_torn(const struct mu_state *state)
         lost += node->state == MU_NODE_STATE_UNCLEAN && state->wall_ms >= node->since_ms &&
                 state->wall_ms - node->since_ms < TORN_MS;
     }
-    for (uint32_t i = 0; lost > 1 && i < state->fences_count; i++) {
+    for (uint32_t i = 0; lost > 0 && i < state->fences_count; i++) {
         lost -= state->fences[i].state == MU_FENCE_RUNNING;
     }
-    return lost > 1;
+    return lost > (is_contested ? 0 : 1);
 }
 
 /* A node that boots, or whose link comes and goes, reaches some of the others first
@@ -163,7 +167,7 @@ merge_awaited(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_config_options *options = &state->config->options;
-    bool is_harmful = state->is_quorate ? is_torn(state)
+    bool is_harmful = state->is_quorate ? is_torn(core)
                                         : options->quorum_policy != MU_QUORUM_IGNORE &&
                                               options->quorum_policy != MU_QUORUM_FREEZE;
 

@@ -235,6 +235,7 @@ struct mu_core {
     bool has_ring;
     struct mu_ring_id ring;
     struct mu_instant ring_begun;
+    struct mu_instant ring_contested; /* When the newest such began; or 0. */
     uint32_t ring_nodes[MU_NODES_COUNT_MAX];
     uint32_t ring_nodes_count;
     struct mu_group_member members[MU_NODES_COUNT_MAX];

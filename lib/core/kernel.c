@@ -509,6 +509,23 @@ mu_kernel_may_release(const struct mu_state *state,
     return action->task != MU_TASK_START || start_is_safe(state, action, err);
 }
 
+bool
+mu_kernel_may_begin(const struct mu_state *state, const struct mu_state_flight *flight)
+{
+    const struct mu_state_action action = {.resource = flight->resource,
+                                           .class_name = flight->class_name,
+                                           .node_id = flight->node_id};
+    struct mu_errbuf err;
+
+    if (!state->config || state->config->options.fencing_enabled ||
+        mu_state_level(state) < 6) {
+        return true;
+    }
+    return flight->task == MU_TASK_PROMOTE
+               ? promote_is_safe(state, &action, &err)
+               : flight->task != MU_TASK_START || start_is_safe(state, &action, &err);
+}
+
 static bool
 is_maintenance_mode(const struct mu_state *state)
 {

@@ -24,6 +24,11 @@ bool mu_kernel_may_release(const struct mu_state *state,
                            const struct mu_state_action *action,
                            struct mu_errbuf *err);
 
+/* Returns whether what was released may still begin. Without fencing, a node that was
+ * taken for dead then may be back by now, with all that it runs. */
+bool mu_kernel_may_begin(const struct mu_state *state,
+                         const struct mu_state_flight *flight);
+
 /* Returns whether 'node' may leave as one that runs nothing: no operation is in
  * flight there, it holds no resource that is managed, and there is none for
  * which nobody has looked. If not, 'err' says why. */

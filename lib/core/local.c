@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "core/core_private.h"
 #include "core/fence.h"
+#include "core/kernel.h"
 #include "core/runner.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -366,6 +367,16 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
 }
 
 static void
+result_owe(struct mu_core *core, struct mu_body_result *result)
+{
+    struct mu_core_owed *owed =
+        mu_transfer_owe(core, MU_MSG_RESULT, MU_LANE_RESULT,
+                        mu_body_encode(&core->scratch, mu_body_result, result));
+
+    owed->op_id = result->op_id;
+}
+
+static void
 launch(struct mu_core *core, uint64_t op_id)
 {
     const struct mu_state_flight *flight =
@@ -379,6 +390,12 @@ launch(struct mu_core *core, uint64_t op_id)
     }
     if (!is_lease_fresh(core) || !way_clear(core, flight)) {
         *mu_vec_add(&core->local_arena, &core->deferred) = op_id;
+        return;
+    }
+    if (!mu_kernel_may_begin(&core->state, flight)) {
+        result_owe(core, &(struct mu_body_result){.op_id = op_id,
+                                                  .end = MU_OP_END_CANCELLED,
+                                                  .rc = MU_RESULT_NOT_BEGUN});
         return;
     }
     primitive = mu_state_find_primitive(core->state.config, flight->resource);
@@ -490,11 +507,8 @@ flight_result(struct mu_core *core, const struct mu_core_exec *exec,
         .parts = parts_make(core, exec, event),
         .has_moved = is_look_after_move(core, exec),
     };
-    struct mu_core_owed *owed = mu_transfer_owe(
-        core, MU_MSG_RESULT, MU_LANE_RESULT,
-        mu_body_encode(&core->scratch, mu_body_result, &result));
 
-    owed->op_id = exec->op_id;
+    result_owe(core, &result);
 }
 
 void

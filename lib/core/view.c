@@ -70,6 +70,9 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     core->behind_sequence = 0; /* Our word may be lost with the old ring. */
     core->ring = event->ring;
     core->ring_begun = core->now;
+    if (event->is_contested) {
+        core->ring_contested = core->now;
+    }
     for (uint32_t i = 0; i < event->ring_nodes_count; i++) {
         core->ring_nodes[i] = event->ring_nodes[i];
     }
