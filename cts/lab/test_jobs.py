@@ -74,7 +74,7 @@ class BadInput(JobTest):
         self.assertIn("there is no such command", self.good("job", "output", command))
         self.refused("no such user", "job", "submit", "--user", "nobodyatall", "--", "true")
         # One that only this node knows must not run elsewhere as somebody else.
-        self.lab.run("node1", "useradd", "-u", "4711", "ann")
+        self.lab.run("node1", "useradd", "--home-dir", "/tmp", "-u", "4711", "ann")
         alone = self.submit("--user", "ann", "--node", "node2", "--", "true")
         self.assertEqual(self.tool("job", "wait", alone).returncode, 125)
         self.assertIn("user ann is not known on node2", self.good("job", "show", alone))
