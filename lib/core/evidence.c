@@ -111,15 +111,13 @@ mu_evidence_may_be_promoted(const struct mu_state *state,
 {
     const struct mu_state_history *look;
 
-    if (mu_state_level(state) < 6) {
-        return is_op(row, "promote") ||
-               (is_op(row, "demote") && !has_succeeded(row)) ||
-               (is_op(row, "monitor") && says_promoted(row));
-    }
-    look = later_look(state, row);
     if (is_op(row, "promote") || (is_op(row, "monitor") && says_promoted(row))) {
         return true; /* Whatever a monitor says: each plan demotes it first. */
     }
+    if (mu_state_level(state) < 6) {
+        return is_op(row, "demote") && !has_succeeded(row);
+    }
+    look = later_look(state, row);
     if (look) {
         return says_promoted(look);
     }

@@ -7,8 +7,9 @@
  * Rows here are those of MU_SLOT_LAST. Whether their node is there, and what is in
  * flight, is the kernel's to ask.
  *
- * Invariant: an operation that failed, or whose end nobody saw, ends no doubt. The one
- * exception is a stop with on-fail=ignore of what was not promoted. */
+ * Invariant: an operation that failed, or whose end nobody saw, ends no doubt, unless its
+ * result says that nothing runs there, or it is a stop with on-fail=ignore of what was not
+ * promoted. */
 
 #include "core/state.h"
 

@@ -12,12 +12,9 @@
 static bool
 says(const struct mu_state_flight *notify, const char *name, const char *value)
 {
-    for (uint32_t i = 0; i < notify->meta_count; i++) {
-        if (strcmp(notify->meta[i].name, name) == 0) {
-            return strcmp(notify->meta[i].value, value) == 0;
-        }
-    }
-    return false;
+    const char *said = mu_pair_find(notify->meta, notify->meta_count, name);
+
+    return said && strcmp(said, value) == 0;
 }
 
 /* Of several monitors one is enough: each more would hold up the promotion. */

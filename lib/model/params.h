@@ -82,7 +82,7 @@ const char *mu_params_meta(const struct mu_params_context *context,
 
 /* Tells whether copies of the resource at 'index' may be promoted. */
 bool mu_params_is_promotable(const struct mu_config *config, uint32_t index,
-                           int64_t now_ms);
+                             int64_t now_ms);
 
 /* Returns an attribute of 'context->node': built-in (#uname, #id, #kind,
  * #is_dc, #cluster-name, #site-name), transient, or configured; or null. */
