@@ -794,11 +794,14 @@ START_TEST(verify_says_what_an_ignored_stop_or_demote_means)
 {
     static const char *const expected[] = {
         "\"mail\": stop has on-fail=ignore: it is started elsewhere",
+        "\"news\": stop has on-fail=ignore: it is started elsewhere",
         "\"base\": demote has on-fail=ignore: no other copy is promoted"};
     struct mu_verify_options options = {0};
 
     ck_assert_int_eq(apply(MU_CRM_TYPED,
                            "primitive mail ocf:heartbeat:Dummy op stop on-fail=ignore\n"
+                           "primitive news ocf:heartbeat:Dummy\n"
+                           "op_defaults on-fail=ignore\n"
                            "primitive base ocf:heartbeat:Dummy op demote on-fail=ignore\n"
                            "clone bases base meta promotable=true"),
                      0);

@@ -48,29 +48,34 @@ param_of(const struct mu_params_context *context, const char *name,
     return NULL;
 }
 
+static void
+ignored_warn(const struct mu_params_context *context, const char *op_name,
+             const char *consequence, struct mu_report *report)
+{
+    const char *id = context->config->resources[context->resource].id;
+    struct mu_params params;
+
+    mu_params_resolve_values(report->arena, context, op_name, 0, &params);
+    if (params.on_fail == MU_ON_FAIL_IGNORE) {
+        mu_report_warning(
+            report, NULL, id,
+            "\"%.80s\": %s has on-fail=ignore: %s; on-fail=fence recovers it safely", id,
+            op_name, consequence);
+    }
+}
+
 /* What on-fail=ignore costs where a service is to end, and where it does not hold. */
 static void
 ignored_check(const struct mu_params_context *context, struct mu_report *report)
 {
-    const struct mu_config_resource *resource =
-        &context->config->resources[context->resource];
-    const struct mu_rule_input input = {.now_ms = context->now_ms};
+    static const char held[] = "no other copy is promoted while this one may still be";
 
-    for (uint32_t i = 0; i < resource->ops_count; i++) {
-        const struct mu_config_op *op = &resource->ops[i];
-        const char *value = mu_config_lookup(&op->meta, "on-fail", &input, NULL);
-
-        if (!value || strcmp(value, "ignore") != 0 ||
-            !mu_names_is_among(op->name, "stop demote")) {
-            continue;
-        }
-        mu_report_warning(
-            report, NULL, resource->id,
-            "\"%.80s\": %s has on-fail=ignore: %s; on-fail=fence recovers it safely",
-            resource->id, op->name,
-            mu_params_is_promotable(context->config, context->resource, context->now_ms)
-                ? "no other copy is promoted while this one may still be"
-                : "it is started elsewhere while it may still run");
+    if (mu_params_is_promotable(context->config, context->resource, context->now_ms)) {
+        ignored_warn(context, "demote", held, report);
+        ignored_warn(context, "stop", held, report);
+    } else {
+        ignored_warn(context, "stop", "it is started elsewhere while it may still run",
+                     report);
     }
 }
 
@@ -83,7 +88,9 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
         const struct mu_params_context context = {
             .config = config, .resource = i, .now_ms = now_ms};
 
-        ignored_check(&context, report);
+        if (resource->kind == MU_RESOURCE_PRIMITIVE) {
+            ignored_check(&context, report);
+        }
         for (size_t k = 0; k < sizeof(rows) / sizeof(rows[0]); k++) {
             const char *value;
             const char *end;

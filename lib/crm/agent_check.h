@@ -2,8 +2,8 @@
 #ifndef MU_CRM_AGENT_CHECK_H
 #define MU_CRM_AGENT_CHECK_H
 
-/* Agent check: which settings does an agent accept that cost data or writes at a
- * failover?
+/* Agent check: which settings of an agent, or of its operations, cost data or writes at
+ * a failover?
  *
  * What meta-data cannot say of an agent is in one table here. */
 
