@@ -41,9 +41,11 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 
 /* What 'make check' runs: under sanitizers everything takes much longer. */
 #ifdef __SANITIZE_ADDRESS__
-static const char *const default_seeds[] = {"1-200", "1000000001-1000000020"};
+static const char *const default_seeds[] = {"1-200", "10000001-10000020",
+                                            "1000000001-1000000020"};
 #else
-static const char *const default_seeds[] = {"1-1000", "1000000001-1000000100"};
+static const char *const default_seeds[] = {"1-1000", "10000001-10000100",
+                                            "1000000001-1000000100"};
 #endif
 
 static struct board *board;
@@ -99,25 +101,44 @@ add_file(const char *path)
     fclose(file);
 }
 
-/* Of the seeds named so far only those stay that play the scene with that number. */
+/* Only those seeds stay that play the scene with that number. */
 static void
 keep_scene(const char *number)
 {
+    char *end;
+    unsigned long scene = strtoul(number, &end, 10);
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < seeds_count; i++) {
         struct mu_sim_options options;
 
         mu_sim_draw_options(seeds[i], &options);
-        if (options.scene == strtoul(number, NULL, 10)) {
+        if (options.scene == scene) {
             seeds[kept++] = seeds[i];
         }
     }
-    if (kept == 0) {
-        fprintf(stderr, "sim: no seed before --scene plays scene %s; name more\n", number);
+    if (kept == 0 || end == number || *end) {
+        fprintf(stderr, "sim: none of these seeds plays scene '%s'; name more seeds, or a "
+                        "number up to %" PRIu32 "\n",
+                number, mu_sim_scenes_count());
         exit(2);
     }
     seeds_count = kept;
+}
+
+/* Once all options are read; 'scene' may be null. */
+static void
+choose_seeds(const char *scene)
+{
+    if (seeds_count == 0) {
+        add_file(MU_SIM_SOURCE "/cts/sim/seeds.txt");
+        for (size_t i = 0; i < sizeof(default_seeds) / sizeof(default_seeds[0]); i++) {
+            add_range(default_seeds[i]);
+        }
+    }
+    if (scene) {
+        keep_scene(scene);
+    }
 }
 
 static struct mu_sim *
@@ -421,6 +442,7 @@ main(int argc, char **argv)
     };
     unsigned jobs = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
     uint32_t skipped = 0;
+    const char *scene = NULL;
     bool has_story = false;
     bool has_detail = false;
     bool is_brief = false;
@@ -441,7 +463,7 @@ main(int argc, char **argv)
             add_file(optarg);
             break;
         case 'c':
-            keep_scene(optarg);
+            scene = optarg;
             break;
         case 'j':
             jobs = (unsigned)strtoul(optarg, NULL, 10);
@@ -466,17 +488,12 @@ main(int argc, char **argv)
             return 2;
         }
     }
+    choose_seeds(scene);
     if (has_story) {
         return seeds_count == 1 &&
                        run_alone(seeds[0], skipped, "-", has_detail) == 0
                    ? 0
                    : 1;
-    }
-    if (seeds_count == 0) {
-        add_file(MU_SIM_SOURCE "/cts/sim/seeds.txt");
-        for (unsigned i = 0; i < 2; i++) {
-            add_range(default_seeds[i]);
-        }
     }
     fflush(stdout);
     run_all(jobs > 0 ? jobs : 1);
