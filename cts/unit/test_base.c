@@ -48,6 +48,24 @@ START_TEST(memory_is_zeroed_again_after_reset)
 }
 END_TEST
 
+/* Effects borrow from a state that is given up in the same step. */
+START_TEST(adopted_memory_outlives_its_arena)
+{
+    struct mu_arena other;
+    const char *own = mu_arena_strdup(&arena, "own");
+    const char *borrowed;
+
+    mu_arena_init(&other, 1 << 20);
+    borrowed = mu_arena_strdup(&other, "borrowed");
+    mu_arena_adopt(&arena, &other);
+    mu_arena_reset(&other);
+    ck_assert_str_eq(mu_arena_strdup(&other, "anew"), "anew");
+    mu_arena_done(&other);
+    ck_assert_str_eq(borrowed, "borrowed");
+    ck_assert_str_eq(own, "own");
+}
+END_TEST
+
 /* Growing must keep what is there and stay on one arena. */
 START_TEST(vec_keeps_its_elements_while_growing)
 {
@@ -362,6 +380,7 @@ main(void)
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, memory_is_zeroed_again_after_reset);
+    tcase_add_test(tcase, adopted_memory_outlives_its_arena);
     tcase_add_test(tcase, vec_keeps_its_elements_while_growing);
     tcase_add_test(tcase, vec_gives_zeroed_elements_also_after_shrinking);
     tcase_add_test(tcase, index_finds_each_name_once);

@@ -110,6 +110,19 @@ mu_arena_strndup(struct mu_arena *arena, const char *text, size_t length)
 }
 
 void
+mu_arena_adopt(struct mu_arena *arena, struct mu_arena *other)
+{
+    struct mu_arena_block **end = &arena->block;
+
+    while (*end) {
+        end = &(*end)->next;
+    }
+    *end = other->block;
+    other->block = NULL;
+    other->used = 0;
+}
+
+void
 mu_arena_reset(struct mu_arena *arena)
 {
     struct mu_arena_block *keep = arena->block;

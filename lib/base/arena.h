@@ -38,6 +38,10 @@ char *mu_arena_strdup(struct mu_arena *arena, const char *text);
 /* Returns a NUL-terminated copy of 'length' characters at 'text'. */
 char *mu_arena_strndup(struct mu_arena *arena, const char *text, size_t length);
 
+/* What is on 'other' stays where it is, and lives as long as the content of 'arena'.
+ * 'other' is empty afterwards. */
+void mu_arena_adopt(struct mu_arena *arena, struct mu_arena *other);
+
 /* Forgets all content. The newest block is kept for use again if it is of the
  * usual size. */
 void mu_arena_reset(struct mu_arena *arena);
