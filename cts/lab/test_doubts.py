@@ -25,6 +25,33 @@ clone databases db meta promotable=true
 location first databases role=Promoted 1000: node2
 property stonith-enabled=true stonith-action=off
 """
+COUNTED = """#!/bin/sh
+[ "$1" != start ] || echo start >>/var/log/starts
+exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"
+"""
+
+
+class LateShot(LabTest):
+    def test_a_node_that_is_about_to_be_reset_gets_no_work(self):
+        """It boots by itself; the switch does what it was told, though its agent is ended."""
+        self.lab.install_agent("Counted", COUNTED)
+        self.good("configure", "load", "update", "-", text="""\
+primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
+primitive web ocf:lab:Counted
+location home web 100: node3
+property stonith-enabled=true
+""")
+        self.settle()
+        self.lab.fence_mode("slow", 6000)
+        self.lab.cut("node3")
+        self.lab.wait(lambda: self.lab.events("power-asked"), "the switch is asked")
+        self.lab.fence_mode("ok")
+        self.lab.boot("node3")
+        self.lab.wait(lambda: self.lab.events("power-confirmed"), "the switch resets node3")
+        self.assertEqual(self.lab.log("node3", "starts").split(), ["start"])
+
+        self.lab.wait(lambda: self.lab.log("node3", "starts").split() == ["start"] * 2,
+                      "web is at home again")
 
 
 class Doubts(LabTest):

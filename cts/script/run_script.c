@@ -21,6 +21,7 @@
  *                          "disks", to the disks of a node that runs on
  *   cut NODE, kill NODE, freeze NODE, thaw NODE
  *                          power off; kill -9, stop and continue the daemon
+ *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   damage NODE            its disk cannot be read any more
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
  *   cleanup                all that has happened is forgotten
@@ -538,6 +539,8 @@ act(struct script *script, char **words, unsigned count)
         mu_sim_disk_damage(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "kill", 2)) {
         mu_sim_node_kill(sim, node_of(script, words[1]));
+    } else if (is_command(words, count, "reconnect", 2)) {
+        mu_sim_node_reconnect(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "freeze", 2)) {
         mu_sim_node_freeze(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "thaw", 2)) {

@@ -112,6 +112,7 @@ struct mu_check {
     const char *waits_for; /* Why the cluster is not well yet. */
     uint32_t waits_node;
     int64_t well_us; /* When it was. */
+    int64_t limited_us; /* So long it did all that its batch-limit allows. */
     uint64_t digests_count;
     bool was_state_lost;     /* At some time no daemon had the state. */
 };

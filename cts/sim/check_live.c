@@ -231,8 +231,18 @@ mu_check_live_begin(struct mu_sim *sim)
                        (struct mu_sim_event){.handler = on_look});
 }
 
+static bool
+is_at_batch_limit(const struct mu_sim *sim)
+{
+    const struct mu_state *state =
+        mu_sim_node_is_active(sim, 1) ? mu_core_get_state(sim->nodes[1].core) : NULL;
+    int32_t limit = state && state->config ? state->config->options.batch_limit : 0;
+
+    return limit > 0 && state->flights_count >= (uint32_t)limit;
+}
+
 /* One node may have to work through the jobs of all: no part hangs while others
- * succeed. */
+ * succeed. Agents that may only run one after the other need the sum of their times. */
 static int64_t
 get_deadline(const struct mu_sim *sim)
 {
@@ -241,7 +251,7 @@ get_deadline(const struct mu_sim *sim)
     if (sim->jobs.succeeded_us > since_us) {
         since_us = sim->jobs.succeeded_us;
     }
-    return since_us + sim->options.bound_us;
+    return since_us + sim->options.bound_us + sim->checks.limited_us;
 }
 
 static void
@@ -257,6 +267,9 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         }
     } else {
         sim->checks.well_us = 0;
+        if (sim->checks.limited_us < sim->options.bound_us && is_at_batch_limit(sim)) {
+            sim->checks.limited_us += LOOK_US;
+        }
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             tend(sim, node);
         }

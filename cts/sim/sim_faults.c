@@ -37,6 +37,7 @@ static const struct {
     [MU_SIM_FAULT_SHUTDOWN] = {"shutdown", 5},
     [MU_SIM_FAULT_KILL_NOW] = {"kill-now", 0},
     [MU_SIM_FAULT_KILL_AGAIN] = {"kill-again", 0},
+    [MU_SIM_FAULT_RECONNECT] = {"reconnect", 0},
     [MU_SIM_FAULT_CHANGE] = {"change", 0},
     [MU_SIM_FAULT_SLOW_PROBE] = {"slow-probe", 0},
     [MU_SIM_FAULT_SLOW_NOTIFY] = {"slow-notify", 0},
@@ -215,6 +216,16 @@ on_again(struct mu_sim *sim, const struct mu_sim_event *event)
 }
 
 static void
+begin_kills(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_node_kill(sim, fault->node);
+    mu_sim_world_after(&sim->world, 10000,
+                       (struct mu_sim_event){.handler = on_again,
+                                             .node = fault->node,
+                                             .tag = 1 + fault->random % 3});
+}
+
+static void
 begin_disk_trouble(struct mu_sim *sim, const struct mu_sim_fault *fault)
 {
     struct mu_sim_disk *disk = &sim->nodes[fault->node].disk;
@@ -313,11 +324,10 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
         mu_sim_node_kill(sim, node);
         break;
     case MU_SIM_FAULT_KILL_AGAIN:
-        mu_sim_node_kill(sim, node);
-        mu_sim_world_after(&sim->world, 10000,
-                           (struct mu_sim_event){.handler = on_again,
-                                                 .node = node,
-                                                 .tag = 1 + fault->random % 3});
+        begin_kills(sim, fault);
+        break;
+    case MU_SIM_FAULT_RECONNECT:
+        mu_sim_node_reconnect(sim, node);
         break;
     case MU_SIM_FAULT_CHANGE:
         mu_sim_client_change(sim, node);
@@ -414,6 +424,7 @@ on_over(struct mu_sim *sim, const struct mu_sim_event *event)
         break;
     case MU_SIM_FAULT_KILL_NOW:
     case MU_SIM_FAULT_KILL_AGAIN:
+    case MU_SIM_FAULT_RECONNECT:
     case MU_SIM_FAULT_CHANGE:
     case MU_SIM_FAULT_SLOW_PROBE:
     case MU_SIM_FAULT_SLOW_NOTIFY:

@@ -43,6 +43,7 @@ enum mu_sim_fault_kind {
     MU_SIM_FAULT_KILL_NOW,    /* kill -9, also of a daemon that stands still. */
     MU_SIM_FAULT_KILL_AGAIN,  /* Again, soon after it has come back: perhaps
                                  before its first probe has ended. */
+    MU_SIM_FAULT_RECONNECT,   /* The daemon loses Corosync, and has it back at once. */
     MU_SIM_FAULT_CHANGE,      /* None: an operator changes something there. */
     MU_SIM_FAULT_SLOW_PROBE,  /* Looking takes seconds, everywhere. */
     MU_SIM_FAULT_SLOW_NOTIFY, /* So do notifications, */

@@ -325,15 +325,22 @@ perform_send(struct mu_sim *sim, uint32_t node,
     *tail = send;
 }
 
-static void
-on_rejoin(struct mu_sim *sim, const struct mu_sim_event *event)
+void
+mu_sim_node_reconnect(struct mu_sim *sim, uint32_t node)
 {
     static const struct mu_event lost = {.type = MU_EVENT_RING_LOST};
 
-    if (sim->nodes[event->node].generation == event->tag &&
-        sim->ring.nodes[event->node].pid != 0) {
-        mu_sim_ring_leave(sim, event->node);
-        mu_sim_node_push(sim, event->node, &lost);
+    if (sim->ring.nodes[node].pid != 0) {
+        mu_sim_ring_leave(sim, node);
+        mu_sim_node_push(sim, node, &lost);
+    }
+}
+
+static void
+on_rejoin(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    if (sim->nodes[event->node].generation == event->tag) {
+        mu_sim_node_reconnect(sim, event->node);
     }
 }
 

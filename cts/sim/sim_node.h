@@ -90,6 +90,9 @@ void mu_sim_node_kill(struct mu_sim *sim, uint32_t node);
 void mu_sim_node_freeze(struct mu_sim *sim, uint32_t node);
 void mu_sim_node_thaw(struct mu_sim *sim, uint32_t node);
 
+/* The daemon leaves the group, and joins it again in a moment. */
+void mu_sim_node_reconnect(struct mu_sim *sim, uint32_t node);
+
 /* Corosync is gone: it is started again after a while. */
 void mu_sim_node_lost_corosync(struct mu_sim *sim, uint32_t node);
 

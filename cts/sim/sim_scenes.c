@@ -160,6 +160,26 @@ static const struct part scenes[][PARTS_MAX] = {
         {MU_SIM_FAULT_CHANGE, B, 500, 5000, 20000, 0, 0},
         {MU_SIM_FAULT_KILL_NOW, B, 200, 12000, 25000, 0, 0},
     },
+    /* A daemon hangs, perhaps the coordinator, while others leave the group and are back. */
+    {
+        {MU_SIM_FAULT_FREEZE, A, 1000, 0, 500, 3000, 30000},
+        {MU_SIM_FAULT_RECONNECT, B, 800, 0, 6000, 0, 0},
+        {MU_SIM_FAULT_RECONNECT, C, 400, 0, 6000, 0, 0},
+        {MU_SIM_FAULT_KILL_NOW, C, 400, 0, 9000, 0, 0},
+        {MU_SIM_FAULT_CHANGE, D, 500, 0, 15000, 0, 0},
+        {MU_SIM_FAULT_KILL_NOW, A, 500, 4000, 15000, 0, 0},
+        {MU_SIM_FAULT_RECONNECT, ALL, 200, 8000, 25000, 0, 0},
+    },
+    /* Who is being fenced, slowly, has booted by itself, and is soon needed. */
+    {
+        {MU_SIM_FAULT_SLOW_FENCE, ALL, 1000, 0, 0, 10000, 30000},
+        {MU_SIM_FAULT_POWER, A, 1000, 100, 500, 1000, 7000},
+        {MU_SIM_FAULT_POWER, B, 400, 5000, 14000, 1000, 15000},
+        {MU_SIM_FAULT_KILL_NOW, OTHERS, 300, 5000, 14000, 0, 0},
+        {MU_SIM_FAULT_KILL_NOW, A, 300, 5000, 14000, 0, 0},
+        {MU_SIM_FAULT_SHUTDOWN, A, 300, 5000, 14000, 500, 5000},
+        {MU_SIM_FAULT_CHANGE, C, 600, 3000, 15000, 0, 0},
+    },
 };
 
 uint32_t

@@ -228,6 +228,7 @@ mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
                    MU_TOPIC_VIEW, &about, "node %s is %s: %s", node->name,
                    mu_state_node_word(to), why);
     node->state = to;
+    node->is_unheard = false;
     node->since_ms = apply->state->wall_ms;
     if (to == MU_NODE_STATE_UNCLEAN) {
         /* What waited for it in peace must not wait for a broken node. */

@@ -68,14 +68,42 @@ has_failed(const struct mu_state *state, const struct mu_state_node *node,
     return false;
 }
 
-/* Forgets one resource on one node, so that it is looked at again. Not while
- * an operation of it is in flight: its result will tell. */
+/* Returns the operation in flight whose result will tell what the resource does, or null.
+ * A notification tells nothing; nor does the first run of a monitor do for a look, so
+ * it is ended. */
+static const struct mu_state_flight *
+telling_flight(struct mu_apply *apply, const struct mu_state_filter *about)
+{
+    const struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->node_id != about->node_id ||
+            strcmp(flight->resource, about->resource) != 0) {
+            continue;
+        }
+        if (mu_state_level(state) < 7 ||
+            (flight->task != MU_TASK_NOTIFY && flight->interval_ms == 0)) {
+            return flight;
+        }
+        if (flight->interval_ms > 0) {
+            mu_apply_cut_short(apply, flight->op_id);
+            mu_apply_touch(apply);
+        }
+        break; /* One at a time. */
+    }
+    return NULL;
+}
+
+/* Forgets one resource on one node, so that it is looked at again; only its failure
+ * while it is being changed or looked at. */
 static bool
 cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
             const char *resource, bool is_all)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_filter filter = {
+    struct mu_state_filter filter = {
         .node_id = node->id,
         .resource = mu_arena_strdup(apply->scratch, resource)};
 
@@ -87,11 +115,9 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         mu_kernel_hold(state, node, resource) != MU_HOLD_NO) {
         return false;
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (state->flights[i].node_id == node->id &&
-            strcmp(state->flights[i].resource, resource) == 0) {
-            return false;
-        }
+    if (telling_flight(apply, &filter)) {
+        filter.failures_only = true;
+        return mu_state_level(state) >= 7 && mu_state_forget(state, &filter) > 0;
     }
     if (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
         mu_kernel_hold(state, node, resource) == MU_HOLD_YES) {

@@ -183,6 +183,19 @@ members_replace(struct mu_apply *apply, const struct mu_body_view *view,
     state->members_count = view->members_count;
 }
 
+/* While the source was away from the group the others may have gone on. Of those who are
+ * not here with the same state it knows only what was. */
+static void
+others_doubt(struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        node->is_unheard = node->state == MU_NODE_STATE_LOST_GRACE;
+        node->has_run |= node->is_unheard || node->state == MU_NODE_STATE_PENDING;
+    }
+}
+
 /* What a member did not speak before this view, or does not speak now, is in nobody's
  * state: who joins got none of it, and all would differ once everybody speaks it. */
 static void
@@ -204,6 +217,9 @@ level_settle(struct mu_apply *apply, uint32_t level_before)
     }
     for (uint32_t i = 0; level < 6 && i < state->histories_count; i++) {
         state->histories[i].was_promoted = false;
+    }
+    for (uint32_t i = 0; level < 7 && i < state->nodes_count; i++) {
+        state->nodes[i].is_unheard = false;
     }
     if (level >= 3 && level_before < 3) {
         mu_removed_load(state, apply->scratch);
@@ -253,6 +269,9 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     members_replace(apply, view, is_new_epoch);
     if (view->is_cold) {
         mu_removed_expect(state);
+    }
+    if (view->was_away) {
+        others_doubt(state);
     }
     level_settle(apply, level_before);
     mu_apply_ask_members(state, is_new_epoch);

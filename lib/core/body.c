@@ -109,6 +109,9 @@ mu_body_view(struct mu_archive *archive, struct mu_body_view *body)
     for (uint32_t i = 0; i < body->ring_nodes_count; i++) {
         mu_archive_u32(archive, &body->ring_nodes[i]);
     }
+    if (mu_archive_more(archive, body->was_away)) {
+        mu_archive_bool(archive, &body->was_away);
+    }
 }
 
 void

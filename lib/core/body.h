@@ -15,7 +15,7 @@
 
 /* Rules that replicas share change only with this number; see
  * muster-protocol(7), FEATURE LEVELS. */
-enum { MU_FEATURE_LEVEL = 6 };
+enum { MU_FEATURE_LEVEL = 7 };
 
 /* In place of an exit code, from level 6 on: its node gives an operation back. */
 enum { MU_RESULT_NOT_BEGUN = -1000 };
@@ -80,6 +80,8 @@ struct mu_body_view {
     uint32_t nodelist_count;
     uint32_t *ring_nodes; /* Nodes in the ring, with or without a daemon. */
     uint32_t ring_nodes_count;
+    bool was_away; /* The source, from the group: others may have gone on without it.
+                      From level 7 on. */
 };
 
 struct mu_body_exclude {

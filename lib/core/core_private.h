@@ -36,6 +36,7 @@ struct mu_core_hello {
     uint32_t pid;
     uint64_t incarnation; /* 0: it has not said anything. */
     struct mu_body_hello body;
+    bool is_outside; /* It came into the group after the view, and was not let in. */
 };
 
 /* A message kept until the state before it is here. */
@@ -260,7 +261,9 @@ struct mu_core {
     struct mu_group_member others[MU_NODES_COUNT_MAX]; /* Have a view without
                                                           us. */
     uint32_t others_count;
+    struct mu_instant synced_due; /* When we say that we have the state; 0: said. */
     bool is_hot;              /* The state is what the group had agreed on. */
+    bool was_away;            /* From the group, since the newest view of that state. */
     bool is_outvoted;         /* It had no quorum since it was last complete. */
     bool is_waiting_told;     /* "Waiting for nodes" was said once. */
 
@@ -386,6 +389,7 @@ bool mu_view_is_excluded(const struct mu_core *core, uint32_t node_id,
 bool mu_view_has_hello(const struct mu_core *core, uint32_t node_id);
 struct mu_core_hello *mu_view_find_hello(struct mu_core *core,
                                          uint32_t node_id);
+bool mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hello);
 bool mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello);
 /* Tells whether a daemon knows what is in the state that it would get; a version that
  * knows no jobs would lose them. */
@@ -398,6 +402,7 @@ void mu_view_announce(struct mu_core *core, struct mu_body_view *view);
 void mu_gather_hello(struct mu_core *core);
 void mu_gather_consider(struct mu_core *core);
 struct mu_instant mu_gather_deadline(const struct mu_core *core);
+bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b);
 /* Keeps the members of a view that leaves us out: they alone can let us in; and
  * tells whether any of them is still in the group. */
 void mu_gather_learn_others(struct mu_core *core,

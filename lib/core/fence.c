@@ -16,6 +16,8 @@
 static const int64_t PAUSE_MS_MAX = 30000;
 static const int64_t RESULT_SLACK_MS = 5000;
 static const int64_t SPLIT_DELAY_MS = 5000;
+/* To end an agent does not take back what it has told its device. */
+static const int64_t LATE_MS = 10000;
 enum { TRIES_DEFAULT = 2 };
 
 struct step {
@@ -522,6 +524,9 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
     outcome->op_id = fence->op_id;
     fence->state = is_done ? MU_FENCE_DONE : MU_FENCE_CANCELLED;
     fence->ended_wall_ms = state->wall_ms;
+    if (mu_state_level(state) >= 7) {
+        fence->due_ms = 0;
+    }
     action_index = fence->action_index;
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_FENCE, &about,
                    "fencing (%s) of %s has ended: %s", fence->action,
@@ -637,9 +642,13 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
 {
     struct mu_state_fence *fence =
         mu_state_find_fence(apply->state, target_id);
+    bool is_shooting = fence && fence->state == MU_FENCE_RUNNING;
 
     if (fence) {
         fence_end(apply, fence, is_down, how);
+    }
+    if (is_shooting && mu_state_level(apply->state) >= 7) {
+        fence->due_ms = apply->state->time_ms + LATE_MS;
     }
 }
 
@@ -660,6 +669,24 @@ is_pending(const struct mu_state_fence *fence)
 {
     return fence->state == MU_FENCE_RUNNING ||
            fence->state == MU_FENCE_PAUSING;
+}
+
+int64_t
+mu_fence_late_ms(const struct mu_state *state, uint32_t target_id)
+{
+    int64_t late_ms = 0;
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        int64_t left_ms = fence->due_ms - state->time_ms;
+
+        /* A later time was left by a lower level, and means something else. */
+        if (fence->target_id == target_id && !is_pending(fence) && left_ms > late_ms &&
+            left_ms <= LATE_MS) {
+            late_ms = left_ms;
+        }
+    }
+    return mu_state_level(state) >= 7 ? late_ms : 0;
 }
 
 void

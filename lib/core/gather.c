@@ -335,6 +335,14 @@ source_choose(const struct mu_core *core)
     return (struct choice){disk, true};
 }
 
+bool
+mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b)
+{
+    return a->is_hot && b->is_hot && a->state_epoch == b->state_epoch &&
+           a->state_view == b->state_view && a->position == b->position &&
+           a->digest_high == b->digest_high && a->digest_low == b->digest_low;
+}
+
 static void
 view_first_send(struct mu_core *core, struct choice choice)
 {
@@ -343,6 +351,7 @@ view_first_send(struct mu_core *core, struct choice choice)
         .is_cold = choice.is_cold,
         .previous = choice.is_cold ? 0 : own->state_view & ~MU_HELLO_NO_QUORUM,
         .number = 1,
+        .was_away = !choice.is_cold && core->was_away && hellos_level(core) >= 7,
     };
     uint64_t epoch_max = 0;
 
@@ -351,12 +360,7 @@ view_first_send(struct mu_core *core, struct choice choice)
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         const struct mu_core_hello *hello = &core->hellos[i];
         const struct mu_body_hello *body = &hello->body;
-        bool is_same = body->is_hot && !choice.is_cold &&
-                       body->state_epoch == own->state_epoch &&
-                       body->state_view == own->state_view &&
-                       body->position == own->position &&
-                       body->digest_high == own->digest_high &&
-                       body->digest_low == own->digest_low;
+        bool is_same = !choice.is_cold && mu_gather_has_same_state(body, own);
         bool is_source = hello->node_id == core->node_id;
         uint64_t number = body->state_view & ~MU_HELLO_NO_QUORUM;
 
@@ -427,8 +431,8 @@ mu_gather_consider(struct mu_core *core)
     core->is_waiting_told = false;
     if (choice.source->node_id == core->node_id) {
         /* Who was left out may be alive, and have a state; or a newer one than
-         * ours, which had no quorum. */
-        if ((choice.is_cold || !core->state.is_quorate) &&
+         * ours, which had no quorum or was away. */
+        if ((choice.is_cold || !core->state.is_quorate || core->was_away) &&
             !mu_instant_is_due(core->objection_deadline, core->now)) {
             return;
         }
@@ -458,7 +462,7 @@ mu_gather_deadline(const struct mu_core *core)
 }
 
 /* A node that has spoken and now does not do its part is left out by the lowest
- * of the others. */
+ * of the others. In a view these are its members: they heed nobody else. */
 void
 mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid)
 {
@@ -466,8 +470,10 @@ mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid)
 
     core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
     for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].node_id != node_id &&
-            core->hellos[i].node_id < core->node_id) {
+        const struct mu_core_hello *other = &core->hellos[i];
+
+        if (other->node_id != node_id && other->node_id < core->node_id &&
+            (!core->is_decided || mu_view_is_of_member(core, other))) {
             return;
         }
     }

@@ -271,7 +271,7 @@ runs_consider(struct mu_core *core)
 
 /* Tells the others how runs have ended, until the table knows. What it does not know
  * any more is over for good; but only a state that has all that was ever decided can
- * say so. */
+ * say so. What was decided under another one may still be a proposal in this. */
 static void
 ends_consider(struct mu_core *core)
 {
@@ -286,12 +286,13 @@ ends_consider(struct mu_core *core)
     entries = mu_arena_new(&core->scratch, struct mu_job_entry, ENTRIES_MAX);
     for (size_t i = 0; i < core->job_ends.count; i++) {
         struct mu_core_job_end *end = &core->job_ends.items[i];
+        bool is_running = mu_job_table_find_run(jobs, end->number) != NULL;
 
-        if (!mu_job_table_find_run(jobs, end->number)) {
+        if (!is_running && (end->sent.ms != 0 || !core->state.proposal.is_present)) {
             mu_core_add(core, MU_EFFECT_JOB_TAKEN)->job.number = end->number;
             continue;
         }
-        if (count < ENTRIES_MAX &&
+        if (is_running && count < ENTRIES_MAX &&
             (end->sent.ms == 0 || core->now.ms - end->sent.ms >= AGAIN_MS)) {
             end->sent = core->now;
             entries[count++] = (struct mu_job_entry){
@@ -513,8 +514,11 @@ mu_jobs_deadline(const struct mu_core *core)
     for (size_t i = 0; core->phase == MU_CORE_ACTIVE && core->state.is_complete &&
                        i < core->job_ends.count;
          i++) {
-        deadline = mu_instant_min(
-            deadline, mu_instant_after(core->job_ends.items[i].sent, AGAIN_MS));
+        struct mu_instant sent = core->job_ends.items[i].sent;
+
+        if (sent.ms != 0) { /* Else it waits for a message that is under way. */
+            deadline = mu_instant_min(deadline, mu_instant_after(sent, AGAIN_MS));
+        }
     }
     return deadline;
 }

@@ -172,9 +172,9 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
     return mu_evidence_may_be_promoted(state, row);
 }
 
-/* Who was lost, or returns and was not asked yet, may have seen messages that
- * nobody else got, and acted on them: that its record names nothing proves
- * nothing. */
+/* Who was lost, or returns and was not asked yet, or went on while all who are here
+ * were away, may have seen messages that nobody else got, and acted on them: that its
+ * record names nothing proves nothing. */
 static bool
 is_record_proof(const struct mu_state *state, const struct mu_state_node *node,
                 uint32_t primitive)
@@ -182,7 +182,7 @@ is_record_proof(const struct mu_state *state, const struct mu_state_node *node,
     if (node->state == MU_NODE_STATE_UNCLEAN) {
         return !must_wait_for_fencing(state, primitive);
     }
-    return node->state != MU_NODE_STATE_PENDING || !node->has_run;
+    return !node->is_unheard && (node->state != MU_NODE_STATE_PENDING || !node->has_run);
 }
 
 /* Whether anything is known of a primitive, or of an instance of it. */

@@ -53,6 +53,8 @@ struct mu_state_node {
     bool has_run;           /* Something may have been started there since it
                                was last known to run nothing. */
     bool was_fenced;        /* DOWN because of a fencing. */
+    bool is_unheard;        /* LOST_GRACE, from level 7 on: it may have done more
+                               than is recorded. */
     struct mu_pair *attributes; /* Transient, sorted by name. */
     uint32_t attributes_count;
 };
@@ -144,7 +146,8 @@ struct mu_state_fence {
     uint32_t tries;        /* Of this step. */
     uint32_t rounds;       /* How often all steps have failed. */
     int64_t due_ms;        /* Cluster time of the next try, or of giving up on
-                              the running one. */
+                              the running one. Once it has ended, from level 7 on:
+                              until when a shot may still come; or 0. */
     int64_t delay_ms;      /* To wait before the first try. */
     int64_t asked_wall_ms;
     int64_t ended_wall_ms; /* 0 while pending. */

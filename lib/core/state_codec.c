@@ -416,6 +416,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
             mu_archive_bool(archive, &state->histories[i].was_promoted);
         }
     }
+    if (is_own || mu_state_level(state) >= 7) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            mu_archive_bool(archive, &state->nodes[i].is_unheard);
+        }
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }

@@ -7,6 +7,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "core/fence.h"
 #include "core/state.h"
 #include "model/names.h"
 
@@ -227,8 +228,12 @@ static void
 membership_fill(const struct mu_state *state, const struct mu_state_node *from,
                 struct mu_status_node *to)
 {
+    /* Who has booted and waits for a shot that may come is waited for by nothing. */
+    bool is_waiting = from->state == MU_NODE_STATE_PENDING && !from->has_run &&
+                      mu_fence_late_ms(state, from->id) > 0;
+
     to->is_seen = true;
-    switch (from->state) {
+    switch (is_waiting ? MU_NODE_STATE_DOWN : from->state) {
     case MU_NODE_STATE_UNKNOWN:
         /* What is locked to it is all that is known of it. */
         to->is_seen = to->resources_count > 0;

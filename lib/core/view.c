@@ -12,6 +12,7 @@
 
 #include "base/panic.h"
 #include "core/core_private.h"
+#include "core/fence.h"
 
 /* A joiner that has not got the state within this time begins anew. */
 static const int64_t SYNC_MS = 15000;
@@ -37,9 +38,14 @@ static void
 state_give_up(struct mu_core *core)
 {
     core->is_hot = false;
+    core->was_away = false;
+    core->synced_due = (struct mu_instant){0};
     memset(&core->held, 0, sizeof(core->held));
     memset(&core->doors, 0, sizeof(core->doors));
-    mu_arena_reset(&core->held_arena);
+    /* Effects of this step may borrow from them. */
+    mu_arena_adopt(&core->scratch, &core->held_arena);
+    mu_arena_adopt(&core->scratch, &core->state_arena);
+    mu_arena_adopt(&core->scratch, &core->config_arena);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
     mu_local_disown(core);
     mu_jobs_disown(core);
@@ -162,6 +168,7 @@ mu_view_lost(struct mu_core *core)
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
     }
+    core->was_away = core->is_hot;
     core->has_ring = false;
     core->is_in_group = false;
     core->is_decided = false;
@@ -181,7 +188,8 @@ overtaken_yield(struct mu_core *core)
                          "node was cut off");
 }
 
-/* The HELLO of a daemon that is in the group now; null when it is gone. */
+/* The HELLO of a daemon that is in the group now; null when it is gone, or has been
+ * since it was let in. */
 static const struct mu_core_hello *
 hello_present(const struct mu_core *core, uint32_t node_id,
               uint64_t incarnation)
@@ -190,12 +198,21 @@ hello_present(const struct mu_core *core, uint32_t node_id,
         const struct mu_core_hello *hello = &core->hellos[i];
 
         if (hello->node_id == node_id && hello->incarnation == incarnation &&
-            mu_view_has_ring_node(core, node_id) &&
+            !hello->is_outside && mu_view_has_ring_node(core, node_id) &&
             mu_view_has_member(core, node_id, hello->pid)) {
             return hello;
         }
     }
     return NULL;
+}
+
+bool
+mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hello)
+{
+    const struct mu_state_member *member =
+        mu_state_find_member(&core->state, hello->node_id);
+
+    return member && member->incarnation == hello->incarnation && !hello->is_outside;
 }
 
 static void
@@ -226,9 +243,6 @@ view_remind(struct mu_core *core)
         .is_quorate = state->is_quorate,
     };
 
-    if (mu_view_coordinator(core) != core->node_id) {
-        return;
-    }
     view.members = mu_arena_new(&core->scratch, struct mu_body_view_member,
                                 state->members_count + 1);
     for (uint32_t i = 0; i < state->members_count; i++) {
@@ -251,19 +265,25 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
     struct mu_core_hello *hello = mu_view_find_hello(core, node_id);
     struct mu_body_hello decoded = {0};
     uint32_t kept = 0;
+    bool is_outside;
 
     if (incarnation == 0 || !mu_view_has_ring_node(core, node_id) ||
         !mu_view_has_member(core, node_id, pid) ||
         !mu_body_decode(&core->ring_arena, body, mu_body_hello, &decoded)) {
         return;
     }
+    /* A member can leave the group and be back before any view says so. Who was only
+     * left out as silent, and has its state, has missed nothing. */
+    is_outside = core->is_decided &&
+                 (hello ? hello->is_outside
+                        : !decoded.is_hot || !mu_view_is_excluded(core, node_id, pid));
     if (!hello) {
         if (core->hellos_count >= MU_NODES_COUNT_MAX) {
             return;
         }
         hello = &core->hellos[core->hellos_count++];
     }
-    *hello = (struct mu_core_hello){node_id, pid, incarnation, decoded};
+    *hello = (struct mu_core_hello){node_id, pid, incarnation, decoded, is_outside};
     core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
     for (uint32_t i = 0; i < core->excluded_count; i++) {
         if (core->excluded[i].node_id != node_id) {
@@ -275,7 +295,8 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         core->is_view_sent = false;
     } else if (mu_gather_is_overtaken(core)) {
         overtaken_yield(core);
-    } else if (core->phase == MU_CORE_ACTIVE && !mu_view_may_join(core, hello)) {
+    } else if (mu_view_coordinator(core) == core->node_id &&
+               !mu_view_may_join(core, hello)) {
         view_remind(core);
     }
 }
@@ -296,9 +317,11 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
         core->is_objecting = true;
     }
     /* Who was not in the view yet had not heard the members speak: it was not
-     * there. That leaves out nobody. */
+     * there. That leaves out nobody. The coordinator may hang: who is meant answers, too. */
     if (core->phase == MU_CORE_ACTIVE && exclude.view != core->state.view) {
-        view_remind(core);
+        if (exclude.node_id == core->node_id || mu_view_coordinator(core) == core->node_id) {
+            view_remind(core);
+        }
         return;
     }
     for (uint32_t i = 0; i < core->hellos_count; i++) {
@@ -342,6 +365,8 @@ hellos_learn(struct mu_core *core, const struct mu_body_view *view)
         struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
 
         if (hello && hello->incarnation == member->incarnation) {
+            /* Who was in no view has not followed who was let in. */
+            hello->is_outside &= !member->is_joiner && core->phase == MU_CORE_ACTIVE;
             continue;
         }
         if (!mu_view_has_member(core, member->node_id, member->pid)) {
@@ -403,6 +428,19 @@ is_of_others(const struct mu_core *core, const struct mu_body_view *view)
     return view_is_ours(core, view, &is_joiner) ? is_joiner : view->is_quorate;
 }
 
+/* Whether our state is the one that 'view' goes on from. One that was sent before its
+ * source knew that we had been away counts on what was delivered meanwhile. */
+static bool
+is_sequel(struct mu_core *core, const struct mu_body_view *view)
+{
+    const struct mu_core_hello *own = mu_view_find_hello(core, core->node_id);
+    const struct mu_core_hello *source = mu_view_find_hello(core, view->source_id);
+
+    return core->is_hot && view->previous == core->state.view &&
+           (!core->was_away ||
+            (own && source && mu_gather_has_same_state(&own->body, &source->body)));
+}
+
 static void
 sync_begin(struct mu_core *core)
 {
@@ -432,9 +470,35 @@ synced_owe(struct mu_core *core)
 {
     struct mu_body_synced synced = {.view = core->state.view};
 
+    core->synced_due = (struct mu_instant){0};
     (void)mu_transfer_owe(
         core, MU_MSG_SYNCED, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_synced, &synced));
+}
+
+/* With that word work comes here, so it waits while a shot may. By our own clock: that
+ * of the cluster stands when nobody else is left. */
+static void
+join_finish(struct mu_core *core)
+{
+    int64_t late_ms = mu_fence_late_ms(&core->state, core->node_id);
+
+    if (late_ms == 0) {
+        synced_owe(core);
+    } else if (core->synced_due.ms == 0) {
+        core->synced_due = mu_instant_after(core->now, late_ms);
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_FENCE,
+                      "a fence device was told to switch this node and may still do it: "
+                      "no work is taken for %lld s",
+                      (long long)((late_ms + 999) / 1000));
+    }
+}
+
+static struct mu_instant
+join_deadline(const struct mu_core *core)
+{
+    return core->phase == MU_CORE_ACTIVE && core->synced_due.ms != 0 ? core->synced_due
+                                                                     : MU_INSTANT_NEVER;
 }
 
 static void
@@ -451,6 +515,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     }
     core->phase = MU_CORE_ACTIVE;
     core->is_hot = true;
+    core->was_away = false;
     core->lease = core->now;
     core->is_changed = true;
     core->is_recurring_stale = true;
@@ -464,7 +529,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     }
     own = mu_state_find_node(&core->state, core->node_id);
     if (own && own->state == MU_NODE_STATE_PENDING) {
-        synced_owe(core); /* A ring came between the state and its receipt. */
+        join_finish(core); /* A ring came between the state and its receipt. */
     }
     mu_local_check_moves(core);
     mu_transfer_resend(core, true);
@@ -529,7 +594,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
         door_add(core, &view, sequence);
         return;
     }
-    if (!view.is_cold && (!core->is_hot || view.previous != core->state.view)) {
+    if (!view.is_cold && !is_sequel(core, &view)) {
         mu_view_rejoin(core, "a view was announced that does not follow ours");
         return;
     }
@@ -592,7 +657,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
     if (core->phase != MU_CORE_ACTIVE) {
         return; /* What was replayed has put us out again. */
     }
-    synced_owe(core);
+    join_finish(core);
     mu_local_say_moves(core);
     mu_transfer_resend(core, true);
     mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
@@ -652,11 +717,9 @@ view_next_send(struct mu_core *core)
                                 core->hellos_count + 1);
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         const struct mu_core_hello *hello = &core->hellos[i];
-        const struct mu_state_member *member =
-            mu_state_get_member(&core->state, hello->node_id);
         const struct mu_state_node *node =
             mu_state_find_node(state, hello->node_id);
-        bool is_member = member && member->incarnation == hello->incarnation;
+        bool is_member = mu_view_is_of_member(core, hello);
         bool is_joiner =
             !is_member || (node && node->state == MU_NODE_STATE_PENDING);
 
@@ -698,11 +761,9 @@ coordinator_consider(struct mu_core *core)
     }
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         const struct mu_core_hello *hello = &core->hellos[i];
-        const struct mu_state_member *member =
-            mu_state_get_member(&core->state, hello->node_id);
 
-        if ((!member || member->incarnation != hello->incarnation) &&
-            mu_view_has_ring_node(core, hello->node_id) && mu_view_may_join(core, hello)) {
+        if (!mu_view_is_of_member(core, hello) && mu_view_has_ring_node(core, hello->node_id) &&
+            mu_view_may_join(core, hello)) {
             is_due = true;
         }
     }
@@ -727,6 +788,9 @@ mu_view_consider(struct mu_core *core)
 {
     core->is_outvoted = core->is_hot && !core->state.is_complete &&
                         (core->is_outvoted || !core->state.is_quorate);
+    if (mu_instant_is_due(join_deadline(core), core->now)) {
+        synced_owe(core);
+    }
     if (!may_speak(core)) {
         return;
     }
@@ -756,8 +820,8 @@ mu_view_consider(struct mu_core *core)
     }
 }
 
-struct mu_instant
-mu_view_deadline(const struct mu_core *core)
+static struct mu_instant
+ring_deadline(const struct mu_core *core)
 {
     bool is_heard = may_speak(core);
     bool is_waiting = is_heard && (!core->is_decided || core->is_view_sent);
@@ -778,6 +842,12 @@ mu_view_deadline(const struct mu_core *core)
     return is_waiting                      ? mu_gather_deadline(core)
            : is_heard && is_left_out(core) ? core->let_in_deadline
                                            : MU_INSTANT_NEVER;
+}
+
+struct mu_instant
+mu_view_deadline(const struct mu_core *core)
+{
+    return mu_instant_min(ring_deadline(core), join_deadline(core));
 }
 
 /* Who is to be fenced coordinates only when nobody else is left: somebody must

@@ -948,7 +948,8 @@ op_failed(struct mu_history *history)
         return;
     }
     if (answer == MU_ANSWER_IGNORE) {
-        op_done(history, history->op->expected_rc);
+        /* What a probe could not rule out runs, as after any monitor that is ignored. */
+        op_done(history, op_is_probe(history->op) ? MU_RC_OK : history->op->expected_rc);
         resource->is_failure_ignored = true;
         return;
     }

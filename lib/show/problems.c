@@ -164,6 +164,10 @@ add_nodes(struct report *report)
             break;
         case MU_NODE_STATE_PENDING:
             problem.text = "joins and receives the state of the cluster";
+            if (mu_fence_late_ms(state, node->id) > 0) {
+                problem.text = "is back, and a fence device may still switch it";
+                problem.next = "takes work in a few seconds";
+            }
             break;
         case MU_NODE_STATE_LOST_GRACE:
             problem.text = "its daemon is away; its services go on";
