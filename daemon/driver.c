@@ -905,11 +905,14 @@ on_ring_event(void *context, struct mu_event *event)
 {
     struct mu_driver *driver = context;
 
-    if (driver->is_booted) {
-        driver_step(driver, event);
-    } else {
+    if (!driver->is_booted) {
         driver->is_ring_missed = true;
+        return;
     }
+    if (event->type == MU_EVENT_QUORUM && !event->quorum.is_quorate) {
+        mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event->quorum);
+    }
+    driver_step(driver, event);
 }
 
 static int

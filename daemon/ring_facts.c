@@ -15,9 +15,13 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/ring_map.h"
 
 /* Everything else of the daemon waits as long. */
 enum { SECOND_NS = 1000000000, ANSWER_NS_MAX = 200000000 };
+
+/* Null: Corosync does not say. */
+typedef json_t *question_function(uint32_t node_id);
 
 /* Corosync may stand still, and whoever asks it then waits until it goes on: a thread of
  * its own does. */
@@ -25,7 +29,8 @@ struct mu_ring_facts {
     pthread_mutex_t lock; /* Of what follows. */
     pthread_cond_t answered;
     bool is_asking;
-    uint32_t node_id; /* Does not change meanwhile. */
+    question_function *question; /* These two do not change meanwhile. */
+    uint32_t node_id;
     json_t *answer;
 };
 
@@ -205,13 +210,60 @@ facts_ask(uint32_t node_id)
     return facts;
 }
 
+/* ---- Who could be in the next ring -------------------------------------------------- */
+
+static uint32_t
+linked_count(const struct mu_ring_map *nodes, uint32_t node_id)
+{
+    struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
+    corosync_cfg_handle_t handle;
+    uint32_t count = 1;
+
+    if (!status || corosync_cfg_initialize(&handle, NULL) != CS_OK) {
+        free(status);
+        return count;
+    }
+    for (uint32_t i = 0; i < nodes->nodes_count; i++) {
+        count += nodes->nodes[i].id != node_id &&
+                 corosync_cfg_node_status_get(handle, nodes->nodes[i].id,
+                                              CFG_NODE_STATUS_V1, status) == CS_OK &&
+                 status->reachable;
+    }
+    (void)corosync_cfg_finalize(handle);
+    free(status);
+    return count;
+}
+
+static json_t *
+reach_ask(uint32_t node_id)
+{
+    struct mu_ring_map nodes = {0};
+    uint32_t token_ms;
+    uint32_t consensus_ms;
+    cmap_handle_t map;
+    json_t *reach = NULL;
+
+    if (cmap_initialize(&map) != CS_OK) {
+        return NULL;
+    }
+    if (cmap_get_uint32(map, "runtime.config.totem.token", &token_ms) == CS_OK &&
+        cmap_get_uint32(map, "runtime.config.totem.consensus", &consensus_ms) == CS_OK &&
+        mu_ring_map_read(map, &nodes) == 0) {
+        reach = json_pack("[I, I]", (json_int_t)linked_count(&nodes, node_id),
+                          (json_int_t)token_ms + consensus_ms);
+        mu_ring_map_done(&nodes);
+    }
+    (void)cmap_finalize(map);
+    return reach;
+}
+
 /* ---- Whoever may have to wait ------------------------------------------------------- */
 
 static void *
 ask_run(void *user)
 {
     struct mu_ring_facts *facts = user;
-    json_t *answer = facts_ask(facts->node_id);
+    json_t *answer = facts->question(facts->node_id);
 
     (void)pthread_mutex_lock(&facts->lock);
     json_decref(facts->answer);
@@ -224,7 +276,7 @@ ask_run(void *user)
 
 /* Begins to ask, unless the last question is still open. */
 static void
-ask_begin(struct mu_ring_facts *facts, uint32_t node_id)
+ask_begin(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
     pthread_t thread;
 
@@ -233,6 +285,7 @@ ask_begin(struct mu_ring_facts *facts, uint32_t node_id)
     }
     json_decref(facts->answer); /* It came too late for the last one who asked. */
     facts->answer = NULL;
+    facts->question = question;
     facts->node_id = node_id;
     facts->is_asking = true;
     if (pthread_create(&thread, NULL, ask_run, facts) != 0) {
@@ -277,8 +330,8 @@ mu_ring_facts_free(struct mu_ring_facts *facts)
     free(facts);
 }
 
-json_t *
-mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
+static json_t *
+answer_await(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
     struct timespec deadline;
     json_t *answer = NULL;
@@ -291,14 +344,31 @@ mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
         deadline.tv_nsec -= SECOND_NS;
     }
     (void)pthread_mutex_lock(&facts->lock);
-    ask_begin(facts, node_id);
+    ask_begin(facts, question, node_id);
     while (facts->is_asking && error == 0) {
         error = pthread_cond_timedwait(&facts->answered, &facts->lock, &deadline);
     }
-    if (!facts->is_asking) {
+    if (!facts->is_asking && facts->question == question) {
         answer = facts->answer;
         facts->answer = NULL;
     }
     (void)pthread_mutex_unlock(&facts->lock);
     return answer;
+}
+
+json_t *
+mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
+{
+    return answer_await(facts, facts_ask, node_id);
+}
+
+void
+mu_ring_facts_reach(struct mu_ring_facts *facts, uint32_t node_id,
+                    struct mu_event_quorum *quorum)
+{
+    json_t *reach = answer_await(facts, reach_ask, node_id);
+
+    quorum->linked_count = (uint32_t)json_integer_value(json_array_get(reach, 0));
+    quorum->round_ms = json_integer_value(json_array_get(reach, 1));
+    json_decref(reach);
 }

@@ -29,7 +29,8 @@
  *   refresh RESOURCE NODE  what happened to one resource on one node
  *   split NODE...          these no longer hear the others
  *   heal                   all links work
- *   contest                from now on nodes do not agree on a ring at once
+ *   contest                from now on nodes do not agree on a ring at once, and all
+ *                          links seem to work
  *   die RESOURCE NODE      it dies by itself
  *   elapse SECONDS         shows what happens
  *   settle [SECONDS]       waits, without showing, until nothing is to be done

@@ -116,6 +116,20 @@ tell_ring(struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
     mu_sim_cpg_tell(sim, node, &event, mu_sim_cpg_latency(sim));
 }
 
+static uint32_t
+linked_count(const struct mu_sim *sim, uint32_t node)
+{
+    const struct mu_sim_ring *ring = &sim->ring;
+    uint32_t count = 0;
+
+    for (uint32_t other = 1; other <= sim->options.nodes_count; other++) {
+        count += ring->options.is_contested || other == node ||
+                 (ring->nodes[other].is_up && !ring->nodes[other].is_paused &&
+                  ring->is_linked[node][other] && ring->is_linked[other][node]);
+    }
+    return count;
+}
+
 void
 mu_sim_cpg_quorum(struct mu_sim *sim, uint32_t node,
                   const struct mu_sim_totem *totem)
@@ -129,6 +143,10 @@ mu_sim_cpg_quorum(struct mu_sim *sim, uint32_t node,
     }
     event.quorum.ring = totem->id;
     event.quorum.is_quorate = totem->is_quorate[node];
+    if (!event.quorum.is_quorate) {
+        event.quorum.linked_count = linked_count(sim, node);
+        event.quorum.round_ms = sim->ring.options.detect_us_max / 1000;
+    }
     mu_sim_cpg_tell(sim, node, &event, delay_us);
 }
 

@@ -49,7 +49,7 @@ struct mu_sim_ring_options {
     uint32_t lost_send_chance;            /* W16 */
     int64_t detect_us_min, detect_us_max; /* From a loss to the new ring. */
     bool is_two_node;
-    bool is_contested; /* For scripts: every ring is. */
+    bool is_contested; /* For scripts: every ring is, and all links seem to work. */
     bool tells_nodes; /* What nodes do is told as GROUP, too; daemon/ring.c
                          leaves that to the ring. */
 };

@@ -18,7 +18,6 @@ static const int64_t TICK_MS_MIN = 20;
 static const int64_t HOLD_MS_MAX = 30000;
 static const int64_t CHECK_MS = 5000;
 static const int64_t DECIDE_LOST_MS = 2000;
-static const int64_t MERGE_MS = 1000;
 /* However many rings follow each other, no fencing waits for longer. */
 static const int64_t TORN_MS = 5000;
 /* Further ahead no clock is that somebody looks after. */
@@ -171,8 +170,11 @@ merge_awaited(const struct mu_core *core)
                                         : options->quorum_policy != MU_QUORUM_IGNORE &&
                                               options->quorum_policy != MU_QUORUM_FREEZE;
 
-    return mu_instant_after(core->ring_begun,
-                            is_harmful && options->fencing_enabled ? MERGE_MS : 0);
+    if (!is_harmful || !options->fencing_enabled) {
+        return core->ring_begun;
+    }
+    return state->is_quorate ? mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS)
+                             : mu_view_quorum_awaited(core);
 }
 
 static bool

@@ -17,6 +17,8 @@ enum {
     /* A daemon that has not said HELLO within this time is left out; an
      * announced view that was not delivered is announced again. */
     MU_VIEW_SILENCE_MS = 3000,
+    /* Rings that hear each other have merged within this time. */
+    MU_VIEW_MERGE_MS = 1000,
 };
 
 /* A message that has been received in part. */
@@ -245,6 +247,9 @@ struct mu_core {
     bool has_quorum_news;     /* Corosync has said whether it is quorate. */
     bool is_quorate;          /* What it said. */
     struct mu_ring_id quorum_ring; /* For which ring. */
+    struct mu_instant quorum_lost; /* When it said last that there is none any more. */
+    uint32_t linked_count;    /* These two as in mu_event_quorum. */
+    int64_t round_ms;
     bool is_objecting;        /* We were left out before we could speak. */
     bool is_hello_sent;
     struct mu_instant hello_due; /* When an objection is said again. */
@@ -377,6 +382,8 @@ struct mu_instant mu_view_deadline(const struct mu_core *core);
 uint32_t mu_view_coordinator(const struct mu_core *core);
 /* Tells whether another member could coordinate in our place. */
 bool mu_view_has_successor(const struct mu_core *core);
+/* Until when a ring without quorum is taken for one of a moment, which is to cost nothing. */
+struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
 /* Gives the state up and joins the group anew. */
 void mu_view_rejoin(struct mu_core *core, const char *why);
 

@@ -219,13 +219,14 @@ mu_jobs_leave(struct mu_core *core)
 static bool
 must_stop_all(const struct mu_core *core)
 {
-    static const int64_t QUORUM_BACK_MS = 1000;
     const struct mu_state *state = &core->state;
 
     return !state->is_quorate && state->config &&
            state->config->options.quorum_policy != MU_QUORUM_IGNORE &&
            state->config->options.quorum_policy != MU_QUORUM_FREEZE &&
-           mu_instant_is_due(mu_instant_after(core->ring_begun, QUORUM_BACK_MS),
+           mu_instant_is_due(state->config->options.fencing_enabled
+                                 ? mu_view_quorum_awaited(core)
+                                 : mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS),
                              core->now);
 }
 

@@ -26,6 +26,9 @@ static const int64_t HUNG_MS = 10000;
 /* How long others may leave us out before we ask whether they are still there. */
 static const int64_t LET_IN_MS = 60000;
 
+/* So many attempts at a ring Corosync was seen to need while one node loses packets. */
+static const int64_t ROUNDS_MAX = 3;
+
 enum rank { /* Who may coordinate. */
     RANK_FIRST,
     RANK_LAST,
@@ -152,6 +155,11 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     bool is_news = core->has_quorum_news && core->has_ring &&
                    core->is_quorate != event->is_quorate;
 
+    if (core->is_quorate && !event->is_quorate) {
+        core->quorum_lost = core->now;
+    }
+    core->linked_count = event->linked_count;
+    core->round_ms = event->round_ms;
     core->quorum_ring = event->ring;
     core->is_quorate = event->is_quorate;
     core->has_quorum_news = core->has_ring &&
@@ -160,6 +168,20 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     if (is_news && !core->is_decided) {
         core->is_hello_sent = false; /* It says something else now. */
     }
+}
+
+/* Where those who answer on their links would make a majority, the others either have
+ * quorum and fence us, or still try to agree. */
+struct mu_instant
+mu_view_quorum_awaited(const struct mu_core *core)
+{
+    struct mu_instant merged = mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS);
+    struct mu_instant agreed =
+        mu_instant_after(core->quorum_lost, ROUNDS_MAX * core->round_ms + MU_VIEW_MERGE_MS);
+    bool is_linked = core->linked_count > core->ring_nodes_count &&
+                     2 * core->linked_count > core->nodelist_count;
+
+    return is_linked && agreed.ms > merged.ms ? agreed : merged;
 }
 
 void
