@@ -35,20 +35,6 @@ mu_apply_move_lost(struct mu_state *state,
     }
 }
 
-void
-mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
-                    const char *resource)
-{
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *other = &state->nodes[i];
-
-        if (other != node && other->state != MU_NODE_STATE_DOWN &&
-            mu_kernel_hold(state, other, resource) != MU_HOLD_YES) {
-            move_add(state, node->id, other->id, resource);
-        }
-    }
-}
-
 static const struct mu_state_flight *
 flight_find(const struct mu_state *state, uint32_t node_id,
             const char *resource)
@@ -80,6 +66,32 @@ target_presume(struct mu_state *state, uint32_t target_id,
     row->agent_class = like->agent_class;
     row->call_id = state->next_call_id++;
     row->changed_ms = state->wall_ms;
+}
+
+void
+mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
+                    const char *resource)
+{
+    const struct mu_state_history key = {
+        .node_id = node->id, .resource = resource, .slot = MU_SLOT_LAST};
+    bool is_removed = mu_state_level(state) >= 7 &&
+                      mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *other = &state->nodes[i];
+        const struct mu_state_history *own = mu_state_find_history(state, &key);
+
+        if (other == node || other->state == MU_NODE_STATE_DOWN ||
+            mu_kernel_hold(state, other, resource) == MU_HOLD_YES) {
+            continue;
+        }
+        if (is_removed && own) {
+            const struct mu_state_history like = *own; /* Rows move. */
+
+            target_presume(state, other->id, &like);
+        }
+        move_add(state, node->id, other->id, resource);
+    }
 }
 
 /* Forgets what is known of the target, and tells whether there was anything to

@@ -94,6 +94,12 @@ struct mu_core_recurring {
     bool is_to_choose; /* It has not run since a demotion; see vacancy.c. */
 };
 
+/* A live move from here that began under a state that is gone. */
+struct mu_core_move {
+    const char *resource;
+    bool is_told; /* To the present one. */
+};
+
 /* Something that we owe the others until it is applied. */
 struct mu_core_owed {
     enum mu_msg_type type;
@@ -299,8 +305,7 @@ struct mu_core {
     MU_VEC(uint64_t) deferred; /* Flights and fencings that are to begin later. */
     MU_VEC(uint64_t) unheard; /* Live moves of whose release their target has not
                                  said yet that it knows. */
-    MU_VEC(const char *) moved; /* Resources whose live move from here began
-                                   under a state that is gone. */
+    MU_VEC(struct mu_core_move) moved;
     struct mu_arena memory_arena;
     size_t memory_live; /* Used after what is gone was last forgotten. */
     MU_VEC(struct mu_core_memory) memories;

@@ -471,24 +471,43 @@ parts_make(struct mu_core *core, const struct mu_core_exec *exec,
 }
 
 static bool
-has_noted_move(const struct mu_core *core, const char *resource)
+is_look(const struct mu_core_exec *exec)
 {
-    for (size_t i = 0; i < core->moved.count; i++) {
-        if (strcmp(core->moved.items[i], resource) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return exec->kind == MU_CORE_EXEC_FLIGHT && exec->interval_ms == 0 &&
+           strcmp(exec->op_name, "monitor") == 0;
 }
 
-/* Operations of one resource run one after the other: when a look ends, the move
- * has ended. */
-static bool
-is_look_after_move(const struct mu_core *core, const struct mu_core_exec *exec)
+static struct mu_core_move *
+move_find(const struct mu_core *core, const char *resource)
 {
-    return exec->interval_ms == 0 && strcmp(exec->op_name, "monitor") == 0 &&
-           mu_state_level(&core->state) >= 2 &&
-           has_noted_move(core, exec->resource);
+    for (size_t i = 0; i < core->moved.count; i++) {
+        if (strcmp(core->moved.items[i].resource, resource) == 0) {
+            return &core->moved.items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns whether the result of 'exec' is to tell of a move that nobody knows of.
+ * Operations of one resource run one after the other: when a look ends, or the stop of
+ * what was removed, the move has ended. It is told once: two nodes that both have one
+ * to tell would make each other look for ever. */
+static bool
+move_tell(struct mu_core *core, const struct mu_core_exec *exec)
+{
+    const struct mu_state *state = &core->state;
+    struct mu_core_move *move = move_find(core, exec->resource);
+    bool is_telling =
+        mu_state_level(state) >= 7 &&
+                mu_state_find_primitive(state->config, exec->resource) == MU_CONFIG_NONE
+            ? exec->interval_ms == 0
+            : mu_state_level(state) >= 2 && is_look(exec);
+
+    if (!move || move->is_told || !is_telling) {
+        return false;
+    }
+    move->is_told = true;
+    return true;
 }
 
 static void
@@ -505,7 +524,7 @@ flight_result(struct mu_core *core, const struct mu_core_exec *exec,
         .reason = event->exit_reason ? event->exit_reason : "",
         .params_digest = exec->params_digest,
         .parts = parts_make(core, exec, event),
-        .has_moved = is_look_after_move(core, exec),
+        .has_moved = move_tell(core, exec),
     };
 
     result_owe(core, &result);
@@ -875,13 +894,6 @@ mu_local_result(struct mu_core *core, const struct mu_event_op_result *event)
     }
 }
 
-static bool
-is_look(const struct mu_core_exec *exec)
-{
-    return exec->kind == MU_CORE_EXEC_FLIGHT && exec->interval_ms == 0 &&
-           strcmp(exec->op_name, "monitor") == 0;
-}
-
 void
 mu_local_disown(struct mu_core *core)
 {
@@ -899,6 +911,9 @@ mu_local_disown(struct mu_core *core)
             mu_local_note_move(core, exec->resource);
         }
         exec->op_id = 0;
+    }
+    for (size_t i = 0; i < core->moved.count; i++) {
+        core->moved.items[i].is_told = false;
     }
     core->deferred.count = 0;
     core->unheard.count = 0;
@@ -1187,8 +1202,8 @@ mu_local_may_begin(struct mu_core *core)
 void
 mu_local_note_move(struct mu_core *core, const char *resource)
 {
-    if (!has_noted_move(core, resource)) {
-        *mu_vec_add(&core->boot_arena, &core->moved) =
+    if (!move_find(core, resource)) {
+        mu_vec_add(&core->boot_arena, &core->moved)->resource =
             mu_arena_strdup(&core->boot_arena, resource);
     }
 }

@@ -157,6 +157,11 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
 
     if (core->is_quorate && !event->is_quorate) {
         core->quorum_lost = core->now;
+        if (event->linked_count > 0) {
+            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                          "quorum is lost; %u of %u nodes answer on Corosync's links",
+                          event->linked_count, core->nodelist_count);
+        }
     }
     core->linked_count = event->linked_count;
     core->round_ms = event->round_ms;
