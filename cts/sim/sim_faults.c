@@ -327,7 +327,9 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
         begin_kills(sim, fault);
         break;
     case MU_SIM_FAULT_RECONNECT:
-        mu_sim_node_reconnect(sim, node);
+        if (sim->nodes[node].has_ring) {
+            mu_sim_node_reconnect(sim, node);
+        }
         break;
     case MU_SIM_FAULT_CHANGE:
         mu_sim_client_change(sim, node);

@@ -35,6 +35,20 @@ mu_apply_move_lost(struct mu_state *state,
     }
 }
 
+void
+mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
+                    const char *resource)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *other = &state->nodes[i];
+
+        if (other != node && other->state != MU_NODE_STATE_DOWN &&
+            mu_kernel_hold(state, other, resource) != MU_HOLD_YES) {
+            move_add(state, node->id, other->id, resource);
+        }
+    }
+}
+
 static const struct mu_state_flight *
 flight_find(const struct mu_state *state, uint32_t node_id,
             const char *resource)
@@ -68,30 +82,26 @@ target_presume(struct mu_state *state, uint32_t target_id,
     row->changed_ms = state->wall_ms;
 }
 
-void
-mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
-                    const char *resource)
+static bool
+is_removed(const struct mu_state *state, const char *resource)
 {
-    const struct mu_state_history key = {
-        .node_id = node->id, .resource = resource, .slot = MU_SLOT_LAST};
-    bool is_removed = mu_state_level(state) >= 7 &&
-                      mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE;
+    return mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE;
+}
 
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *other = &state->nodes[i];
-        const struct mu_state_history *own = mu_state_find_history(state, &key);
+/* Returns a record that names the agent of 'resource': the target's, or, once that is
+ * gone with its stop, any. Null when there is none. */
+static const struct mu_state_history *
+record_find(const struct mu_state *state, uint32_t target_id, const char *resource)
+{
+    struct mu_state_history key = {
+        .node_id = target_id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *row = mu_state_find_history(state, &key);
 
-        if (other == node || other->state == MU_NODE_STATE_DOWN ||
-            mu_kernel_hold(state, other, resource) == MU_HOLD_YES) {
-            continue;
-        }
-        if (is_removed && own) {
-            const struct mu_state_history like = *own; /* Rows move. */
-
-            target_presume(state, other->id, &like);
-        }
-        move_add(state, node->id, other->id, resource);
+    for (uint32_t i = 0; !row && mu_state_level(state) >= 7 && i < state->nodes_count; i++) {
+        key.node_id = state->nodes[i].id;
+        row = mu_state_find_history(state, &key);
     }
+    return row;
 }
 
 /* Forgets what is known of the target, and tells whether there was anything to
@@ -101,23 +111,23 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
 {
     const struct mu_state_filter filter = {.node_id = target_id,
                                            .resource = resource};
-    const struct mu_state_history key = {
-        .node_id = target_id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_node *target = mu_state_find_node(state, target_id);
     const struct mu_state_flight *there =
         flight_find(state, target_id, resource);
-    const struct mu_state_history *row = mu_state_find_history(state, &key);
+    const struct mu_state_history *row = record_find(state, target_id, resource);
     const struct mu_state_history like =
         row ? *row : (struct mu_state_history){0};
+    bool is_any;
 
-    if ((there && there->task != MU_TASK_MONITOR) ||
-        mu_state_forget(state, &filter) == 0) {
+    if (there && there->task != MU_TASK_MONITOR) {
         return false;
     }
-    if (row && mu_state_find_primitive(state->config, resource) ==
-                   MU_CONFIG_NONE) {
+    is_any = mu_state_forget(state, &filter) > 0;
+    if (row && is_removed(state, resource) &&
+        (is_any || (target && target->state != MU_NODE_STATE_DOWN))) {
         target_presume(state, target_id, &like);
     }
-    return true;
+    return is_any;
 }
 
 void
@@ -136,8 +146,10 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
         if (move.node_id != node->id ||
             (resource && strcmp(move.resource, resource) != 0)) {
             state->moves[kept++] = move;
-        } else if (there && there->task == MU_TASK_MONITOR) {
-            /* It may have looked too early: what it finds does not count. */
+        } else if (there && (there->task == MU_TASK_MONITOR ||
+                             (is_removed(state, move.resource) &&
+                              mu_state_level(state) >= 7))) {
+            /* It may have looked, or stopped it, too early: that does not count. */
             move.node_id = move.target_id;
             state->moves[kept++] = move;
         } else {

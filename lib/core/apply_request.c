@@ -68,11 +68,11 @@ has_failed(const struct mu_state *state, const struct mu_state_node *node,
     return false;
 }
 
-/* Returns the operation in flight whose result will tell what the resource does, or null.
- * A notification tells nothing; nor does the first run of a monitor do for a look, so
- * it is ended. */
-static const struct mu_state_flight *
-telling_flight(struct mu_apply *apply, const struct mu_state_filter *about)
+/* Makes way for a new look; false when an operation is in flight whose result will tell.
+ * A notification tells nothing. The first run of a monitor does not do for a look, and is
+ * ended. */
+static bool
+way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
 {
     const struct mu_state *state = apply->state;
 
@@ -85,7 +85,7 @@ telling_flight(struct mu_apply *apply, const struct mu_state_filter *about)
         }
         if (mu_state_level(state) < 7 ||
             (flight->task != MU_TASK_NOTIFY && flight->interval_ms == 0)) {
-            return flight;
+            return false;
         }
         if (flight->interval_ms > 0) {
             mu_apply_cut_short(apply, flight->op_id);
@@ -93,7 +93,7 @@ telling_flight(struct mu_apply *apply, const struct mu_state_filter *about)
         }
         break; /* One at a time. */
     }
-    return NULL;
+    return true;
 }
 
 /* Forgets one resource on one node, so that it is looked at again; only its failure
@@ -115,7 +115,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         mu_kernel_hold(state, node, resource) != MU_HOLD_NO) {
         return false;
     }
-    if (telling_flight(apply, &filter)) {
+    if (!way_clear(apply, &filter)) {
         filter.failures_only = true;
         return mu_state_level(state) >= 7 && mu_state_forget(state, &filter) > 0;
     }
