@@ -24,7 +24,6 @@ noinst_HEADERS =
 EXTRA_DIST = debian README COPYING .clang-format .clang-tidy .editorconfig .gitattributes .ci/run
 CLEANFILES =
 TESTS =
-LAB_TESTS =
 INSTALL_DATA_HOOKS =
 BUILT_SOURCES =
 
