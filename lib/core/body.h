@@ -9,13 +9,10 @@
  * is bounded, and failure is reported once. */
 
 #include "core/event.h"
+#include "core/feature.h"
 #include "core/state.h"
 #include "wire/archive.h"
 #include "wire/msg.h"
-
-/* Rules that replicas share change only with this number; see
- * muster-protocol(7), FEATURE LEVELS. */
-enum { MU_FEATURE_LEVEL = 7 };
 
 /* In place of an exit code, from level 6 on: its node gives an operation back. */
 enum { MU_RESULT_NOT_BEGUN = -1000 };

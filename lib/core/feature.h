@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_CORE_FEATURE_H
+#define MU_CORE_FEATURE_H
+
+/* Feature levels: the gates for rules and formats that all replicas must share.
+ *
+ * A release has one level. A gate is open once mu_state_level() has reached it; see
+ * muster-protocol(7), FEATURE LEVELS. */
+
+enum {
+    /* The level that this version supports. */
+    MU_FEATURE_LEVEL = 8,
+};
+
+#endif /* MU_CORE_FEATURE_H */
