@@ -8,6 +8,7 @@
 #include "core/apply.h"
 #include "core/evidence.h"
 #include "core/fence.h"
+#include "core/removed.h"
 #include "core/runner.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -194,6 +195,25 @@ result_trace(struct mu_apply *apply, const struct mu_state_flight *flight,
         has_reason ? ", " : "", has_reason ? body->reason : "");
 }
 
+/* A missing agent answers a presumption as it would have answered a probe: nothing runs
+ * there. Returns 'body', or a success in its place. */
+static const struct mu_body_result *
+presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight,
+                    const struct mu_body_result *body)
+{
+    struct mu_body_result *stopped;
+
+    if (flight->task != MU_TASK_STOP || op_make(flight, body).rc != MU_RC_NOT_INSTALLED ||
+        !mu_removed_is_presumed(apply->state, flight->node_id, flight->resource)) {
+        return body;
+    }
+    stopped = mu_arena_new(apply->scratch, struct mu_body_result, 1);
+    *stopped = *body;
+    stopped->end = MU_OP_END_EXITED;
+    stopped->rc = MU_RC_OK;
+    return stopped;
+}
+
 void
 mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
@@ -215,6 +235,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         return;
     }
     flight = *found;
+    body = presumption_resolve(apply, &flight, body);
     op = op_make(&flight, body);
     mark = mu_status_mark(&op);
     node = mu_state_get_node(state, flight.node_id);

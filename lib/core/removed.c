@@ -4,6 +4,13 @@
 #include <string.h>
 
 #include "core/earlier.h"
+#include "core/evidence.h"
+
+/* From this level on a presumption is marked, and a missing agent refutes it. */
+enum { MU_FEATURE_PRESUMED_STOP = 8 };
+
+/* The exit reason of a history row that no agent has reported. */
+static const char PRESUMED[] = "presumed active: removed without a probe";
 
 /* So many configurations may be decided before the list is on disk. */
 enum { LATE_COUNT_MAX = 4 };
@@ -78,13 +85,17 @@ expect(struct mu_state *state, const struct mu_state_removed *removed)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         struct mu_state_history row = key_of(removed, node);
+        const struct mu_state_history *last = mu_state_find_history(state, &row);
+        bool has_evidence = last && mu_evidence_hold(state, last) == MU_HOLD_YES;
         struct mu_state_history *put;
 
-        if (!may_run(state, node) ||
-            is_known(state, node, mu_state_find_history(state, &row))) {
+        if (!may_run(state, node) || is_known(state, node, last)) {
             continue;
         }
         put = mu_state_put_history(state, &row);
+        if (!has_evidence && mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP) {
+            put->exit_reason = mu_state_text(state, PRESUMED);
+        }
         put->rc = put->expected_rc = 0;
         put->status = MU_OP_STATUS_DONE;
         put->agent_class = removed->agent_class;
@@ -254,6 +265,18 @@ mu_removed_expect(struct mu_state *state)
     for (uint32_t i = 0; i < state->removed_count; i++) {
         expect(state, &state->removed[i]);
     }
+}
+
+bool
+mu_removed_is_presumed(const struct mu_state *state, uint32_t node_id,
+                       const char *resource)
+{
+    const struct mu_state_history key = {
+        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *last = mu_state_find_history(state, &key);
+
+    return last && mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP &&
+           strcmp(last->exit_reason, PRESUMED) == 0;
 }
 
 bool

@@ -42,6 +42,11 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 /* Its first view is known: what is in the list is looked for everywhere. */
 void mu_removed_expect(struct mu_state *state);
 
+/* Tells whether a resource counts as running on a node only because it was removed
+ * without a probe there. If its agent is not installed there, it is stopped. */
+bool mu_removed_is_presumed(const struct mu_state *state, uint32_t node_id,
+                            const char *resource);
+
 /* Forgets the failures of a removed resource on a node. Nobody would look for it again:
  * it counts as running, so that it is stopped. False when nothing is recorded of it. */
 bool mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource);
