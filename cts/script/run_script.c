@@ -332,8 +332,9 @@ make_nodes(struct script *script, char **words, unsigned count)
     }
     sim->options = calm;
     sim->options.nodes_count = (uint32_t)strtoul(words[1], NULL, 10);
-    sim->options.ring.is_two_node =
-        count > 2 && strcmp(words[2], "two_node") == 0;
+    if (count > 2 && strcmp(words[2], "two_node") == 0) {
+        sim->options.ring.votes.kind = MU_SIM_QUORUM_TWO_NODE;
+    }
     sim->options.is_cloned = count > 2 && strcmp(words[2], "cloned") == 0;
     if (count > 2 && strcmp(words[2], "watchdog") == 0) {
         sim->options.watchdog_ms = 10000;

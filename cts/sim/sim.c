@@ -356,10 +356,10 @@ explain(uint64_t seed)
     mu_sim_draw_options(seed, &options);
     (void)mu_text_format(path, sizeof(path), "sim-%" PRIu64 ".story", seed);
     (void)run_alone(seed, skipped, path, false); /* It is known to fail. */
-    printf("---- seed %" PRIu64 ": %" PRIu32 " nodes%s, %" PRIu32
+    printf("---- seed %" PRIu64 ": %" PRIu32 " nodes (%s), %" PRIu32
            " faults of which %d matter, ",
            seed, options.nodes_count,
-           options.ring.is_two_node ? " (two_node)" : "", board->faults_count,
+           mu_sim_votes_name(options.ring.votes.kind), board->faults_count,
            (int)board->faults_count - __builtin_popcount(skipped));
     print_commit();
     printf("\nthe end of %s:\n", path);

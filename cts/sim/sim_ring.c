@@ -324,21 +324,6 @@ on_reform(struct mu_sim *sim, const struct mu_sim_event *event)
     kick(sim);
 }
 
-static bool
-count_votes(struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
-{
-    struct mu_sim_corosync *corosync = &sim->ring.nodes[node];
-    uint32_t votes = (uint32_t)__builtin_popcount(totem->mask);
-
-    if (votes == sim->options.nodes_count) {
-        corosync->has_seen_all = true;
-    }
-    if (sim->ring.options.is_two_node) {
-        return corosync->has_seen_all; /* two_node implies wait_for_all. */
-    }
-    return 2 * votes > sim->options.nodes_count;
-}
-
 static void
 on_activate(struct mu_sim *sim, const struct mu_sim_event *event)
 {
@@ -356,7 +341,7 @@ on_activate(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     corosync->shown = totem;
     mu_sim_node_note_ring(sim, node, totem->number);
-    totem->is_quorate[node] = count_votes(sim, node, totem);
+    totem->is_quorate[node] = mu_sim_votes_activate(sim, node, totem);
     if (corosync->is_client_in) {
         mu_sim_cpg_change(sim, node, totem);
     }
@@ -508,6 +493,7 @@ mu_sim_ring_stop(struct mu_sim *sim, uint32_t node, bool is_power)
     bool has_client = corosync->pid != 0;
     struct mu_event event = {.type = MU_EVENT_RING_LOST};
 
+    sim->ring.votes.expected[node] = 0;
     if (!corosync->is_up) {
         return;
     }

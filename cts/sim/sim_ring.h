@@ -33,6 +33,7 @@
 #include "base/span.h"
 #include "core/event.h"
 #include "cts/sim/sim_members.h"
+#include "cts/sim/sim_votes.h"
 
 struct mu_sim;
 struct mu_sim_totem;
@@ -48,7 +49,7 @@ struct mu_sim_ring_options {
     uint32_t slow_activation_chance;      /* W14 */
     uint32_t lost_send_chance;            /* W16 */
     int64_t detect_us_min, detect_us_max; /* From a loss to the new ring. */
-    bool is_two_node;
+    struct mu_sim_votes_options votes;
     bool is_contested; /* For scripts: every ring is, and all links seem to work. */
     bool tells_nodes; /* What nodes do is told as GROUP, too; daemon/ring.c
                          leaves that to the ring. */
@@ -99,6 +100,7 @@ struct mu_sim_ring {
     int64_t stalled_until_us; /* W10: nothing moves anywhere. */
     uint32_t ghost_pids[MU_SIM_NODES_MAX + 1];
     struct mu_sim_totem *newest;
+    struct mu_sim_votes votes;
     uint64_t reforms_count;
 };
 

@@ -20,6 +20,7 @@ enum {
     LATER_SEED = 500000,
     JOBS_SEED = 1000000,
     MIXED_SEED = 10000000,
+    VOTES_SEED = 500000000, /* Mixed seeds with the quorum setups of sim_votes.h. */
     UPGRADES_SEED = 1000000000,
     LEVEL_MIN = 2, /* Level 1 chooses states by rules that lose changes. */
 };
@@ -101,10 +102,14 @@ mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
     ring->detect_us_min = mu_sim_world_draw_wide(&prng, 200000, 2000000);
     ring->detect_us_max = ring->detect_us_min * 2;
     ring->tells_nodes = mu_sim_world_chance(&prng, 200);
-    ring->is_two_node =
-        options.nodes_count == 2 && mu_sim_world_chance(&prng, 800);
+    if (options.nodes_count == 2 && mu_sim_world_chance(&prng, 800)) {
+        ring->votes.kind = MU_SIM_QUORUM_TWO_NODE;
+    }
     options.has_exit_codes = is_mixed(seed);
     draw_scene(&prng, seed, &options);
+    if (seed >= VOTES_SEED && seed < UPGRADES_SEED) {
+        mu_sim_votes_draw(&options);
+    }
     *ret_options = options;
 }
 
@@ -140,6 +145,7 @@ mu_sim_init(struct mu_sim *sim)
         }
     }
     mu_sim_ring_init(sim, &sim->options.ring);
+    mu_sim_votes_init(sim);
     mu_check_rings_begin(sim);
 }
 

@@ -321,7 +321,7 @@ START_TEST(two_nodes_wait_for_all_once)
 {
     struct mu_sim_ring_options options = gentle;
 
-    options.is_two_node = true;
+    options.votes.kind = MU_SIM_QUORUM_TWO_NODE;
     begin(2, &options, 5);
     elapse(3000000);
     mu_sim_ring_link(sim, 1, 2, false);
