@@ -42,9 +42,11 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 /* What 'make check' runs: under sanitizers everything takes much longer. */
 #ifdef __SANITIZE_ADDRESS__
 static const char *const default_seeds[] = {"1-200", "10000001-10000020",
+                                            "500000001-500000020",
                                             "1000000001-1000000020"};
 #else
 static const char *const default_seeds[] = {"1-1000", "10000001-10000100",
+                                            "500000001-500000200",
                                             "1000000001-1000000100"};
 #endif
 
