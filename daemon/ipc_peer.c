@@ -14,11 +14,8 @@
 
 #include "base/text.h"
 
-enum {
-    GROUPS_COUNT_MAX = 256,
-    ENTRY_SIZE_MAX = 4096,
-    GROUP_SIZE_MAX = 1 << 18,
-};
+/* The files are read with fgetgrent() and fgetpwent(), whose buffers grow with the
+ * line. Only the main loop calls them. */
 
 static const char change_group[] = "muster";
 static const char view_group[] = "muster-view";
@@ -39,31 +36,22 @@ group_ids_read(void)
 {
     struct group_ids ids = {0};
     FILE *file = fopen("/etc/group", "re");
-    char buffer[ENTRY_SIZE_MAX / 2];
-    struct group entry;
-    struct group *found;
-    int error;
+    const struct group *entry;
 
     if (!file) {
         return ids;
     }
-    /* A group with more members than fit cannot be one of ours. */
-    while ((error = fgetgrent_r(file, &entry, buffer, sizeof(buffer),
-                                &found)) == 0 ||
-           error == ERANGE) {
-        if (error == ERANGE) {
-            continue;
-        }
-        if (strcmp(entry.gr_name, change_group) == 0) {
+    while ((entry = fgetgrent(file))) {
+        if (strcmp(entry->gr_name, change_group) == 0) {
             ids.has_change = true;
-            ids.change = entry.gr_gid;
-        } else if (strcmp(entry.gr_name, view_group) == 0) {
+            ids.change = entry->gr_gid;
+        } else if (strcmp(entry->gr_name, view_group) == 0) {
             ids.has_view = true;
-            ids.view = entry.gr_gid;
+            ids.view = entry->gr_gid;
         }
-        if (strcmp(entry.gr_name, job_group) == 0) {
+        if (strcmp(entry->gr_name, job_group) == 0) {
             ids.has_job = true;
-            ids.job = entry.gr_gid;
+            ids.job = entry->gr_gid;
         }
     }
     fclose(file);
@@ -74,21 +62,16 @@ static void
 user_name(uid_t uid, char name[MU_API_USER_SIZE])
 {
     FILE *file;
-    char buffer[ENTRY_SIZE_MAX / 2];
-    struct passwd entry;
-    struct passwd *found;
-    int error;
+    const struct passwd *entry;
 
     mu_text_format(name, MU_API_USER_SIZE, uid == 0 ? "root" : "uid %u", uid);
     file = uid == 0 ? NULL : fopen("/etc/passwd", "re");
     if (!file) {
         return;
     }
-    while ((error = fgetpwent_r(file, &entry, buffer, sizeof(buffer),
-                                &found)) == 0 ||
-           error == ERANGE) {
-        if (error == 0 && entry.pw_uid == uid) {
-            mu_text_format(name, MU_API_USER_SIZE, "%s", entry.pw_name);
+    while ((entry = fgetpwent(file))) {
+        if (entry->pw_uid == uid) {
+            mu_text_format(name, MU_API_USER_SIZE, "%s", entry->pw_name);
             break;
         }
     }
@@ -115,36 +98,49 @@ group_names(const struct ucred *ucred, const gid_t *groups, size_t count,
             struct mu_api_credentials *peer)
 {
     FILE *file = fopen("/etc/group", "re");
-    char *buffer = malloc(GROUP_SIZE_MAX);
-    struct group entry;
-    struct group *found;
+    const struct group *entry;
     size_t length = 0;
-    int error;
 
-    peer->has_more_groups = !file || !buffer;
-    /* One with more members than fit cannot be told from one of the peer's. */
-    while (file && buffer &&
-           ((error = fgetgrent_r(file, &entry, buffer, GROUP_SIZE_MAX, &found)) ==
-                0 ||
-            error == ERANGE)) {
-        size_t size = error == 0 ? strlen(entry.gr_name) : 0;
+    peer->has_more_groups = !file;
+    while (file && (entry = fgetgrent(file))) {
+        size_t size = strlen(entry->gr_name);
 
-        if (error == 0 && !peer_is_in(ucred->gid, groups, count, entry.gr_gid)) {
+        if (!peer_is_in(ucred->gid, groups, count, entry->gr_gid)) {
             continue;
         }
-        if (error == ERANGE || length + size + 2 > sizeof(peer->groups)) {
+        if (length + size + 2 > sizeof(peer->groups)) {
             peer->has_more_groups = true;
             continue;
         }
-        memcpy(peer->groups + length, entry.gr_name, size);
+        memcpy(peer->groups + length, entry->gr_name, size);
         length += size;
         peer->groups[length++] = ' ';
     }
     peer->groups[length] = '\0';
-    free(buffer);
     if (file) {
         (void)fclose(file);
     }
+}
+
+/* The peer's supplementary groups, to be freed. If they cannot be read there are
+ * none, and only the primary group counts. */
+static gid_t *
+peer_groups(int fd, size_t *ret_count)
+{
+    socklen_t size = 0;
+    gid_t *groups;
+
+    *ret_count = 0;
+    /* The kernel answers ERANGE with the size that it needs. */
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &size) == 0 ||
+        errno != ERANGE) {
+        return NULL;
+    }
+    groups = malloc(size);
+    if (groups && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) == 0) {
+        *ret_count = size / sizeof(groups[0]);
+    }
+    return groups;
 }
 
 int
@@ -155,8 +151,7 @@ mu_ipc_peer_get(int fd, struct mu_api_credentials *ret_peer,
     struct group_ids ids;
     struct ucred ucred;
     socklen_t size = sizeof(ucred);
-    gid_t groups[GROUPS_COUNT_MAX];
-    socklen_t groups_size = sizeof(groups);
+    gid_t *groups;
     size_t count;
     bool may_view;
 
@@ -164,10 +159,7 @@ mu_ipc_peer_get(int fd, struct mu_api_credentials *ret_peer,
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &ucred, &size) < 0) {
         return -errno;
     }
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &groups_size) < 0) {
-        groups_size = 0; /* Too many to list: the primary one counts. */
-    }
-    count = groups_size / sizeof(groups[0]);
+    groups = peer_groups(fd, &count);
     peer->uid = ucred.uid;
     peer->gid = ucred.gid;
     peer->pid = ucred.pid;
@@ -189,6 +181,7 @@ mu_ipc_peer_get(int fd, struct mu_api_credentials *ret_peer,
         peer->may_submit = ids.has_job && peer_is_in(ucred.gid, groups, count, ids.job);
         peer->is_job_only = peer->may_submit && !may_view;
     }
+    free(groups);
     if (!may_view && !peer->is_job_only) {
         mu_errbuf_set(err,
                       "%s may not use the cluster: log in again after being "
