@@ -68,6 +68,24 @@ class Access(LabTest):
         self.assertNotEqual(done.returncode, 0, words)
         self.assertIn(f"{name} may not", done.stderr, words)
 
+    def test_long_lines_and_many_groups_keep_their_rights(self):
+        self.lab.shell("node1", "cp /etc/group /etc/passwd /run")
+        self.addCleanup(self.lab.shell, "node1", "cp /run/group /run/passwd /etc")
+        members = ",".join(f"member{number}" for number in range(5000))
+        groups = self.lab.shell("node1", "grep -v ^muster: /etc/group")
+        users = self.lab.shell("node1", "cat /etc/passwd")
+        self.lab.write("node1", "/etc/group", f"staff5000:x:7200:{members}\n"
+                       f"muster:x:{GROUP}:{members}\n{groups}")
+        self.lab.write("node1", "/etc/passwd",
+                       f"long:x:7200:7200:{members}:/:/bin/sh\n{users}")
+        others = ",".join(str(gid) for gid in range(8000, 8600))
+        ask = ["setpriv", f"--reuid={USERS['anna']}", "--regid=7200"]
+        show = ["muster", "configure", "show"]
+        done = self.lab.run("node1", *ask, f"--groups={others},{GROUP}", *show)
+        self.assertIn("primitive web", done.stdout)
+        done = self.lab.run("node1", *ask, f"--groups={others}", *show, check=False)
+        self.assertIn("anna may not use the cluster", done.stderr)
+
     def everything(self):
         """All that a request could change."""
         return re.sub(r'(execution-date|num_updates|update-[a-z]+)=[^ ]*', "",
