@@ -268,7 +268,8 @@ class Lab:
         if not re.search(r"^Quorate:\s+Yes", done.stdout, re.M):
             return []
         _, _, table = done.stdout.partition("Membership information")
-        return sorted(re.findall(r"^\s+\d+\s+\d+\s+(\S+)", table, re.M))
+        return sorted(re.findall(
+            r"^ +[1-9]\d* +\d+ +(?:(?:NR|N?A,N?V,N?MW) +)?(\S+)", table, re.M))
 
     def addresses(self, name):
         """IPv4 addresses a node has, as its kernel says."""

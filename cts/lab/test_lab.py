@@ -420,5 +420,28 @@ class ManyLabs(unittest.TestCase):
             self.assertEqual(len(done.stderr.splitlines()), 1)
 
 
+class QuorumDevice(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, "--quorum-device", daemon=False)
+
+    def wait_votes(self, count):
+        self.lab.wait(lambda: f"Total votes:      {count}" in self.lab.run(
+            "node1", "corosync-quorumtool", "-s", check=False).stdout,
+            f"node1 counts {count} votes")
+
+    def test_its_vote_keeps_one_node_quorate(self):
+        lab = self.lab
+        self.assertEqual(lab.members("node1"), ["node1", "node2"])
+        lab.cut("node1")
+        lab.wait(lambda: lab.members("node2") == ["node2"], "node2 is quorate alone")
+        lab.boot("node1")
+        self.wait_votes(3)
+        lab.stop_daemon("qnetd")
+        self.wait_votes(2)
+        lab.start_daemon("qnetd")
+        self.wait_votes(3)
+
+
 if __name__ == "__main__":
     run_tests()

@@ -14,7 +14,8 @@ from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
     read_text, set_priority, set_process_name, write_text)
 from muster_lab.place import (
-    CLIENT, Places, address_of, corosync_conf, node_environment, node_names)
+    CLIENT, QNETD, Places, address_of, corosync_conf, machine_names,
+    node_environment)
 
 # Written by nodes, so each has its own layer over the machine's.
 LAYERS = ("etc", "usr", "var/lib", "var/cache", "var/spool", "opt", "srv")
@@ -24,6 +25,13 @@ OWN_CLUSTER = {"var/lib": ("corosync", "muster", "pacemaker")}
 RESTART_S = 0.1
 # A real one runs in real time: other work never keeps its token waiting.
 CLOSE_TO_REAL_TIME = -20
+# corosync-qdevice exits if Corosync does not answer yet.
+QDEVICE = """mkdir -p /run/corosync-qdevice
+for _ in $(seq 1200); do
+    corosync-cmapctl -g totem.cluster_name >/dev/null 2>&1 && break
+    sleep 0.1
+done
+exec corosync-qdevice -f"""
 
 
 class NodeInit:
@@ -38,7 +46,8 @@ class NodeInit:
         self.disk = f"{self.places.disk}/{node}"
         self.musterd_pid = None
         self.corosync_pid = None
-        self.wants_musterd = options["daemon"]
+        self.qdevice_pid = None
+        self.wants_musterd = options["daemon"] or node == QNETD
         self.is_halting = False
         self.restart_at = None     # when a daemon that died comes again
         self.environment = node_environment(options, boot_id)
@@ -61,8 +70,8 @@ class NodeInit:
         self.set_up_identity()
         self.set_up_network()
         self.say_ready()
-        self.corosync_pid = self.start(["corosync", "-f"], "corosync.err",
-                                       CLOSE_TO_REAL_TIME)
+        if self.node != QNETD:
+            self.start_corosync()
         if self.wants_musterd:
             self.start_musterd()
         self.reap()
@@ -176,7 +185,7 @@ class NodeInit:
         socket.sethostname(self.node)
         write_text("/etc/hostname", self.node + "\n")
         hosts = "127.0.0.1 localhost\n::1 localhost ip6-localhost\n"
-        for name in node_names(self.options["count"]) + [CLIENT]:
+        for name in machine_names(self.options):
             hosts += f"{address_of(self.options, name)} {name}\n"
         write_text("/etc/hosts", hosts)
         # No name server is within reach: let nobody wait for one.
@@ -221,7 +230,20 @@ class NodeInit:
         finally:
             os._exit(127)
 
+    def start_corosync(self):
+        self.corosync_pid = self.start(["corosync", "-f"], "corosync.err",
+                                       CLOSE_TO_REAL_TIME)
+        if self.options["quorum_device"]:
+            self.qdevice_pid = self.start(["sh", "-c", QDEVICE], "qdevice.log",
+                                          CLOSE_TO_REAL_TIME)
+
     def start_musterd(self):
+        """Or, on the quorum server, the daemon that takes its place."""
+        if self.node == QNETD:
+            os.makedirs("/run/corosync-qnetd", exist_ok=True)
+            self.musterd_pid = self.start(["corosync-qnetd", "-f", "-s", "off"],
+                                          "qnetd.log", CLOSE_TO_REAL_TIME)
+            return
         command = [self.options["musterd"] or "musterd"]
         self.musterd_pid = self.start(command, "musterd.log")
 
@@ -244,6 +266,8 @@ class NodeInit:
     def halt_next(self):
         if self.musterd_pid:
             os.kill(self.musterd_pid, signal.SIGTERM)
+        elif self.qdevice_pid:
+            os.kill(self.qdevice_pid, signal.SIGTERM)
         elif self.corosync_pid:
             os.kill(self.corosync_pid, signal.SIGTERM)
         else:
@@ -254,6 +278,8 @@ class NodeInit:
             self.musterd_pid = None
             if self.wants_musterd:
                 self.restart_at = time.monotonic() + RESTART_S
+        if pid == self.qdevice_pid:
+            self.qdevice_pid = None
         if pid == self.corosync_pid:
             self.corosync_pid = None
         if self.is_halting:

@@ -14,7 +14,7 @@ import struct
 from muster_lab import kernel
 from muster_lab.loop import Journal, Loop
 from muster_lab.machines import Machines
-from muster_lab.place import CLIENT, LabError, Places, node_names
+from muster_lab.place import OTHER_HOSTS, LabError, Places
 from muster_lab.switch import PowerSwitch
 from muster_lab.trace import AgentTrace
 
@@ -49,8 +49,10 @@ class Keeper:
         self.watch_signals()
         if self.options["owner"]:
             self.watch_owner()
-        for name in [CLIENT, *node_names(self.options["count"])]:
-            self.machines.boot(self.machines.find(name))
+        # The machines outside the cluster first: the nodes use them.
+        for node in sorted(self.machines.nodes.values(),
+                           key=lambda one: one.name not in OTHER_HOSTS):
+            self.machines.boot(node)
         self.listen(self.places.control, self.on_request)
         self.listen(f"{self.places.power}/socket", self.switch.on_request)
         self.loop.run()
@@ -233,7 +235,8 @@ class Keeper:
     def reply_when_stopped(self, node, reply, looks_count):
         """It may be moving its services away: that is not waited for."""
         if looks_count and node.pid and any(
-                kernel.read_text(f"/proc/{pid}/comm").strip() == "musterd"
+                kernel.read_text(f"/proc/{pid}/comm").strip()
+                in ("musterd", "corosync-qnetd")
                 for pid in kernel.pids_in(node.namespace)):
             self.loop.after(STOP_LOOK_MS, lambda: self.reply_when_stopped(
                 node, reply, looks_count - 1))

@@ -22,6 +22,7 @@ QUORUM_S = 120
 
 def up(arguments):
     places = Places(arguments.name)
+    arguments.tree = arguments.tree or own_tree(arguments)
     check_can_up(arguments, places)
     places.remove()
     os.makedirs(places.power)
@@ -31,7 +32,7 @@ def up(arguments):
         options = prepare_options(arguments, places)
         start_keeper(options, places)
         if not arguments.no_wait:
-            wait_quorate(arguments.name, options["count"])
+            wait_quorate(arguments.name, options["count"], options["quorum_device"])
             # The peer would never answer muster.
             if options["daemon"] and os.path.basename(arguments.musterd or "") != "pacemakerd":
                 wait_answered(arguments.name, options["count"])
@@ -44,12 +45,26 @@ def up(arguments):
           + ", ".join(node_names(options["count"])))
 
 
+def own_tree(arguments):
+    """The staged tree that this program is in, if there is no other musterd."""
+    here = os.path.dirname(os.path.realpath(__file__))
+    tree = here.removesuffix("/usr/share/muster/muster_lab")
+    has_other = (arguments.no_daemon or arguments.build or arguments.musterd
+                 or shutil.which("musterd", path=PATH))
+    if has_other or not os.path.exists(f"{tree}/usr/sbin/musterd"):
+        return None
+    return tree
+
+
 def check_can_up(arguments, places):
     if os.geteuid() != 0:
         raise LabError("needs root; use sudo")
     if not 1 <= arguments.count <= NODES_MAX:
         raise LabError(f"{arguments.count} nodes: use 1 to {NODES_MAX}")
-    for program in ("corosync", "ip", "nsenter"):
+    if arguments.quorum_device and arguments.count < 2:
+        raise LabError("a quorum device needs at least 2 nodes")
+    device = ("corosync-qdevice", "corosync-qnetd") if arguments.quorum_device else ()
+    for program in ("corosync", "ip", "nsenter", *device):
         if not shutil.which(program, path=PATH):
             raise LabError(f"'{program}' is not installed; cts/packages"
                            " installs what a lab needs")
@@ -84,6 +99,7 @@ def prepare_options(arguments, places):
         "environment": environment,
         "network": arguments.network, "token_ms": arguments.token,
         "wait_for_all": arguments.wait_for_all,
+        "quorum_device": arguments.quorum_device,
         "boot_delay_ms": arguments.boot_delay, "trace": arguments.trace,
         "owner": arguments.owner}
 
@@ -146,13 +162,14 @@ def start_keeper(options, places):
                           or str(error))) from error
 
 
-def wait_quorate(lab, count):
+def wait_quorate(lab, count, quorum_device):
     def is_quorate(name):
         done = subprocess.run(
             exec_command(ready_node(lab, name), ["corosync-quorumtool", "-s"]),
             capture_output=True, text=True, check=False)
         return re.search(r"^Quorate:\s+Yes", done.stdout, re.M) and \
-            re.search(rf"^Nodes:\s+{count}$", done.stdout, re.M)
+            re.search(rf"^Nodes:\s+{count}$", done.stdout, re.M) and \
+            (not quorum_device or done.stdout.count(" A,V,") == count)
     for name in node_names(count):
         if not wait_until(lambda n=name: is_quorate(n), QUORUM_S):
             raise LabError(f"{name} has no quorum after {QUORUM_S} s; see"

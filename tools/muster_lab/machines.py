@@ -10,7 +10,7 @@ import uuid
 from muster_lab import kernel
 from muster_lab.init import NodeInit
 from muster_lab.place import (
-    CLIENT, KEEPER_HOST, LabError, address_of, node_environment, node_names)
+    KEEPER_HOST, LabError, address_of, machine_names, node_environment)
 
 
 class Node:
@@ -42,7 +42,7 @@ class Machines:
         self.places = places
         self.loop = loop
         self.journal = journal
-        names = node_names(options["count"]) + [CLIENT]
+        names = machine_names(options)
         self.nodes = {name: Node(name, number)
                       for number, name in enumerate(names, 1)}
         self.bridge = f"lab-{options['lab']}"[:15]

@@ -9,7 +9,8 @@ import shutil
 RUN_DIR = "/run/muster-lab"
 DISK_DIR = "/var/tmp/muster-lab"
 CLIENT = "client"
-CLIENT_HOST = 200
+QNETD = "qnetd"
+OTHER_HOSTS = {CLIENT: 200, QNETD: 201}
 KEEPER_HOST = 254
 NODES_MAX = 32
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -54,9 +55,23 @@ def node_names(count):
     return [f"node{number}" for number in range(1, count + 1)]
 
 
+def machine_names(options):
+    """The nodes, and the machines that are not in the cluster."""
+    return node_names(options["count"]) + [CLIENT] + \
+        ([QNETD] if options["quorum_device"] else [])
+
+
 def address_of(options, node):
-    host = CLIENT_HOST if node == CLIENT else int(node[len("node"):])
+    host = OTHER_HOSTS.get(node) or int(node[len("node"):])
     return f"{options['network']}.{host}"
+
+
+def quorum_device_lines(options):
+    algorithm = options["quorum_device"]
+    votes = 1 if algorithm == "ffsplit" else options["count"] - 1
+    return [" device {", "  model: net", f"  votes: {votes}", "  net {",
+            f"   host: {address_of(options, QNETD)}",
+            f"   algorithm: {algorithm}", "   tls: off", "  }", " }"]
 
 
 def corosync_conf(options):
@@ -69,7 +84,9 @@ def corosync_conf(options):
         lines += [" node {", f"  ring0_addr: {address_of(options, node)}",
                   f"  name: {node}", f"  nodeid: {number}", " }"]
     lines += ["}", "quorum {", " provider: corosync_votequorum"]
-    if options["count"] == 2:
+    if options["quorum_device"]:
+        lines += quorum_device_lines(options)
+    elif options["count"] == 2:
         lines.append(" two_node: 1")
     if options["wait_for_all"] is not None:
         lines.append(f" wait_for_all: {options['wait_for_all']}")
