@@ -131,6 +131,46 @@ START_TEST(a_device_votes_with_two_nodes)
 }
 END_TEST
 
+#define DEVICE(votes, algorithm) \
+    " device {\n  model: net\n" votes "  net {\n   algorithm: " algorithm "\n  }\n }\n"
+
+/* Nodes without a name, as older pcs wrote them; 'first' is a line of node a. */
+static char *
+unnamed(const char *first, bool has_third, const char *quorum)
+{
+    return mu_text_make(&arena,
+                        "nodelist {\n node {\n  ring0_addr: a\n  nodeid: 1\n%s }\n"
+                        " node {\n  ring0_addr: b\n  nodeid: 2\n }\n%s}\n"
+                        "quorum {\n provider: corosync_votequorum\n%s}\n",
+                        first,
+                        has_third ? " node {\n  ring0_addr: c\n  nodeid: 3\n }\n" : "",
+                        quorum);
+}
+
+START_TEST(votes_follow_the_nodes)
+{
+    static const char *const cases[][3] = {
+        {"", " expected_votes: 4\n" DEVICE("  votes: 1\n", "ffsplit"),
+         " expected_votes: 3\n" DEVICE("  votes: 1\n", "ffsplit")},
+        {"", " expected_votes: 5\n" DEVICE("  votes: 2\n", "lms"),
+         " expected_votes: 3\n" DEVICE("  votes: 1\n", "lms")},
+        {"", DEVICE("", "lms"), DEVICE("", "lms")},
+        {"  quorum_votes: 3\n", " expected_votes: 6\n" DEVICE("  votes: 1\n", "ffsplit"),
+         " expected_votes: 5\n" DEVICE("  votes: 1\n", "ffsplit")},
+        {"", " auto_tie_breaker: 1\n", " auto_tie_breaker: 1\n"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ck_assert_str_eq(removed(unnamed(cases[i][0], true, cases[i][1]), "c"),
+                         unnamed(cases[i][0], false, cases[i][2]));
+    }
+    ck_assert_ptr_nonnull(
+        strstr(added(unnamed("", false, cases[1][2]), &gamma_node), cases[1][1]));
+    ck_assert_ptr_null(
+        strstr(removed(unnamed("", false, cases[0][2]), "b"), "expected_votes"));
+}
+END_TEST
+
 START_TEST(a_device_is_written_and_read_again)
 {
     struct mu_ringconf_node nodes[] = {alpha, beta};
@@ -234,6 +274,7 @@ main(void)
     tcase_add_test(tests, quorum_follows_the_nodes);
     tcase_add_test(tests, what_people_wrote_stays);
     tcase_add_test(tests, a_device_votes_with_two_nodes);
+    tcase_add_test(tests, votes_follow_the_nodes);
     tcase_add_test(tests, a_device_is_written_and_read_again);
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, the_network_bounds_the_pace);

@@ -157,6 +157,12 @@ nodelist_read(struct mu_ringconf *conf, const struct line *line)
         conf->nodes[conf->nodes_count++].name = "";
     } else if (line->value && conf->nodes_count > 0) {
         node_read(&conf->nodes[conf->nodes_count - 1], line);
+    } else if (line->is_closing && conf->nodes_count > 0) {
+        struct mu_ringconf_node *node = &conf->nodes[conf->nodes_count - 1];
+
+        if (!*node->name && node->addresses[0]) {
+            node->name = node->addresses[0];
+        }
     }
 }
 
@@ -435,22 +441,95 @@ key_set(struct mu_arena *arena, const struct lines *lines, const char *section,
     }
 }
 
-/* What the quorum must know of 'count' nodes. */
-static void
-quorum_set(struct mu_arena *arena, const struct lines *lines, uint32_t count,
-           bool has_device, struct edit *edit)
+/* What the file says about votes. */
+struct votes {
+    uint32_t nodes_count;
+    uint32_t of_nodes;
+    const struct line *of_device; /* Null: the device's are not given. */
+    bool has_device;
+    bool has_expected;
+    bool has_tie_breaker;
+    bool is_lms;
+};
+
+static struct votes
+votes_read(const struct lines *lines)
 {
-    const char *is_two = count == 2 && !has_device ? "1" : NULL;
+    struct votes votes = {0};
+    uint32_t of_node = 1;
 
     for (size_t i = 0; i < lines->count; i++) {
-        if (line_is(&lines->items[i], "quorum", "expected_votes")) {
-            key_set(arena, lines, "quorum",
-                    (const char *[]){"expected_votes",
-                                     mu_text_make(arena, "%u", count)},
-                    edit);
+        const struct line *line = &lines->items[i];
+        bool is_node = strcmp(line->section, "nodelist") == 0 && line->depth == 2;
+        bool is_device = strcmp(line->section, "quorum") == 0 && line->depth >= 2;
+
+        if (is_node && line->is_closing) {
+            votes.nodes_count++;
+            votes.of_nodes += of_node;
+            of_node = 1;
+        } else if (is_device && line->is_opening) {
+            votes.has_device |= strcmp(line->key, "device") == 0;
+        } else if (!line->value) {
+            continue;
+        } else if (is_node && strcmp(line->key, "quorum_votes") == 0) {
+            of_node = number_of(line->value);
+        } else if (is_device && strcmp(line->key, "votes") == 0) {
+            votes.of_device = line;
+        } else if (is_device && strcmp(line->key, "algorithm") == 0) {
+            votes.is_lms = strcmp(line->value, "lms") == 0;
+        } else if (line_is(line, "quorum", "expected_votes")) {
+            votes.has_expected = true;
+        } else if (line_is(line, "quorum", "auto_tie_breaker")) {
+            votes.has_tie_breaker = number_of(line->value) != 0;
         }
     }
-    key_set(arena, lines, "quorum", (const char *[]){"two_node", is_two}, edit);
+    return votes;
+}
+
+/* Returns the device's votes. Under lms they let the last node keep the quorum,
+ * so they follow the nodes' votes, unless the user chose another number. */
+static uint32_t
+device_votes_fit(struct mu_arena *arena, const struct lines *lines,
+                 const struct votes *before, const struct votes *after,
+                 struct edit *edit)
+{
+    const struct line *line = after->of_device;
+    uint32_t count = line ? number_of(line->value) : 0;
+
+    if (line && after->is_lms && count + 1 == before->of_nodes) {
+        count = after->of_nodes > 0 ? after->of_nodes - 1 : 0;
+        edit_add(edit, line->begin, line->end - line->begin,
+                 mu_text_make(arena, "%svotes: %u%s", indent_of(arena, lines, line),
+                              count, lines->newline));
+    }
+    return count;
+}
+
+/* Returns 'text', whose nodelist was that of 'old', with a quorum that fits. */
+static char *
+quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text)
+{
+    struct lines lines = lines_read(arena, text);
+    struct votes before = votes_read(old);
+    struct votes after = votes_read(&lines);
+    struct edit edit = {0};
+    uint32_t total =
+        after.of_nodes + device_votes_fit(arena, &lines, &before, &after, &edit);
+    bool is_two = after.nodes_count == 2 && !after.has_device && !after.has_tie_breaker;
+
+    if (after.has_expected) {
+        /* With a device, Corosync refuses the key unless the device's votes are
+         * given and the nodes have two. Without the key it counts by itself. */
+        bool is_refused = after.has_device && (!after.of_device || after.of_nodes < 2);
+
+        key_set(arena, &lines, "quorum",
+                (const char *[]){"expected_votes",
+                                 is_refused ? NULL : mu_text_make(arena, "%u", total)},
+                &edit);
+    }
+    key_set(arena, &lines, "quorum", (const char *[]){"two_node", is_two ? "1" : NULL},
+            &edit);
+    return edit_apply(arena, text, &edit);
 }
 
 static bool
@@ -528,8 +607,7 @@ mu_ringconf_add(struct mu_arena *arena, const char *text,
     mu_text_buffer_init(&buffer, arena);
     node_write(&buffer, node, indent, step, lines.newline);
     edit_add(&edit, end->begin, 0, buffer.data);
-    quorum_set(arena, &lines, conf.nodes_count + 1, conf.has_device, &edit);
-    *ret_text = edit_apply(arena, text, &edit);
+    *ret_text = quorum_fit(arena, &lines, edit_apply(arena, text, &edit));
     return 0;
 }
 
@@ -539,6 +617,7 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
 {
     struct lines lines = lines_read(arena, text);
     const struct line *begin = NULL;
+    uint32_t position = 0;
     bool is_found = false;
     struct mu_ringconf conf;
     struct edit edit = {0};
@@ -556,14 +635,10 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
         }
         if (line->is_opening) {
             begin = line;
-            is_found = false;
-        } else if (line->value && strcmp(line->key, "name") == 0) {
-            is_found = strcmp(line->value, name) == 0;
+            is_found = strcmp(conf.nodes[position++].name, name) == 0;
         } else if (line->is_closing && begin && is_found) {
             edit_add(&edit, begin->begin, line->end - begin->begin, "");
-            quorum_set(arena, &lines, conf.nodes_count - 1, conf.has_device,
-                       &edit);
-            *ret_text = edit_apply(arena, text, &edit);
+            *ret_text = quorum_fit(arena, &lines, edit_apply(arena, text, &edit));
             return 0;
         }
     }

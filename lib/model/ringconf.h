@@ -9,8 +9,9 @@
  * leaves every other byte, comments, unknown sections, a byte order mark and
  * line ends included. It knows nothing of where the file is or who reads it.
  *
- * Invariant: after each edit two_node is set when two nodes decide alone, and
- * only then. */
+ * Invariant: after each edit two_node is set when two nodes decide alone,
+ * without a device or a tie breaker, and only then; expected_votes, if present,
+ * is the sum of the votes of the nodes and the device. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,7 +24,7 @@
 enum { MU_RINGCONF_LINKS_COUNT_MAX = 8 }; /* Corosync's own limit. */
 
 struct mu_ringconf_node {
-    const char *name; /* "" when it has none. */
+    const char *name; /* Its ring0_addr when it has none; else "". */
     uint32_t id;
     const char *addresses[MU_RINGCONF_LINKS_COUNT_MAX]; /* Of each link; null:
                                                            it has none there. */
