@@ -217,21 +217,22 @@ location_make(const struct origin *origin, struct mu_sched_resource *resource,
 }
 
 /* Puts the submatches of the pattern in for %0 to %9. */
-static const char *
-name_expand(const struct origin *origin, const char *name)
+const char *
+mu_location_expand(struct mu_arena *arena, const char *name,
+                   const char *const *matches)
 {
     struct mu_text_buffer text;
 
-    if (!origin->matches || !strchr(name, '%')) {
+    if (!matches || !strchr(name, '%')) {
         return name;
     }
-    mu_text_buffer_init(&text, origin->sched->arena);
+    mu_text_buffer_init(&text, arena);
     for (const char *c = name; *c != '\0'; c++) {
         if (c[0] == '%' && c[1] >= '0' && c[1] <= '9') {
             unsigned index = (unsigned)(c[1] - '0');
 
-            if (index < origin->matches_count && origin->matches[index]) {
-                mu_text_buffer_add(&text, "%s", origin->matches[index]);
+            if (matches[index]) {
+                mu_text_buffer_add(&text, "%s", matches[index]);
             }
             c++;
         } else {
@@ -252,7 +253,9 @@ rule_score(const struct origin *origin, uint32_t node,
         return rule->score;
     }
     text = mu_node_state_attribute(origin->sched, node,
-                                   name_expand(origin, rule->score_attribute));
+                                   mu_location_expand(origin->sched->arena,
+                                                      rule->score_attribute,
+                                                      origin->matches));
     if (!text || mu_text_parse_score(text, &score) < 0) {
         return text ? 0 : -MU_SCORE_INFINITY;
     }

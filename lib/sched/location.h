@@ -32,4 +32,9 @@ void mu_location_require_ticket(struct mu_sched *sched,
                                 struct mu_sched_resource *clone,
                                 int32_t *scores);
 
+/* Returns 'name' with %0 to %9 replaced by the ten submatches of an rsc-pattern
+ * in 'matches', which is null without a pattern. */
+const char *mu_location_expand(struct mu_arena *arena, const char *name,
+                               const char *const *matches);
+
 #endif /* MU_SCHED_LOCATION_H */

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/rule_date.h"
+#include "sched/location.h"
 #include "sched/node_state.h"
 #include "tell/why.h"
 
@@ -83,6 +84,21 @@ rule_lookup(const void *context, const char *name)
         about->node, name, NULL);
 }
 
+/* The score-attribute of the rule, if the node lacks it; or null. */
+static const char *
+missing_score_attribute(const struct mu_why *why,
+                        const struct mu_plan_reason *reason,
+                        const struct about *about)
+{
+    const char *name = reason->rule->score_attribute;
+
+    if (!name) {
+        return NULL;
+    }
+    name = mu_location_expand(why->arena, name, reason->matches);
+    return rule_lookup(about, name) ? NULL : name;
+}
+
 static const char *
 rule_text(const struct mu_why *why, const struct mu_plan_reason *reason,
           uint32_t node)
@@ -96,10 +112,15 @@ rule_text(const struct mu_why *why, const struct mu_plan_reason *reason,
         .matches_count = reason->matches ? 10 : 0,
     };
     bool is_true = mu_rule_is_true(reason->rule->rule, &input, NULL);
+    const char *missing = missing_score_attribute(why, reason, &about);
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, why->arena);
-    mu_rule_explain(reason->rule->rule, &input, &text);
+    if (is_true && missing) {
+        mu_text_buffer_add(&text, "its score-attribute %s is not set", missing);
+    } else {
+        mu_rule_explain(reason->rule->rule, &input, &text);
+    }
     return mu_text_make(why->arena, "location %s %s: %s", reason->source,
                         is_true ? wish_word(why, mu_why_score(reason, node))
                                 : "has no say, its rule does not hold",
