@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/names.h"
+#include "model/params.h"
 #include "sched/score.h"
 #include "sched/state.h"
 
@@ -411,6 +412,31 @@ everywhere_find(const struct mu_why *why, uint32_t instance)
     return NULL;
 }
 
+/* Names the outermost group or clone that is disabled: its members inherit the
+ * target-role, and starting one of them is not the remedy. */
+static const char *
+disabled_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_config *config = why->snapshot->config;
+    uint32_t own = why->plan->instances[instance].config;
+    const char *owner = NULL;
+
+    for (uint32_t at = own == MU_PLAN_NONE ? MU_CONFIG_NONE
+                                           : config->resources[own].parent;
+         at != MU_CONFIG_NONE; at = config->resources[at].parent) {
+        const struct mu_params_context context = {
+            .config = config, .resource = at, .now_ms = why->snapshot->now_ms};
+        const char *role = mu_params_meta(&context, "target-role", NULL);
+
+        if (role && mu_text_casecmp(role, "Stopped") == 0) {
+            owner = config->resources[at].id;
+        }
+    }
+    return owner ? mu_text_make(why->arena, "the target-role of %s is Stopped",
+                                owner)
+                 : "its target-role is Stopped";
+}
+
 static const char NO_QUORUM[] = "this partition does not have quorum";
 
 const char *
@@ -421,7 +447,7 @@ mu_why_everywhere(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_reason *reason;
 
     if (about->is_disabled) {
-        return "its target-role is Stopped";
+        return disabled_text(why, instance);
     }
     if (why->plan->lacks_fence_device) {
         return "fencing is enabled and no fence device is configured";
