@@ -71,6 +71,14 @@ class Objects(OnFile):
                      holds="does not take")
 
     @unittest.skipUnless(os.path.exists("/usr/sbin/fence_apc"), "no fence agents are installed")
+    def test_info_requires_only_what_the_user_must_set(self):
+        shown = self.good("ra", "info", "stonith:fence_apc")
+        self.assertIn("\n  username* (", shown)
+        self.assertIn("\n  action (", shown)
+        self.assertNotIn("\n  login ", shown)
+        self.assertNotIn("\n  login*", shown)
+
+    @unittest.skipUnless(os.path.exists("/usr/sbin/fence_apc"), "no fence agents are installed")
     def test_an_action_that_a_fence_agent_lacks_is_told(self):
         for action, is_told in (("offf", True), ("off", False)):
             done = self.run_tool(

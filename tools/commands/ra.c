@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "doc/doc.h"
+#include "model/names.h"
 #include "tools/commands/commands.h"
 #include "tools/lib/agents.h"
 #include "tools/lib/outlet.h"
@@ -132,6 +133,29 @@ one_line(struct mu_tool *tool, const struct mu_doc_element *parent,
     return line;
 }
 
+static bool
+is_set(const struct mu_doc_element *parameter, const char *flag)
+{
+    const char *value = mu_doc_get(parameter, flag);
+
+    return value && strcmp(value, "1") == 0;
+}
+
+/* Whether the user must set it: a deprecated name has a successor, and the
+ * cluster passes the action and the target to a fence agent. */
+static bool
+parameter_is_required(const struct mu_doc_element *agent,
+                      const struct mu_doc_element *parameter)
+{
+    const char *type = mu_doc_get(agent, "name");
+    const char *name = mu_doc_get(parameter, "name");
+    bool is_passed = type && name && strncmp(type, "fence_", 6) == 0 &&
+                     mu_names_is_among(name, "action plug port");
+
+    return is_set(parameter, "required") && !is_set(parameter, "deprecated") &&
+           !is_passed;
+}
+
 static json_t *
 info_json(struct mu_tool *tool, const struct mu_doc *doc)
 {
@@ -144,13 +168,12 @@ info_json(struct mu_tool *tool, const struct mu_doc *doc)
     for (; one; one = mu_doc_next_named(one, "parameter")) {
         const struct mu_doc_element *content =
             mu_doc_first_named(one, "content");
-        const char *required = mu_doc_get(one, "required");
 
         (void)json_array_append_new(
             parameters,
             json_pack("{s:s?, s:b, s:s?, s:s?, s:s, s:s}", "name",
                       mu_doc_get(one, "name"), "required",
-                      required && strcmp(required, "1") == 0 ? 1 : 0, "type",
+                      parameter_is_required(agent, one) ? 1 : 0, "type",
                       content ? mu_doc_get(content, "type") : NULL, "default",
                       content ? mu_doc_get(content, "default") : NULL,
                       "shortdesc", one_line(tool, one, "shortdesc"), "longdesc",
@@ -175,14 +198,17 @@ write_parameters(struct mu_tool *tool, const struct mu_doc_element *agent,
             mu_doc_first_named(one, "content");
         const char *type = content ? mu_doc_get(content, "type") : NULL;
         const char *value = content ? mu_doc_get(content, "default") : NULL;
-        const char *required = mu_doc_get(one, "required");
         const char *name = mu_doc_get(one, "name");
-        bool is_required = required && strcmp(required, "1") == 0;
+        bool is_required = parameter_is_required(agent, one);
 
-        mu_text_buffer_add(text, "\n  %s%s (%s%s%s): %s\n", name ? name : "?",
+        if (is_set(one, "deprecated") && !tool->is_full) {
+            continue;
+        }
+        mu_text_buffer_add(text, "\n  %s%s (%s%s%s%s): %s\n", name ? name : "?",
                            is_required ? "*" : "", type ? type : "string",
                            value && *value ? ", default " : "",
                            value ? value : "",
+                           is_set(one, "deprecated") ? ", deprecated" : "",
                            one_line(tool, one, "shortdesc"));
         if (tool->is_full) {
             mu_text_buffer_add(text, "      ");
