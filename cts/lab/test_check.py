@@ -69,7 +69,7 @@ class Check(LabTest):
         self.configure("primitive web ocf:heartbeat:nginx\n"
                        "property stonith-enabled=false\n")
         found = self.told(self.findings(), "nginx.service at boot")
-        self.assertIn("node2", [one["what"] for one in found])
+        self.assertIn("node2", [node for one in found for node in one["nodes"]])
 
     def test_a_node_that_is_away_is_said_to_be_unknown(self):
         self.lab.cut("node3")

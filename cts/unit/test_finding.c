@@ -28,7 +28,10 @@ static const char cib[] =
     "<instance_attributes id=\"f-i\"><nvpair id=\"f-l\" "
     "name=\"pcmk_host_list\" value=\"ab a\"/><nvpair id=\"f-t\" "
     "name=\"pcmk_reboot_timeout\" value=\"90\"/></instance_attributes>"
-    "</primitive></resources><constraints>"
+    "</primitive><primitive id=\"app\" class=\"systemd\" type=\"app\"/>"
+    "<primitive id=\"slow\" class=\"systemd\" type=\"slow\"><operations>"
+    "<op id=\"slow-op\" name=\"stop\" interval=\"0\" timeout=\"100s\"/>"
+    "</operations></primitive></resources><constraints>"
     "<rsc_location id=\"l\" rsc=\"ip\" node=\"b\" score=\"-INFINITY\"/>"
     "</constraints></configuration><status>"
     "<node_state id=\"1\" uname=\"a\" in_ccm=\"true\" crmd=\"online\" "
@@ -223,6 +226,48 @@ START_TEST(a_machine_without_an_answer_is_not_taken_for_sound)
 }
 END_TEST
 
+START_TEST(a_finding_that_nodes_share_is_reported_once)
+{
+    machines[0].is_clock_synchronized = false;
+    machines[1].is_clock_synchronized = false;
+    machines[1].hostname = "other";
+    judge();
+    mu_finding_merge(&view, &findings);
+    ck_assert_uint_eq(findings.list.count, 2);
+    ck_assert_uint_eq(findings.list.items[0].nodes.count, 2);
+    ck_assert_str_eq(findings.list.items[0].nodes.items[1], "b");
+    ck_assert_uint_eq(findings.list.items[1].nodes.count, 1);
+}
+END_TEST
+
+START_TEST(a_full_disk_is_a_high_risk)
+{
+    const struct mu_machine_disk disk = {"/var/lib/muster", 0, 0, 80};
+
+    machines[1].disks = &disk;
+    machines[1].disks_count = 1;
+    judge();
+    ck_assert_uint_eq(findings.list.count, 1);
+    ck_assert_int_eq(findings.list.items[0].risk, MU_RISK_HIGH);
+}
+END_TEST
+
+START_TEST(two_nodes_without_a_delay_are_warned_of_a_fence_race)
+{
+    struct mu_config config = *snapshot->config;
+    struct mu_snapshot delayed = *snapshot;
+
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 1);
+    config.options.priority_fencing_delay_ms = 15000;
+    delayed.config = &config;
+    view.snapshot = &delayed;
+    findings.list.count = 0;
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 0);
+}
+END_TEST
+
 /* A host list is words: "ab" is not "a", and "b" is in neither. */
 START_TEST(the_configuration_is_judged_without_any_machine)
 {
@@ -233,6 +278,8 @@ START_TEST(the_configuration_is_judged_without_any_machine)
     ck_assert_int_eq(told("f", "may take 90 s"), 1);
     ck_assert_int_eq(told("f", "runs nowhere"), 1);
     ck_assert_int_eq(told("ip", "failure-timeout (20 s)"), 1);
+    ck_assert_int_eq(told("app", "stop timeout of 20 s"), 1);
+    ck_assert_int_eq(told("slow", "stop timeout"), 0);
 }
 END_TEST
 
@@ -280,6 +327,9 @@ main(void)
     tcase_add_test(tcase, a_machine_without_an_answer_is_not_taken_for_sound);
     tcase_add_test(tcase, the_configuration_is_judged_without_any_machine);
     tcase_add_test(tcase, a_promoted_role_that_is_moved_for_good_is_found);
+    tcase_add_test(tcase, a_finding_that_nodes_share_is_reported_once);
+    tcase_add_test(tcase, a_full_disk_is_a_high_risk);
+    tcase_add_test(tcase, two_nodes_without_a_delay_are_warned_of_a_fence_race);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -120,6 +120,54 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
     }
 }
 
+static bool
+has_delay(const struct mu_finding_view *view, struct mu_arena *arena,
+          uint32_t device, const char *node)
+{
+    const struct mu_params_context context = {.config = view->snapshot->config,
+                                              .resource = device,
+                                              .now_ms = view->snapshot->now_ms};
+
+    return mu_device_delay_ms(arena, &context, "pcmk_delay_base", node) > 0 ||
+           mu_device_delay_ms(arena, &context, "pcmk_delay_max", node) > 0;
+}
+
+/* Two nodes that lose contact may both keep quorum and fence each other. */
+static void
+judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const struct mu_status *status = view->snapshot->status;
+    bool is_delayed = config->options.priority_fencing_delay_ms > 0;
+    bool has_device = false;
+    uint32_t count = 0;
+
+    for (uint32_t n = 0; n < status->nodes_count; n++) {
+        if (status->nodes[n].is_remote) {
+            continue;
+        }
+        count++;
+        for (uint32_t i = 0; i < config->resources_count; i++) {
+            if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+                config->resources[i].agent_class == MU_AGENT_FENCE) {
+                has_device = true;
+                is_delayed |=
+                    has_delay(view, findings->arena, i, status->nodes[n].name);
+            }
+        }
+    }
+    if (config->options.fencing_enabled && count == 2 && has_device &&
+        !is_delayed) {
+        mu_finding_add(
+            findings, MU_RISK_MEDIUM, "pcmk_delay_base",
+            "set pcmk_delay_base for one node to more than the device needs "
+            "to power a node off, or use a quorum device",
+            "fence race: if both nodes keep quorum in a split, each fences "
+            "the other; the built-in delay of 5 s for one of them does not "
+            "cover a device that needs longer to power a node off");
+    }
+}
+
 /* Told once, for the node whose loss moves most. */
 static void
 judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
@@ -252,6 +300,35 @@ judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
     }
 }
 
+/* DefaultTimeoutStopSec as systemd ships it. */
+static const int64_t UNIT_STOP_MS = 90000;
+
+static void
+judge_unit_stop(const struct mu_finding_view *view, uint32_t primitive,
+                struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const struct mu_params_context context = {.config = config,
+                                              .resource = primitive,
+                                              .now_ms = view->snapshot->now_ms};
+    struct mu_params params;
+
+    if (config->resources[primitive].agent_class != MU_AGENT_SYSTEMD) {
+        return;
+    }
+    mu_params_resolve_values(findings->arena, &context, "stop", 0, &params);
+    if (params.timeout_ms < UNIT_STOP_MS) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, config->resources[primitive].id,
+                       "set \"op stop timeout=100s\", or more than the unit's "
+                       "TimeoutStopSec if that is longer",
+                       "its stop timeout of %lld s is below systemd's default "
+                       "TimeoutStopSec of %lld s: a slow stop counts as "
+                       "failed, which by default fences the node",
+                       (long long)(params.timeout_ms / 1000),
+                       (long long)(UNIT_STOP_MS / 1000));
+    }
+}
+
 void
 mu_finding_judge_config(const struct mu_finding_view *view,
                         struct mu_findings *findings)
@@ -259,6 +336,7 @@ mu_finding_judge_config(const struct mu_finding_view *view,
     const struct mu_config *config = view->snapshot->config;
 
     judge_fencing(view, findings);
+    judge_race(view, findings);
     judge_shifts(view, findings);
     judge_moves(view, findings);
     for (uint32_t i = 0; i < config->resources_count; i++) {
@@ -269,6 +347,7 @@ mu_finding_judge_config(const struct mu_finding_view *view,
             judge_device(view, i, findings);
         } else {
             judge_primitive(view, i, findings);
+            judge_unit_stop(view, i, findings);
         }
     }
     for (uint32_t i = view->plan->known_warnings_count;
@@ -276,6 +355,50 @@ mu_finding_judge_config(const struct mu_finding_view *view,
         mu_finding_add(findings, MU_RISK_MEDIUM, "configuration",
                        "muster configure edit", "%s", view->plan->warnings[i]);
     }
+}
+
+static bool
+is_node(const struct mu_status *status, const char *name)
+{
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (strcmp(status->nodes[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_shared(const struct mu_finding *kept, const struct mu_finding *one)
+{
+    return kept->nodes.count > 0 && kept->risk == one->risk &&
+           strcmp(kept->text, one->text) == 0 &&
+           strcmp(kept->remedy, one->remedy) == 0;
+}
+
+void
+mu_finding_merge(const struct mu_finding_view *view,
+                 struct mu_findings *findings)
+{
+    struct mu_finding *list = findings->list.items;
+    size_t count = 0;
+
+    for (size_t i = 0; i < findings->list.count; i++) {
+        const struct mu_finding one = list[i];
+        bool has_node = is_node(view->snapshot->status, one.what);
+        size_t at = has_node ? 0 : count;
+
+        while (at < count && !is_shared(&list[at], &one)) {
+            at++;
+        }
+        if (at == count) {
+            list[count++] = one;
+        }
+        if (has_node) {
+            *mu_vec_add(findings->arena, &list[at].nodes) = one.what;
+        }
+    }
+    findings->list.count = count;
 }
 
 void
@@ -408,17 +531,20 @@ judge_disks(const struct mu_machine *machine, struct mu_findings *findings)
         const struct mu_machine_disk *disk = &machine->disks[i];
         bool is_short = disk->free_mib < FREE_MIB_MIN &&
                         disk->free_percent < 100 - FREE_PERCENT_MIN;
+        enum mu_risk risk =
+            disk->free_mib == 0 || disk->free_inodes_percent == 0
+                ? MU_RISK_HIGH
+                : MU_RISK_MEDIUM;
 
         if (is_short || disk->free_percent < FREE_PERCENT_MIN) {
-            mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+            mu_finding_add(findings, risk, machine->node,
                            "free space there; a configuration that cannot be "
                            "stored on a majority is refused",
                            "%s has %lld MiB (%lld %%) left", disk->folder,
                            (long long)disk->free_mib,
                            (long long)disk->free_percent);
         } else if (disk->free_inodes_percent < FREE_PERCENT_MIN) {
-            mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
-                           "remove files there",
+            mu_finding_add(findings, risk, machine->node, "remove files there",
                            "%s has %lld %% of its "
                            "inodes left",
                            disk->folder, (long long)disk->free_inodes_percent);

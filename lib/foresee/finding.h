@@ -75,6 +75,7 @@ struct mu_finding {
     const char *what;   /* Node, resource or option that it is about. */
     const char *text;   /* What was found, and what may come of it. */
     const char *remedy; /* What to do. */
+    MU_VEC(const char *) nodes; /* All that share it; see mu_finding_merge(). */
 };
 
 struct mu_findings {
@@ -105,6 +106,11 @@ void mu_finding_judge_machines(const struct mu_finding_view *view,
  * do not fit together. */
 void mu_finding_judge_config(const struct mu_finding_view *view,
                              struct mu_findings *findings);
+
+/* Makes one finding of those that differ only in their node. Its 'what' is the
+ * first of its 'nodes'; a finding that is not about a node has none. */
+void mu_finding_merge(const struct mu_finding_view *view,
+                      struct mu_findings *findings);
 
 /* Sorts by risk; what was found first stays first. */
 void mu_finding_sort(struct mu_findings *findings);

@@ -195,11 +195,16 @@ print_json(const struct check *check)
 
     for (i = 0; i < check->findings.list.count; i++) {
         const struct mu_finding *one = &check->findings.list.items[i];
+        json_t *shared = json_array();
 
+        for (size_t k = 0; k < one->nodes.count; k++) {
+            (void)json_array_append_new(shared,
+                                        json_string(one->nodes.items[k]));
+        }
         (void)json_array_append_new(
-            list, json_pack("{s:s, s:s, s:s, s:s}", "risk",
+            list, json_pack("{s:s, s:s, s:s, s:s, s:o}", "risk",
                             risk_word(one->risk), "what", one->what, "text",
-                            one->text, "remedy", one->remedy));
+                            one->text, "remedy", one->remedy, "nodes", shared));
     }
     json_array_foreach(check->answers, i, machine)
     {
@@ -235,8 +240,11 @@ write_findings(const struct check *check)
     for (size_t i = 0; i < findings->list.count; i++) {
         const struct mu_finding *one = &findings->list.items[i];
 
-        mu_outlet_format("\n%-6s  %s: %s\n        %s\n", risk_word(one->risk),
-                         one->what, one->text, one->remedy);
+        mu_outlet_format("\n%-6s  %s", risk_word(one->risk), one->what);
+        for (size_t k = 1; k < one->nodes.count; k++) {
+            mu_outlet_format(", %s", one->nodes.items[k]);
+        }
+        mu_outlet_format(": %s\n        %s\n", one->text, one->remedy);
     }
     if (check->access.count > 0) {
         mu_outlet_format("\nWho may do what:\n");
@@ -279,6 +287,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
                                   check->machines_count, &check->findings);
         mu_finding_judge_config(&view, &check->findings);
         judge_language(check, edit.doc);
+        mu_finding_merge(&view, &check->findings);
         mu_finding_sort(&check->findings);
         check->access = mu_acl_tell(&tool->arena, edit.doc);
         write_findings(check);
