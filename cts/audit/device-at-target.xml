@@ -1,5 +1,5 @@
-<!-- A device that is watched on the very node that it switches is no danger:
-     any member may use it. -->
+<!-- A device that is banned from all nodes but its target cannot fence that
+     node once it has crashed. -->
 <cib validate-with="pacemaker-3.9" have-quorum="1" crm_feature_set="3.16.1"
      execution-date="1700000000">
   <configuration>
@@ -35,13 +35,11 @@
   </status>
 </cib>
 <!-- what is said:
-survives any 1 node, no two
+does not survive the loss of n1
 
 Services are lost when
-  nodes n1 and n2 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
-  nodes n1 and n3 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
+  node n1 is lost: 1 lost
+    web: n1 cannot be fenced (no other node may run its fence device)
   nodes n2 and n3 are lost: 1 lost
     web: the nodes that are left have no quorum (1 of 3)
 
@@ -54,12 +52,11 @@ Something is less when
     n3: nothing else can fence it: were it lost, its work would stay down
 
 All runs on when
-  node n1 is lost: 1 moved
   node n1 is in maintenance: 1 moved
   node n2 is lost
   node n3 is lost
   node n2 is in maintenance
   node n3 is in maintenance
 
-1 more tells nothing new; -v shows it
+3 more tell nothing new; -v shows them
 -->

@@ -37,7 +37,7 @@ does not survive the loss of n3
 
 Services are lost when
   node n3 is lost: 1 lost
-    web: no fence device can switch node n3, so it must be feared to run there
+    web: n3 cannot be fenced (no fence device is configured for it)
   nodes n1 and n2 are lost: 2 lost
     db, web: the nodes that are left have no quorum (1 of 3)
 

@@ -25,6 +25,9 @@ at_rest(struct mu_arena *arena, struct mu_audit *audit)
 {
     for (unsigned round = 0;; round++) {
         audit->plan = mu_sched_plan(arena, audit->snapshot, 0);
+        if (round == 0) {
+            audit->first_plan = audit->plan;
+        }
         if (mu_plan_is_empty(audit->plan) || round == ROUNDS_MAX) {
             return;
         }
@@ -122,10 +125,34 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
 const struct mu_audit *
 mu_audit_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
+    return mu_audit_make_with(arena, snapshot, &(struct mu_audit_facts){0});
+}
+
+/* A cluster that is quorate with fewer votes than assumed has a lower number of
+ * expected votes. */
+static const struct mu_votes *
+votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    struct mu_votes *votes = mu_votes_assume(arena, snapshot->status);
+
+    if (snapshot->is_quorate && !mu_votes_keep_quorum(votes, NULL)) {
+        votes->expected = mu_votes_total(votes, NULL);
+    }
+    return votes;
+}
+
+const struct mu_audit *
+mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                   const struct mu_audit_facts *facts)
+{
     struct mu_audit *audit = mu_arena_new(arena, struct mu_audit, 1);
 
     audit->snapshot = snapshot;
+    audit->facts = *facts;
     at_rest(arena, audit);
+    if (!facts->votes) {
+        audit->facts.votes = votes_assume(arena, audit->snapshot);
+    }
     votes_count(audit);
     tally_init(arena, snapshot->config, &audit->tally);
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
@@ -149,6 +176,9 @@ struct trial {
     const struct mu_plan *plan;
     bool *is_blocked;     /* By action of the plan: it waits for ever. */
     uint32_t unfenceable; /* A node that cannot be fenced, or NONE. */
+    const uint32_t *lost; /* The nodes that crash. */
+    uint32_t lost_count;
+    uint32_t votes_left;
     struct mu_audit_tally tally;
     struct mu_audit_outcome *outcome;
     uint32_t reasons_count;
@@ -230,18 +260,118 @@ device_fail(struct trial *trial, uint32_t device)
     }
 }
 
-/* A cluster that works with fewer votes than half has rules of its own: there
- * it is taken to go on. */
-static bool
-has_quorum(const struct mu_audit *audit, uint32_t lost)
+static struct mu_snapshot *
+nodes_lose(struct trial *trial)
 {
-    uint32_t left = audit->members - lost;
+    const struct mu_votes *votes = trial->audit->facts.votes;
+    bool *lost = mu_arena_new(trial->arena, bool, votes->nodes_count + 1);
+    const struct mu_snapshot *before = trial->snapshot;
+    struct mu_snapshot *next = NULL;
 
-    if (!audit->snapshot->is_quorate || left == 0) {
-        return false;
+    for (uint32_t i = 0; i < trial->lost_count; i++) {
+        uint32_t node = trial->lost[i];
+        uint32_t voter = mu_votes_find(votes, before->status->nodes[node].name);
+
+        if (voter != MU_CONFIG_NONE) {
+            lost[voter] = true;
+        }
+        next = mu_happen_node_lost(trial->arena, next ? next : before, node);
     }
-    return left * 2 > audit->votes || (audit->votes == 2 && left == 1) ||
-           (audit->members * 2 <= audit->votes && audit->votes > 2);
+    mu_assert(next);
+    trial->votes_left = mu_votes_total(votes, lost);
+    next->is_quorate = before->is_quorate && mu_votes_keep_quorum(votes, lost);
+    return next;
+}
+
+static struct mu_audit_fault
+fault_find(const struct mu_audit *audit, uint32_t node)
+{
+    const char *name = audit->snapshot->status->nodes[node].name;
+
+    for (uint32_t i = 0; i < audit->facts.faults_count; i++) {
+        if (strcmp(audit->facts.faults[i].node, name) == 0) {
+            return audit->facts.faults[i];
+        }
+    }
+    return (struct mu_audit_fault){.node = name};
+}
+
+/* Returns, by resource, the fence devices that no remaining node may run. */
+static const bool *
+devices_stranded(const struct trial *trial)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_config *config = snapshot->config;
+    bool *stranded =
+        mu_arena_new(trial->arena, bool, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        stranded[i] = is_fence_device(config, i);
+        for (uint32_t k = 0; stranded[i] && k < snapshot->status->nodes_count;
+             k++) {
+            stranded[i] = !is_voter(snapshot, k) || !is_here(snapshot, k) ||
+                          mu_device_is_banned(&(struct mu_params_context){
+                              .config = config,
+                              .resource = i,
+                              .node = &snapshot->status->nodes[k],
+                              .now_ms = snapshot->now_ms});
+        }
+    }
+    return stranded;
+}
+
+/* Returns why the remaining nodes cannot fence 'node', or null. */
+static const char *
+fence_fault(const struct trial *trial, uint32_t node)
+{
+    struct mu_audit_fault fault = fault_find(trial->audit, node);
+    const char *why = fault.fencing;
+
+    if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node, NULL)) {
+        why = "no fence device is configured for it";
+    } else if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node,
+                                      devices_stranded(trial))) {
+        why = "no other node may run its fence device";
+    }
+    return why ? mu_text_make(trial->arena, "%s cannot be fenced (%s)",
+                              fault.node, why)
+               : NULL;
+}
+
+/* Returns what stands in the way of any recovery, or null. */
+static const char *
+recovery_fault(const struct trial *trial)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_votes *votes = trial->audit->facts.votes;
+
+    if (trial->lost_count >= trial->audit->members) {
+        return "no other node is online";
+    }
+    if (!snapshot->is_quorate) {
+        return mu_text_make(
+            trial->arena, "quorum is lost without %s (%u of %u votes left)",
+            snapshot->status->nodes[trial->lost[0]].name, trial->votes_left,
+            votes->expected);
+    }
+    for (uint32_t i = 0;
+         snapshot->config->options.fencing_enabled && i < trial->lost_count;
+         i++) {
+        const char *fault = fence_fault(trial, trial->lost[i]);
+
+        if (fault) {
+            return fault;
+        }
+    }
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        struct mu_audit_fault fault = fault_find(trial->audit, i);
+
+        if (fault.disk && is_here(snapshot, i)) {
+            return mu_text_make(trial->arena, "%s cannot write its state (%s)",
+                                fault.node, fault.disk);
+        }
+    }
+    return NULL;
 }
 
 /* Where the primitive runs; of several instances, the promoted one. */
@@ -271,13 +401,8 @@ event_happen(struct trial *trial, struct mu_audit_event event)
 
     switch (event.kind) {
     case MU_AUDIT_NODE:
-        next = mu_happen_node_lost(trial->arena, trial->snapshot, event.first);
-        next->is_quorate = has_quorum(audit, 1);
-        break;
     case MU_AUDIT_PAIR:
-        next = mu_happen_node_lost(trial->arena, trial->snapshot, event.first);
-        next = mu_happen_node_lost(trial->arena, next, event.second);
-        next->is_quorate = has_quorum(audit, 2);
+        next = nodes_lose(trial);
         break;
     case MU_AUDIT_RESOURCE:
         place = place_of(audit, event.first);
@@ -311,8 +436,7 @@ blocked_find(struct trial *trial)
 
         if (action->kind == MU_ACTION_FENCE &&
             action->task != MU_TASK_FENCE_ON &&
-            !mu_audit_is_fenceable(trial->arena, trial->snapshot, action->node,
-                                   NULL)) {
+            fence_fault(trial, action->node)) {
             trial->is_blocked[i] = true;
             trial->unfenceable = action->node;
         }
@@ -550,15 +674,10 @@ lost_text(struct trial *trial, uint32_t primitive)
     if (!snapshot->is_quorate) {
         return mu_text_make(
             trial->arena, "the nodes that are left have no quorum (%u of %u)",
-            trial->audit->members -
-                (trial->outcome->event.kind == MU_AUDIT_PAIR ? 2 : 1),
-            trial->audit->votes);
+            trial->votes_left, trial->audit->facts.votes->expected);
     }
     if (trial->unfenceable != MU_PLAN_NONE) {
-        return mu_text_make(trial->arena,
-                            "no fence device can switch node %s, so it must "
-                            "be feared to run there",
-                            snapshot->status->nodes[trial->unfenceable].name);
+        return fence_fault(trial, trial->unfenceable);
     }
     if (trial->reasons_count++ >= REASONS_MAX) {
         return "no node can take it";
@@ -640,28 +759,60 @@ losses_seal(struct trial *trial)
     outcome->losses_count = (uint32_t)trial->losses.count;
 }
 
-const struct mu_audit_outcome *
-mu_audit_run(struct mu_arena *arena, const struct mu_audit *audit,
-             struct mu_audit_event event)
+static const struct mu_audit_outcome *
+trial_run(struct mu_arena *arena, const struct mu_audit *audit,
+          struct mu_audit_event event, const uint32_t *lost, uint32_t count)
 {
+    struct mu_audit_outcome *outcome =
+        mu_arena_new(arena, struct mu_audit_outcome, 1);
     struct trial trial = {.arena = arena,
                           .audit = audit,
                           .snapshot = audit->snapshot,
-                          .unfenceable = MU_PLAN_NONE};
+                          .unfenceable = MU_PLAN_NONE,
+                          .lost = lost,
+                          .lost_count = count,
+                          .outcome = outcome};
 
-    trial.outcome = mu_arena_new(arena, struct mu_audit_outcome, 1);
-    trial.outcome->event = event;
-    trial.outcome->has_quorum = audit->snapshot->is_quorate;
+    outcome->event = event;
+    outcome->has_quorum = audit->snapshot->is_quorate;
     if (event.kind == MU_AUDIT_DEVICE) {
         device_fail(&trial, event.first);
     } else {
         event_happen(&trial, event);
+        outcome->cause = count > 0 ? recovery_fault(&trial) : NULL;
         trial_settle(&trial);
         moves_count(&trial);
         services_compare(&trial);
     }
     losses_seal(&trial);
-    return trial.outcome;
+    if (count > 0 && !outcome->cause && outcome->level == MU_AUDIT_LOST) {
+        outcome->cause = mu_text_make(
+            arena, "%s is not recovered if %s fails", outcome->losses[0].part,
+            audit->snapshot->status->nodes[lost[0]].name);
+    }
+    return outcome;
+}
+
+const struct mu_audit_outcome *
+mu_audit_lose(struct mu_arena *arena, const struct mu_audit *audit,
+              const uint32_t *nodes, uint32_t count)
+{
+    const struct mu_audit_event event = {
+        count > 1 ? MU_AUDIT_PAIR : MU_AUDIT_NODE, nodes[0],
+        count > 1 ? nodes[1] : MU_PLAN_NONE};
+
+    return trial_run(arena, audit, event, nodes, count);
+}
+
+const struct mu_audit_outcome *
+mu_audit_run(struct mu_arena *arena, const struct mu_audit *audit,
+             struct mu_audit_event event)
+{
+    const uint32_t nodes[] = {event.first, event.second};
+
+    return trial_run(arena, audit, event, nodes,
+                     event.kind == MU_AUDIT_PAIR ? 2
+                                                 : event.kind == MU_AUDIT_NODE);
 }
 
 int

@@ -10,14 +10,28 @@
  * always works; here a node that no device knows stays unfenced, and what must
  * wait for that never starts.
  *
- * Votes are counted as Corosync counts them when nothing special is set: one
- * for each node; of two nodes one is enough.
+ * Votes, results of fence checks and state disks are the caller's facts.
  *
  * Invariant: an audit is never changed; the outcome of an event depends on
  * nothing else, so that events can be shared out between processes. */
 
 #include "foresee/shift.h"
+#include "model/votes.h"
 #include "sched/plan.h"
+
+/* What is known to be wrong with a node. Either text may be null. */
+struct mu_audit_fault {
+    const char *node;
+    const char *fencing; /* Why it cannot be fenced. */
+    const char *disk;    /* Why it cannot write its state. */
+};
+
+/* What the snapshot does not contain. */
+struct mu_audit_facts {
+    const struct mu_votes *votes; /* Null: see mu_votes_assume(). */
+    const struct mu_audit_fault *faults;
+    uint32_t faults_count;
+};
 
 enum mu_audit_kind {
     MU_AUDIT_NODE,        /* A node is lost. */
@@ -51,6 +65,7 @@ struct mu_audit_outcome {
     struct mu_audit_event event;
     enum mu_audit_level level; /* That of the worst loss. */
     bool has_quorum;
+    const char *cause;   /* Lost nodes: why that is not tolerated, or null. */
     uint32_t lost_count; /* Services, whatever the number of parts. */
     uint32_t degraded_count;
     uint32_t moved_count; /* Primitives that run elsewhere afterwards. */
@@ -68,6 +83,8 @@ struct mu_audit_tally {
 struct mu_audit {
     const struct mu_snapshot *snapshot; /* At rest. */
     const struct mu_plan *plan;         /* The one that changes nothing. */
+    const struct mu_plan *first_plan;   /* For the snapshot as it was given. */
+    struct mu_audit_facts facts;        /* 'votes' is never null. */
     struct mu_audit_tally tally;
     const struct mu_audit_event *events; /* By kind, then in the order of the
                                             configuration. */
@@ -80,6 +97,18 @@ struct mu_audit {
  * what it has to do now. */
 const struct mu_audit *mu_audit_make(struct mu_arena *arena,
                                      const struct mu_snapshot *snapshot);
+
+/* The same with 'facts', which must outlive the audit. */
+const struct mu_audit *mu_audit_make_with(struct mu_arena *arena,
+                                          const struct mu_snapshot *snapshot,
+                                          const struct mu_audit_facts *facts);
+
+/* Lets 'count' nodes (indexes into status->nodes) crash at once. The event of
+ * the outcome names the first two. */
+const struct mu_audit_outcome *mu_audit_lose(struct mu_arena *arena,
+                                             const struct mu_audit *audit,
+                                             const uint32_t *nodes,
+                                             uint32_t count);
 
 /* Lets 'event' happen. The outcome is on 'arena', as is all that was needed to
  * find it. */

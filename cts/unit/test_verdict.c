@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The verdict must never promise a recovery that votes, fencing or disks
+ * prevent. */
+
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "foresee/verdict.h"
+#include "model/cib_status.h"
+
+#define POWER "<primitive id='power' class='stonith' type='fence_dummy'/>"
+#define DUMMY(id, inner) \
+    "<primitive id='" id \
+    "' class='ocf' provider='heartbeat' type='Dummy'>" inner "</primitive>"
+#define WEB DUMMY("web", "")
+#define DISABLED \
+    "<meta_attributes id='m'><nvpair id='t' name='target-role' " \
+    "value='Stopped'/></meta_attributes>"
+#define BAN(resource, node) \
+    "<rsc_location id='" resource node "' rsc='" resource "' node='" node \
+    "' score='-INFINITY'/>"
+
+static struct mu_arena arena;
+static struct mu_snapshot *snapshot;
+static struct mu_votes_node voters[8];
+static struct mu_votes votes;
+static struct mu_audit_fault fault;
+
+static void
+cluster(unsigned count, const char *resources, const char *constraints)
+{
+    struct mu_text_buffer nodes;
+    struct mu_text_buffer states;
+    struct mu_errbuf err = {0};
+    const char *xml;
+
+    mu_text_buffer_init(&nodes, &arena);
+    mu_text_buffer_init(&states, &arena);
+    for (unsigned i = 1; i <= count; i++) {
+        mu_text_buffer_add(&nodes, "<node id='%u' uname='n%u'/>", i, i);
+        mu_text_buffer_add(&states,
+                           "<node_state id='%u' uname='n%u' in_ccm='true' "
+                           "crmd='online' join='member' expected='member'/>",
+                           i, i);
+    }
+    xml = mu_text_make(&arena,
+                       "<cib have-quorum='1'><configuration><crm_config/>"
+                       "<nodes>%s</nodes><resources>%s</resources>"
+                       "<constraints>%s</constraints></configuration>"
+                       "<status>%s</status></cib>",
+                       nodes.data, resources, constraints, states.data);
+    ck_assert_msg(mu_cib_status_read_cib(
+                      &arena,
+                      (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                      0, MU_CONFIG_STRICT, &snapshot, &err) == 0,
+                  "%s", err.text);
+    votes = *mu_votes_assume(&arena, snapshot->status);
+    memcpy(voters, votes.nodes, count * sizeof(*voters));
+    votes.nodes = voters;
+    fault = (struct mu_audit_fault){.node = "n1"};
+}
+
+static void
+device_add(enum mu_votes_algorithm algorithm, uint32_t count)
+{
+    votes.device = (struct mu_votes_device){algorithm, "q", count};
+    votes.expected += count;
+    votes.is_two_node = false;
+    for (uint32_t i = 0; i < votes.nodes_count; i++) {
+        voters[i].has_device_vote = true;
+    }
+}
+
+static const struct mu_verdict *
+verdict(void)
+{
+    const struct mu_audit_facts facts = {&votes, &fault, 1};
+
+    return mu_verdict_make(&arena, mu_audit_make_with(&arena, snapshot, &facts),
+                           NULL);
+}
+
+static void
+assert_refused(const char *cause)
+{
+    ck_assert_uint_eq(verdict()->tolerates, 0);
+    ck_assert_str_eq(
+        verdict()->text,
+        mu_text_make(&arena, "cannot tolerate a node failure: %s", cause));
+}
+
+START_TEST(equal_votes_need_a_majority)
+{
+    static const uint32_t tolerated[] = {0, 0, 1, 1, 1, 2, 2, 3};
+
+    cluster((unsigned)_i, POWER WEB, "");
+    ck_assert_uint_eq(verdict()->tolerates, tolerated[_i]);
+}
+END_TEST
+
+START_TEST(a_quorum_device_counts_only_where_it_votes)
+{
+    cluster(2, POWER WEB, "");
+    device_add(MU_VOTES_FFSPLIT, 1);
+    ck_assert_str_eq(verdict()->text, "tolerates 1 node failure");
+    voters[1].has_device_vote = false;
+    assert_refused("quorum is lost without n1 (1 of 3 votes left)");
+    ck_assert_ptr_null(verdict()->causes[1]);
+    cluster(3, POWER WEB, "");
+    device_add(MU_VOTES_LMS, 2);
+    ck_assert_uint_eq(verdict()->tolerates, 2);
+}
+END_TEST
+
+START_TEST(unequal_votes_and_tie_breakers_single_out_a_node)
+{
+    static const uint32_t ids[] = {9, 2, 1};
+
+    cluster(3, POWER WEB, "");
+    voters[2].votes = 2;
+    votes.expected = 4;
+    assert_refused("quorum is lost without n3 (2 of 4 votes left)");
+    votes.tie_breaker = MU_VOTES_TIE_LOWEST;
+    ck_assert_uint_eq(verdict()->tolerates, 1);
+    votes.tie_breaker = MU_VOTES_TIE_HIGHEST;
+    ck_assert_uint_eq(verdict()->tolerates, 0);
+    cluster(2, POWER WEB, "");
+    votes.is_two_node = false;
+    votes.tie_breaker = MU_VOTES_TIE_LIST;
+    votes.tie_ids = ids;
+    votes.tie_ids_count = 3;
+    assert_refused("quorum is lost without n2 (1 of 2 votes left)");
+}
+END_TEST
+
+START_TEST(fencing_and_disks_must_work)
+{
+    cluster(3, POWER WEB, "");
+    fault.fencing = "login failed";
+    assert_refused("n1 cannot be fenced (login failed)");
+    fault = (struct mu_audit_fault){.node = "n1", .disk = "disk full"};
+    assert_refused("n1 cannot write its state (disk full)");
+    cluster(2, POWER WEB, BAN("power", "n1"));
+    assert_refused(
+        "n2 cannot be fenced (no other node may run its fence device)");
+    cluster(3, WEB, "");
+    ck_assert_uint_eq(verdict()->tolerates, 0);
+}
+END_TEST
+
+START_TEST(only_wanted_services_count)
+{
+    cluster(2, POWER WEB, BAN("web", "n1") BAN("web", "n2"));
+    assert_refused("web is already down");
+    cluster(2, POWER WEB, BAN("web", "n1"));
+    assert_refused("web is not recovered if n2 fails");
+    cluster(2, POWER "<group id='g'>" DUMMY("ip", DISABLED) WEB "</group>", "");
+    ck_assert_uint_eq(verdict()->tolerates, 1);
+    cluster(2, POWER DUMMY("ip", DISABLED) WEB,
+            "<rsc_order id='o' first='ip' then='web'/>");
+    ck_assert_uint_eq(verdict()->tolerates, 1);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("verdict");
+    TCase *tests = tcase_create("verdict");
+    SRunner *runner = srunner_create(suite);
+    int failed;
+
+    mu_arena_init(&arena, 1 << 28);
+    tcase_set_timeout(tests, 120);
+    tcase_add_loop_test(tests, equal_votes_need_a_majority, 1, 8);
+    tcase_add_test(tests, a_quorum_device_counts_only_where_it_votes);
+    tcase_add_test(tests, unequal_votes_and_tie_breakers_single_out_a_node);
+    tcase_add_test(tests, fencing_and_disks_must_work);
+    tcase_add_test(tests, only_wanted_services_count);
+    suite_add_tcase(suite, tests);
+    srunner_run_all(runner, CK_ENV);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    mu_arena_done(&arena);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

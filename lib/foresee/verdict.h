@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_FORESEE_VERDICT_H
+#define MU_FORESEE_VERDICT_H
+
+/* Verdict: how many node failures does the cluster tolerate?
+ *
+ * A failure is a crash. It is tolerated if the other nodes keep quorum, can
+ * fence the node, can write their state, and recover every service. A cluster
+ * with a wanted service that is already down, blocked or active twice, or with
+ * an unclean node, tolerates none. With fencing off a crash is tolerated, and
+ * the text warns of a network split.
+ *
+ * Invariant: the number is never too high. */
+
+#include "foresee/audit.h"
+
+struct mu_verdict {
+    uint32_t tolerates; /* Any so many nodes may fail at once. A lower bound
+                           where there are too many sets of three or more. */
+    const char *text;   /* "tolerates 1 node failure", "cannot tolerate a node
+                           failure: CAUSE" */
+    const char *const *causes; /* Like status->nodes: why the failure of this
+                           node alone is not tolerated. Null where it is, and
+                           for a node that is not online. */
+};
+
+/* Returns the verdict on the cluster of 'audit', on 'arena'. 'known' is null,
+ * or like audit->events: true for node and pair events that the caller has run
+ * and that had no 'cause'. */
+const struct mu_verdict *mu_verdict_make(struct mu_arena *arena,
+                                         const struct mu_audit *audit,
+                                         const bool *known);
+
+#endif /* MU_FORESEE_VERDICT_H */
