@@ -176,6 +176,45 @@ locks_clear(struct mu_state *state, const struct mu_state_node *node,
     return is_changed;
 }
 
+/* A partition without quorum gives up its state when it rejoins, and the cleanup with it.
+ * Returns a node outside it that the cleanup is meant for and cannot reach, or null. */
+static const struct mu_state_node *
+find_unreached(const struct mu_state *state, const char *name)
+{
+    if (state->is_quorate ||
+        (state->config && state->config->options.quorum_policy == MU_QUORUM_IGNORE)) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if ((!*name || strcmp(name, node->name) == 0) &&
+            node->state != MU_NODE_STATE_DOWN && !mu_state_find_member(state, node->id)) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+static int
+cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
+               struct mu_errbuf *err)
+{
+    const struct mu_state_node *unreached = find_unreached(state, name);
+
+    if (unreached) {
+        mu_errbuf_set(err,
+                      "the cleanup did not reach node %s: this partition has no quorum; "
+                      "repeat it when quorum is back",
+                      unreached->name);
+        return -EHOSTUNREACH;
+    }
+    mu_errbuf_set(err, is_changed ? "failures are forgotten; the state is "
+                                    "looked at again"
+                                  : "there was nothing to clean up");
+    return 0;
+}
+
 static int
 cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
            struct mu_errbuf *err)
@@ -235,10 +274,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (is_changed) {
         mu_apply_touch(apply);
     }
-    mu_errbuf_set(err, is_changed ? "failures are forgotten; the state is "
-                                    "looked at again"
-                                  : "there was nothing to clean up");
-    return 0;
+    return cleanup_answer(state, body->node, is_changed, err);
 }
 
 static int
