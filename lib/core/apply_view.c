@@ -221,6 +221,9 @@ level_settle(struct mu_apply *apply, uint32_t level_before)
     for (uint32_t i = 0; level < 7 && i < state->nodes_count; i++) {
         state->nodes[i].is_unheard = false;
     }
+    for (uint32_t i = 0; level < MU_FEATURE_FENCE_CAUSE && i < state->fences_count; i++) {
+        state->fences[i].cause = "";
+    }
     if (level >= 3 && level_before < 3) {
         mu_removed_load(state, apply->scratch);
     }

@@ -273,6 +273,19 @@ action_fill(const struct mu_state *state, const struct mu_snapshot *snapshot,
     }
 }
 
+/* action_fill() has left space for one more meta attribute. */
+static void
+fence_cause_add(const struct mu_plan *plan, const struct mu_action *from,
+                struct mu_state_action *to)
+{
+    bool is_fencing = from->task == MU_TASK_FENCE_REBOOT || from->task == MU_TASK_FENCE_OFF;
+    const char *cause = is_fencing ? plan->nodes_before[from->node].unclean_cause : NULL;
+
+    if (cause) {
+        to->meta[to->meta_count++] = (struct mu_pair){MU_FENCE_CAUSE, cause};
+    }
+}
+
 static struct mu_body_decide
 decide_make(struct mu_core *core, const struct mu_snapshot *snapshot,
             const struct mu_plan *plan)
@@ -288,6 +301,7 @@ decide_make(struct mu_core *core, const struct mu_snapshot *snapshot,
     for (uint32_t i = 0; i < decide.actions_count; i++) {
         action_fill(&core->state, snapshot, &plan->actions[i],
                     &core->plan_arena, &decide.actions[i]);
+        fence_cause_add(plan, &plan->actions[i], &decide.actions[i]);
     }
     return decide;
 }

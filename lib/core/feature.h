@@ -10,6 +10,8 @@
 enum {
     /* The level that this version supports. */
     MU_FEATURE_LEVEL = 8,
+    /* A fencing records why it was needed. */
+    MU_FEATURE_FENCE_CAUSE = 8,
 };
 
 #endif /* MU_CORE_FEATURE_H */

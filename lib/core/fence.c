@@ -463,9 +463,12 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
                     : action->task == MU_TASK_FENCE_ON ? "on"
                                                        : "reboot";
     fence->target_incarnation = target ? target->incarnation : 0;
+    if (mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
+        fence->cause = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE));
+    }
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
-                   "fencing (%s) of %s is asked for", fence->action,
-                   about.node);
+                   "fencing (%s) of %s is asked for%s%s", fence->action, about.node,
+                   *fence->cause ? ": " : "", fence->cause);
     attempt_begin(apply, fence);
     /* Whoever is about to be fenced takes no more part. */
     if (target && target->state != MU_NODE_STATE_UNCLEAN &&

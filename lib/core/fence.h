@@ -16,6 +16,9 @@
 
 #include "core/apply.h"
 
+/* The meta attribute of a fence action that carries the cause. */
+#define MU_FENCE_CAUSE "cause"
+
 /* Starts to fence node 'target_id' and returns the operation's id; joins a
  * fencing that is pending already. 'action_index' of the plan waits for it. */
 uint64_t mu_fence_begin(struct mu_apply *apply, uint32_t target_id,

@@ -439,7 +439,7 @@ mu_state_add_fence(struct mu_state *state, uint64_t op_id)
         fences[kept++] = *old;
     }
     fences[kept] = (struct mu_state_fence){
-        .op_id = op_id, .action = "", .device = "", .reason = ""};
+        .op_id = op_id, .action = "", .device = "", .reason = "", .cause = ""};
     state->fences = fences;
     state->fences_count = kept + 1;
     return &fences[kept];

@@ -152,6 +152,7 @@ struct mu_state_fence {
     int64_t asked_wall_ms;
     int64_t ended_wall_ms; /* 0 while pending. */
     const char *reason;    /* Of the newest failure; empty when none. */
+    const char *cause;     /* Why the node is fenced; empty when unknown. */
     uint32_t action_index; /* Of the current plan, or MU_PLAN_NONE. */
 };
 

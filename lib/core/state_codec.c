@@ -136,6 +136,9 @@ visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
     mu_archive_i64(archive, &fence->ended_wall_ms);
     mu_archive_text(archive, &fence->reason);
     mu_archive_u32(archive, &fence->action_index);
+    if (archive->reader) {
+        fence->cause = "";
+    }
 }
 
 static void
@@ -419,6 +422,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || mu_state_level(state) >= 7) {
         for (uint32_t i = 0; i < state->nodes_count; i++) {
             mu_archive_bool(archive, &state->nodes[i].is_unheard);
+        }
+    }
+    if (is_own || mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
+        for (uint32_t i = 0; i < state->fences_count; i++) {
+            mu_archive_text(archive, &state->fences[i].cause);
         }
     }
     if (is_own) {

@@ -97,6 +97,7 @@ struct mu_action {
 struct mu_plan_node {
     bool is_online;
     bool is_unclean;
+    const char *unclean_cause; /* Then: why it must be fenced; or null. */
     bool is_pending;
     bool is_standby;
     bool is_standby_on_fail;

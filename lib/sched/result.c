@@ -635,6 +635,7 @@ nodes_fill(struct mu_sched *sched, bool is_after)
             .is_standby = node->is_standby,
             .is_standby_on_fail = node->is_standby_on_fail,
             .standby_cause = node->standby_cause,
+            .unclean_cause = node->unclean_cause,
             .is_in_maintenance = node->is_in_maintenance,
             .is_shutting_down = node->is_shutting_down,
         };

@@ -364,14 +364,17 @@ mu_show_fencing(const struct mu_sight *sight,
 
         (void)json_array_append_new(
             fencing,
-            json_pack("{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?}",
+            json_pack("{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?}",
                       "target", mu_show_node(sight->state, one->target_id),
                       "action", one->action, "state", words[one->state],
                       "device", *one->device ? one->device : NULL, "by",
                       mu_show_node(sight->state, one->executor_id), "asked",
                       mu_show_time(one->asked_wall_ms), "ended",
                       mu_show_time(one->ended_wall_ms), "attempt",
-                      (int)one->attempt, "reason",
+                      (int)one->attempt, "cause",
+                      *one->cause ? mu_show_clean(mu_arena_strdup(scratch, one->cause))
+                                  : NULL,
+                      "reason",
                       *one->reason && one->state <= MU_FENCE_PAUSING
                           ? mu_show_clean(mu_arena_strdup(scratch, one->reason))
                           : NULL));
