@@ -308,6 +308,9 @@ path_of(const struct mu_event_request *wish, struct mu_arena *arena)
         return mu_text_make(arena, "/cib/status/%s", node);
     case MU_REQUEST_TICKET:
         return "/cib/status/tickets";
+    case MU_REQUEST_FORCE_START:
+    case MU_REQUEST_WITHDRAW:
+        return "/cib/status";
     case MU_REQUEST_CONFIG:
     case MU_REQUEST_SURVEY:
     case MU_REQUEST_FACTS:

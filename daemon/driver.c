@@ -32,6 +32,7 @@
 #include "daemon/request_queue.h"
 #include "daemon/ring.h"
 #include "daemon/ring_facts.h"
+#include "daemon/ring_unblock.h"
 #include "daemon/store.h"
 #include "daemon/survey.h"
 #include "daemon/watchdog.h"
@@ -123,7 +124,7 @@ request_log(const struct mu_event_request *request)
         [MU_REQUEST_CLEANUP] = "cleanup",   [MU_REQUEST_ATTRIBUTE] = "attribute",
         [MU_REQUEST_FENCE] = "fence",       [MU_REQUEST_CONFIRM] = "confirm",
         [MU_REQUEST_TICKET] = "ticket",     [MU_REQUEST_FAIL] = "fail",
-        [MU_REQUEST_FACTS] = NULL,
+        [MU_REQUEST_FORCE_START] = "force-start", [MU_REQUEST_WITHDRAW] = NULL,
     };
     const char *word = words[request->type];
 
@@ -299,6 +300,9 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_JOB_STOP:
     case MU_EFFECT_JOB_TAKEN:
         mu_job_link_perform(driver->jobs, effect, own_name(driver));
+        break;
+    case MU_EFFECT_UNBLOCK_QUORUM:
+        mu_ring_unblock(driver->node_id);
         break;
     case MU_EFFECT_REJOIN:
         mu_ring_rejoin(driver->ring);

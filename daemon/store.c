@@ -308,6 +308,17 @@ drop_perform(struct mu_store *store, struct job *job)
 }
 
 static void
+conflict_perform(struct mu_store *store, struct job *job)
+{
+    char name[MU_STORE_REVISION_SIZE + 8];
+
+    mu_text_format(name, sizeof(name), "%s.xml", job->revision);
+    job_answer(store, job,
+               mu_store_file_write(store->conflict_fd, name,
+                                   (struct mu_span){job->bytes, job->size}));
+}
+
+static void
 job_perform(struct mu_store *store, struct job *job)
 {
     if (store->failed < 0) {
@@ -326,6 +337,9 @@ job_perform(struct mu_store *store, struct job *job)
         break;
     case MU_PERSIST_DROP:
         drop_perform(store, job);
+        break;
+    case MU_PERSIST_CONFLICT:
+        conflict_perform(store, job);
         break;
     }
 }

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -220,33 +221,22 @@ mu_store_revision_is_valid(const char *name)
            name[0] != '-';
 }
 
-int
-mu_store_record_write(int folder, const char *name, struct mu_span record,
-                      int64_t wall_ms)
+static int
+file_replace(int folder, const char *name, const char *header, struct mu_span record)
 {
-    char aside[MU_STORE_REVISION_SIZE + sizeof(unfinished_prefix)];
-    char header[RECORD_HEADER_SIZE];
-    char digest[MU_DIGEST_TEXT_SIZE];
-    size_t header_size;
+    char aside[NAME_MAX + 1];
     int rc;
     int fd;
 
-    if (!mu_store_revision_is_valid(name)) {
-        return -EINVAL;
-    }
-    mu_digest_to_text(mu_digest_of(record.data, record.size), digest);
-    (void)mu_text_format(header, sizeof(header), "%s %zu %s %" PRId64 "\n",
-                         record_magic, record.size, digest, wall_ms);
     (void)mu_text_format(aside, sizeof(aside), "%s%s", unfinished_prefix, name);
-    header_size = strlen(header);
     fd = openat(folder, aside,
                 O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return -errno;
     }
-    rc = write_all(fd, header, header_size, 0);
+    rc = write_all(fd, header, strlen(header), 0);
     if (rc == 0) {
-        rc = write_all(fd, record.data, record.size, (off_t)header_size);
+        rc = write_all(fd, record.data, record.size, (off_t)strlen(header));
     }
     if (rc == 0 && fsync(fd) < 0) {
         rc = -errno;
@@ -262,6 +252,28 @@ mu_store_record_write(int folder, const char *name, struct mu_span record,
         return rc;
     }
     return fsync(folder) < 0 ? -errno : 0;
+}
+
+int
+mu_store_file_write(int folder, const char *name, struct mu_span content)
+{
+    return file_replace(folder, name, "", content);
+}
+
+int
+mu_store_record_write(int folder, const char *name, struct mu_span record,
+                      int64_t wall_ms)
+{
+    char header[RECORD_HEADER_SIZE];
+    char digest[MU_DIGEST_TEXT_SIZE];
+
+    if (!mu_store_revision_is_valid(name)) {
+        return -EINVAL;
+    }
+    mu_digest_to_text(mu_digest_of(record.data, record.size), digest);
+    (void)mu_text_format(header, sizeof(header), "%s %zu %s %" PRId64 "\n",
+                         record_magic, record.size, digest, wall_ms);
+    return file_replace(folder, name, header, record);
 }
 
 static int

@@ -51,7 +51,10 @@ bool mu_store_revision_is_valid(const char *name);
 MU_NODISCARD int mu_store_record_write(int folder, const char *name,
                                        struct mu_span record, int64_t wall_ms);
 
-/* Reads it whole. 0, -ENOENT, -EBADMSG when it is not what was written, or
+/* Writes 'content' as it is, likewise. */
+MU_NODISCARD int mu_store_file_write(int folder, const char *name, struct mu_span content);
+
+/* Reads a record whole. 0, -ENOENT, -EBADMSG when it is not what was written, or
  * another error. 'ret_wall_ms' (may be null) is when it was written. */
 MU_NODISCARD int mu_store_record_read(int folder, const char *name,
                                       struct mu_store_bytes *ret_record,

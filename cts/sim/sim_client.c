@@ -41,6 +41,10 @@ type_name(enum mu_request_type type)
         return "survey";
     case MU_REQUEST_FACTS:
         return "facts";
+    case MU_REQUEST_FORCE_START:
+        return "forced start";
+    case MU_REQUEST_WITHDRAW:
+        return "withdrawal";
     }
     return "?";
 }

@@ -130,6 +130,8 @@ commit(struct mu_sim_disk *disk, const struct mu_sim_write *write)
         mu_assert(disk->steps_count < MU_SIM_STEPS_MAX);
         disk->steps[disk->steps_count++] = write->record;
         break;
+    case MU_PERSIST_CONFLICT:
+        break; /* Never loaded. */
     case MU_PERSIST_DROP:
         forget_config(disk, write->record.revision);
         if (disk->steps_count > 0 &&

@@ -437,6 +437,9 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_WATCHDOG:
         perform_watchdog(sim, node, effect->watchdog_feed);
         break;
+    case MU_EFFECT_UNBLOCK_QUORUM:
+        mu_sim_story_tell(sim, node, "asks Corosync for quorum");
+        break;
     case MU_EFFECT_EVICT:
         mu_sim_story_tell(sim, node, "evicts n%" PRIu32, effect->evict_node_id);
         mu_sim_ring_kill(sim, node, effect->evict_node_id);

@@ -86,6 +86,7 @@ static void
 fencing_is(enum mu_fence_state fence_state)
 {
     fence = (struct mu_state_fence){.op_id = 34,
+                                    .cause = "",
                                     .target_id = 2,
                                     .action = "reboot",
                                     .device = "ipmi",

@@ -256,6 +256,7 @@ START_TEST(only_a_node_that_is_to_end_may_be_called_off)
 
     for (int i = 0; i < 2; i++) {
         struct mu_state_fence fence = {.op_id = 5,
+                                       .cause = "",
                                        .target_id = 2,
                                        .action = actions[i],
                                        .device = "f",

@@ -310,18 +310,18 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
 bool
 mu_apply_may_complete(const struct mu_state *state)
 {
-    if (state->members_count >= state->nodes_count / 2 + 1) {
-        return true;
-    }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
+    return state->is_forced || 2 * state->members_count > state->nodes_count ||
+           (2 * state->members_count == state->nodes_count && mu_apply_are_others_down(state));
+}
 
-        if (!mu_state_find_member(state, node->id) && node->state != MU_NODE_STATE_DOWN &&
-            !mu_state_is_left_alone(node)) {
-            return false;
-        }
+void
+mu_apply_epoch_begin(struct mu_state *state, uint64_t epoch)
+{
+    state->epoch = epoch;
+    state->is_complete = false;
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        state->members[i].has_promised = false;
     }
-    return 2 * state->members_count >= state->nodes_count;
 }
 
 void

@@ -114,8 +114,27 @@ void mu_apply_roles_moved(struct mu_apply *apply);
 void mu_apply_completeness(struct mu_apply *apply);
 /* Tells whether the members could confirm this membership: they are a majority
  * of all nodes; or half of them, and the others are known to be down. Fewer
- * cannot: a majority without any of them could start from its disks. */
+ * cannot, unless they are forced: a majority without any of them could start from
+ * its disks. */
 bool mu_apply_may_complete(const struct mu_state *state);
+/* Starts 'epoch' within the view: all members have to promise it. */
+void mu_apply_epoch_begin(struct mu_state *state, uint64_t epoch);
+/* Records that 'user' has confirmed that 'node' is off. */
+void mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char *user);
+/* Refuses the sender's proposal whose request number is body->name, if it is open. */
+void mu_apply_withdraw(struct mu_apply *apply, const struct mu_body_request *body);
+
+/* Forced operation (apply_force.c). body->value lists the ids of the nodes that are
+ * confirmed to be off, each between spaces. */
+int mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
+                   struct mu_errbuf *err);
+/* Tells whether every node outside the view is known to be down. */
+bool mu_apply_are_others_down(const struct mu_state *state);
+/* Tells whether the view may change nothing but the configuration of fencing. */
+bool mu_apply_is_fencing_only(const struct mu_state *state);
+/* Tells whether 'xml' differs from the configuration in force, and only in fence devices,
+ * their locations, the topology, or the properties that tune a fencing. */
+bool mu_apply_is_fencing_change(const struct mu_state *state, struct mu_span xml);
 
 /* Says that the scheduler's input has changed: the plan is given up, what is
  * in flight goes on. */

@@ -11,9 +11,13 @@
 #include "base/text.h"
 #include "core/apply.h"
 #include "core/difference.h"
+#include "core/fence.h"
 #include "core/removed.h"
 #include "doc/doc.h"
 #include "wire/delta.h"
+
+static const char empty_xml[] =
+    "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>";
 
 /* Reads the configuration in 'body', and keeps what was read for when it comes into
  * force. */
@@ -67,11 +71,12 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body,
     struct mu_state *state = apply->state;
     char revision[64];
     int r = mu_apply_may_change(state, "the configuration", err);
+    bool is_fencing_only = state->is_complete && mu_apply_is_fencing_only(state);
 
     (void)mu_text_format(revision, sizeof(revision), "%lld.%lld",
                          (long long)state->admin_epoch,
                          (long long)state->config_epoch);
-    if (r < 0) {
+    if (r < 0 && !is_fencing_only) {
         return r;
     }
     if (strlen(body->user) + strlen(body->program) + strlen(body->message) >
@@ -95,7 +100,32 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body,
         return -ESTALE;
     }
     r = mu_difference_read(state, body, apply->scratch, &body->xml, err);
+    if (r == 0 && is_fencing_only && !mu_apply_is_fencing_change(state, body->xml)) {
+        return mu_apply_may_change(state, "the configuration", err);
+    }
     return r < 0 ? r : config_read(apply, body, err);
+}
+
+static struct mu_span
+span_copy(struct mu_state *state, struct mu_span span)
+{
+    return (struct mu_span){mu_arena_copy(state->arena, span.data, span.size), span.size};
+}
+
+/* A kept configuration is followed by the one in force, so nothing changes. Returns the
+ * kept one, or nothing; 'body' then has the one in force. */
+static struct mu_span
+kept_take(const struct mu_state *state, struct mu_body_config *body)
+{
+    struct mu_span kept = body->xml;
+
+    if (!body->is_kept) {
+        return (struct mu_span){0};
+    }
+    body->xml = state->config_xml.size > 0
+                    ? state->config_xml
+                    : (struct mu_span){(const unsigned char *)empty_xml, strlen(empty_xml)};
+    return kept;
 }
 
 void
@@ -104,9 +134,11 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     struct mu_state *state = apply->state;
     struct mu_state_proposal *proposal = &state->proposal;
     struct mu_errbuf err = {.text = ""};
+    struct mu_span kept = kept_take(state, body);
     int r;
 
-    if (body->is_difference && mu_state_level(state) < MU_BODY_DIFFERENCE_LEVEL) {
+    if ((body->is_difference && mu_state_level(state) < MU_BODY_DIFFERENCE_LEVEL) ||
+        (body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE)) {
         return; /* A member that joined meanwhile cannot read it. It is sent again. */
     }
     if (mu_state_find_request(state, apply->sender_incarnation,
@@ -127,12 +159,11 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     }
     *proposal = (struct mu_state_proposal){
         .is_present = true,
-        .index = mu_state_sequence(state) + 1,
         .origin_incarnation = apply->sender_incarnation,
         .request = body->request,
         .refusal = "",
-        .xml = {mu_arena_copy(state->arena, body->xml.data, body->xml.size),
-                body->xml.size},
+        .xml = span_copy(state, body->xml),
+        .kept = body->is_kept ? span_copy(state, kept) : kept,
         .author = {.user = mu_state_text(state, body->user),
                    .node = mu_state_text(
                        state, mu_apply_node_name(apply, apply->sender_id)),
@@ -141,13 +172,11 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
                    .wall_ms = state->wall_ms,
                    .objects_count = body->objects_count},
     };
+    proposal->index = mu_state_sequence(state) + mu_revision_steps(proposal);
     if (state->config_index > 0) {
-        struct mu_span former = mu_delta_make(apply->scratch, body->xml,
-                                              state->config_xml);
-
-        proposal->former = (struct mu_span){
-            mu_arena_copy(state->arena, former.data, former.size),
-            former.size};
+        proposal->former = span_copy(
+            state, mu_delta_make(apply->scratch, body->is_kept ? kept : body->xml,
+                                 state->config_xml));
     }
     state->is_config_waiting = false;
     mu_apply_ask_members(state, false);
@@ -238,7 +267,10 @@ mu_apply_ask_members(struct mu_state *state, bool is_new_epoch)
             proposal->asked[proposal->asked_count++] = id;
         }
     }
+    /* While all who were asked have stayed, none has decided it with fewer votes. */
     if (proposal->needed_count == 0 ||
+        (needed > proposal->needed_count && !proposal->was_interrupted &&
+         mu_state_level(state) >= MU_FEATURE_WITHDRAW) ||
         (needed < proposal->needed_count && mu_apply_may_complete(state))) {
         proposal->needed_count = needed;
     }
@@ -285,7 +317,7 @@ proposal_reject(struct mu_apply *apply)
     outcome = mu_apply_add(apply, MU_OUTCOME_ANSWER);
     outcome->incarnation = proposal.origin_incarnation;
     outcome->request = proposal.request;
-    outcome->error = -ENOSPC;
+    outcome->error = -ENOSPC; /* A withdrawn one has no client any more. */
     outcome->text = mu_text_make(
         apply->scratch, "not changed: too few nodes could store it: %s",
         proposal.refusal);
@@ -305,11 +337,27 @@ proposal_refuse(struct mu_apply *apply)
         return;
     }
     state->proposal.is_refused = true;
-    state->epoch = mu_state_epoch_after(state->epoch);
-    state->is_complete = false;
-    for (uint32_t i = 0; i < state->members_count; i++) {
-        state->members[i].has_promised = false;
+    mu_apply_epoch_begin(state, mu_state_epoch_after(state->epoch));
+}
+
+/* Only the sender could have acknowledged the proposal to a client, and it has reported a
+ * timeout instead. */
+void
+mu_apply_withdraw(struct mu_apply *apply, const struct mu_body_request *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_proposal *proposal = &state->proposal;
+    const char *request =
+        mu_text_make(apply->scratch, "%llu", (unsigned long long)proposal->request);
+
+    if (mu_state_level(state) < MU_FEATURE_WITHDRAW || !state->is_quorate ||
+        !proposal->is_present || proposal->is_refused || proposal->is_jobs ||
+        proposal->origin_incarnation != apply->sender_incarnation ||
+        strcmp(request, body->name) != 0 || !mu_apply_may_complete(state)) {
+        return;
     }
+    proposal->refusal = "the request timed out and was withdrawn";
+    proposal_refuse(apply);
 }
 
 static int
@@ -356,8 +404,11 @@ proposal_commit(struct mu_apply *apply)
     }
     mu_apply_roles_moved(apply);
     state->revisions = mu_revision_after(state->arena, state, &proposal);
-    state->config_epoch++;
-    state->config_index++;
+    state->config_epoch += mu_revision_steps(&proposal);
+    state->config_index += mu_revision_steps(&proposal);
+    if (mu_apply_is_fencing_only(state)) {
+        mu_fence_retry(state);
+    }
     mu_removed_remember(state, &former);
     mu_state_forget_durations(state);
     mu_state_forget_locks(state);
@@ -417,11 +468,17 @@ static int
 incomplete_explain(const struct mu_state *state, const char *what,
                    struct mu_errbuf *err)
 {
-    if (!mu_apply_may_complete(state)) {
-        mu_errbuf_set(err, "too few nodes are here, and the others are not "
-                           "known to be down: %s cannot be changed; bring "
-                           "enough nodes back, or have them fenced, and try "
-                           "again",
+    if (!mu_apply_may_complete(state) && mu_apply_are_others_down(state)) {
+        mu_errbuf_set(err, "cannot change %s: musterd runs on only %u of %u nodes; run "
+                           "\"muster cluster start\" on more of them",
+                      what, state->members_count, state->nodes_count);
+        return -EPROTO;
+    }
+    if (!mu_apply_may_complete(state) ||
+        (state->is_complete && mu_apply_is_fencing_only(state))) {
+        mu_errbuf_set(err, "cannot change %s: a lost node is not known to be down, so only "
+                           "fence devices can be changed; correct the device, or power the "
+                           "node off and run \"muster node clearstate NODE\"",
                       what);
         return -EPROTO;
     }
@@ -450,5 +507,7 @@ mu_apply_may_change(const struct mu_state *state, const char *what,
                       what);
         return -EPROTO;
     }
-    return state->is_complete ? 0 : incomplete_explain(state, what, err);
+    return state->is_complete && !mu_apply_is_fencing_only(state)
+               ? 0
+               : incomplete_explain(state, what, err);
 }

@@ -173,7 +173,7 @@ mu_apply_jobs_propose(struct mu_apply *apply)
 
     if (state->job_entries_count == 0 || state->proposal.is_present ||
         state->is_config_waiting || !state->is_complete ||
-        mu_state_level(state) < 2) {
+        mu_apply_is_fencing_only(state) || mu_state_level(state) < 2) {
         return;
     }
     batch.body.entries = mu_arena_new(apply->scratch, struct mu_job_entry,

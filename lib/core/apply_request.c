@@ -345,29 +345,13 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
     return 0;
 }
 
-static int
-confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
-           struct mu_errbuf *err)
+void
+mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char *user)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_node *found =
-        mu_state_find_node_by_name(state, body->node);
-    struct mu_state_node *node;
-    const char *how =
-        mu_text_make(apply->scratch, "%s confirmed that it is down",
-                     *body->user ? body->user : "an operator");
+    const char *how = mu_text_make(apply->scratch, "%s confirmed that it is down",
+                                   *user ? user : "an operator");
 
-    if (!found) {
-        (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
-        return -ENOENT;
-    }
-    node = mu_state_get_node(state, found->id);
-    if (mu_state_get_member(state, node->id)) {
-        mu_errbuf_set(err, "node \"%s\": it is a member and plainly not down; "
-                           "to fence it use 'muster node fence %s'",
-                      node->name, node->name);
-        return -EPROTO;
-    }
     if (mu_state_find_fence(state, node->id)) {
         struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 
@@ -380,6 +364,29 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
         mu_apply_completeness(apply);
     }
     mu_apply_touch(apply);
+}
+
+static int
+confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
+           struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *found =
+        mu_state_find_node_by_name(state, body->node);
+    struct mu_state_node *node;
+
+    if (!found) {
+        (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
+        return -ENOENT;
+    }
+    node = mu_state_get_node(state, found->id);
+    if (mu_state_get_member(state, node->id)) {
+        mu_errbuf_set(err, "node \"%s\": it is a member and plainly not down; "
+                           "to fence it use 'muster node fence %s'",
+                      node->name, node->name);
+        return -EPROTO;
+    }
+    mu_apply_confirm(apply, node, body->user);
     return 0;
 }
 
@@ -544,6 +551,11 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
     case MU_REQUEST_SURVEY:
     case MU_REQUEST_FACTS:
         return survey_do(apply, body, err);
+    case MU_REQUEST_FORCE_START:
+        return mu_apply_force(apply, body, err);
+    case MU_REQUEST_WITHDRAW:
+        mu_apply_withdraw(apply, body);
+        return 0;
     }
     mu_unreachable();
 }
@@ -552,7 +564,8 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
 static bool
 changes_state(enum mu_request_type type)
 {
-    return type != MU_REQUEST_SURVEY && type != MU_REQUEST_FACTS;
+    return type != MU_REQUEST_SURVEY && type != MU_REQUEST_FACTS &&
+           type != MU_REQUEST_WITHDRAW;
 }
 
 void

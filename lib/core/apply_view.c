@@ -229,6 +229,25 @@ level_settle(struct mu_apply *apply, uint32_t level_before)
     }
 }
 
+/* A node that was asked to store the proposal and has left may have decided it. */
+static void
+proposal_interrupt(struct mu_state *state, const struct mu_body_view *view,
+                   uint32_t level_before)
+{
+    struct mu_state_proposal *proposal = &state->proposal;
+    uint32_t stayed = 0;
+
+    for (uint32_t i = 0; i < proposal->asked_count; i++) {
+        for (uint32_t k = 0; k < view->members_count; k++) {
+            stayed += view->members[k].node_id == proposal->asked[i] &&
+                      !view->members[k].is_joiner;
+        }
+    }
+    proposal->was_interrupted |=
+        proposal->is_present && (stayed < proposal->asked_count || view->was_away ||
+                                 level_before < MU_FEATURE_WITHDRAW);
+}
+
 void
 mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
 {
@@ -244,6 +263,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     }
     state->is_quorate = view->is_quorate;
     state->had_quorum |= view->is_quorate;
+    state->is_forced = false;
     state->wall_ms = view->wall_ms;
     nodelist_merge(apply, view);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -277,6 +297,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         others_doubt(state);
     }
     level_settle(apply, level_before);
+    proposal_interrupt(state, view, level_before);
     mu_apply_ask_members(state, is_new_epoch);
     mu_fence_reassign(apply);
     mu_apply_completeness(apply);

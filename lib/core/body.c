@@ -69,8 +69,11 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
     mu_archive_bool(archive, &body->is_damaged);
     mu_archive_bool(archive, &body->is_quorate);
     visit_nodelist(archive, &body->nodelist, &body->nodelist_count);
-    if (mu_archive_more(archive, body->is_outvoted)) {
+    if (mu_archive_more(archive, body->is_outvoted || body->is_forced)) {
         mu_archive_bool(archive, &body->is_outvoted);
+    }
+    if (mu_archive_more(archive, body->is_forced)) {
+        mu_archive_bool(archive, &body->is_forced);
     }
 }
 
@@ -168,12 +171,15 @@ mu_body_config(struct mu_archive *archive, struct mu_body_config *body)
     mu_archive_text(archive, &body->message);
     mu_archive_u32(archive, &body->objects_count);
     mu_archive_span(archive, &body->xml);
-    if (mu_archive_more(archive, body->is_difference)) {
-        body->is_difference = true;
+    if (mu_archive_more(archive, body->is_difference || body->is_kept)) {
         mu_archive_u64(archive, &body->base.high);
         mu_archive_u64(archive, &body->base.low);
         mu_archive_u64(archive, &body->whole.high);
         mu_archive_u64(archive, &body->whole.low);
+        if (mu_archive_more(archive, body->is_kept)) {
+            mu_archive_bool(archive, &body->is_kept);
+        }
+        body->is_difference = !body->is_kept;
     }
 }
 
@@ -292,7 +298,7 @@ mu_body_request(struct mu_archive *archive, struct mu_body_request *body)
 {
     mu_archive_u64(archive, &body->request);
     body->type = (enum mu_request_type)mu_archive_enum(archive, body->type,
-                                                       MU_REQUEST_FACTS + 1);
+                                                       MU_REQUEST_WITHDRAW + 1);
     mu_archive_text(archive, &body->user);
     mu_archive_text(archive, &body->message);
     mu_archive_text(archive, &body->resource);

@@ -51,6 +51,7 @@ struct mu_body_hello {
     bool is_quorate;        /* As Corosync says for this ring. */
     struct mu_body_node *nodelist;
     uint32_t nodelist_count;
+    bool is_forced;         /* A user has confirmed that the missing nodes are off. */
 };
 
 struct mu_body_view_member {
@@ -125,6 +126,7 @@ struct mu_body_config {
     bool is_difference;        /* 'xml' leads (wire/delta.h) from the configuration */
     struct mu_digest base;     /* with this digest, which is in force, */
     struct mu_digest whole;    /* to that with this one. See difference.h. */
+    bool is_kept;              /* 'xml' only becomes a revision; see conflict.c. */
 };
 
 struct mu_body_stored {

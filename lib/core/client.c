@@ -12,6 +12,7 @@
 /* A client hears of a request after this time at the latest. */
 static const int64_t ANSWER_MS = 20000;
 static const int64_t AGAIN_MS = 50;
+static const int64_t WITHDRAW_MS = 1000;
 
 static void
 target_note(const struct mu_core *core, struct mu_core_owed *owed, const char *name)
@@ -79,9 +80,30 @@ is_kept_by_agent(const struct mu_core *core)
 }
 
 void
-mu_client_request(struct mu_core *core, const struct mu_event_request *event)
+mu_client_reply(struct mu_core *core, const struct mu_event_request *event, int error,
+                const char *text)
+{
+    reply_add(core, event->client, event->request, error, text);
+}
+
+struct mu_core_owed *
+mu_client_enqueue(struct mu_core *core, const struct mu_event_request *event)
 {
     bool is_config = event->type == MU_REQUEST_CONFIG;
+    struct mu_core_owed *owed = mu_transfer_owe(
+        core, is_config ? MU_MSG_CONFIG : MU_MSG_REQUEST, MU_LANE_CONFIG,
+        is_config ? config_encode(core, event) : request_encode(core, event));
+
+    owed->client = event->client;
+    owed->request = event->request;
+    owed->is_request = true;
+    owed->deadline = mu_instant_after(core->now, ANSWER_MS);
+    return owed;
+}
+
+void
+mu_client_request(struct mu_core *core, const struct mu_event_request *event)
+{
     struct mu_core_owed *owed;
 
     if (event->xml.size > MU_CONFIG_SIZE_MAX) {
@@ -101,18 +123,56 @@ mu_client_request(struct mu_core *core, const struct mu_event_request *event)
                   "fencings can be forgotten once all nodes have this version");
         return;
     }
-    owed = mu_transfer_owe(core, is_config ? MU_MSG_CONFIG : MU_MSG_REQUEST,
-                           MU_LANE_CONFIG,
-                           is_config ? config_encode(core, event)
-                                     : request_encode(core, event));
-    owed->client = event->client;
-    owed->request = event->request;
-    owed->is_request = true;
+    if (event->type == MU_REQUEST_FORCE_START) {
+        mu_force_start(core, event);
+        return;
+    }
+    if (event->type == MU_REQUEST_CONFIRM && core->shows_stored && !core->is_decided) {
+        mu_force_confirm(core, event);
+        return;
+    }
+    if (event->type == MU_REQUEST_CONFIG) {
+        mu_force_prepare(core, event->xml);
+    }
+    owed = mu_client_enqueue(core, event);
     owed->is_for_now = event->type == MU_REQUEST_CONFIRM;
     if (event->type == MU_REQUEST_CONFIRM || event->type == MU_REQUEST_FENCE) {
         target_note(core, owed, event->node);
     }
-    owed->deadline = mu_instant_after(core->now, ANSWER_MS);
+}
+
+static bool
+is_awaited(const struct mu_core *core, uint64_t request)
+{
+    for (size_t i = 0; i < core->outbox.count; i++) {
+        const struct mu_core_owed *owed = &core->outbox.items[i];
+
+        if (owed->is_request && !owed->is_done && owed->request == request) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_client_withdraw(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_proposal *proposal = &state->proposal;
+    struct mu_event_request withdraw = {.type = MU_REQUEST_WITHDRAW};
+
+    if (core->phase != MU_CORE_ACTIVE || !proposal->is_present || proposal->is_refused ||
+        proposal->is_jobs || proposal->origin_incarnation != core->incarnation ||
+        proposal->request > INT64_MAX || is_awaited(core, proposal->request) ||
+        mu_state_level(state) < MU_FEATURE_WITHDRAW || !state->is_quorate ||
+        !mu_apply_may_complete(state) || !mu_instant_is_due(core->withdraw_due, core->now)) {
+        return;
+    }
+    withdraw.name =
+        mu_text_make(&core->scratch, "%llu", (unsigned long long)proposal->request);
+    core->withdraw_due = mu_instant_after(core->now, WITHDRAW_MS);
+    /* Ahead of the promise that would complete the view and commit it. */
+    (void)mu_transfer_send(core, MU_MSG_REQUEST, MU_LANE_VIEW, request_encode(core, &withdraw));
 }
 
 void
@@ -185,6 +245,12 @@ mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
 }
 
 /* What is not under way was refused each time, and surely not done. */
+static bool
+is_outcome_unknown(const struct mu_core *core, const struct mu_core_owed *owed)
+{
+    return !mu_client_is_outdated(core, owed) && (owed->sequence != 0 || owed->is_doubtful);
+}
+
 static const char *
 expiry_explain(const struct mu_core *core, const struct mu_core_owed *owed)
 {
@@ -192,7 +258,7 @@ expiry_explain(const struct mu_core *core, const struct mu_core_owed *owed)
         return "the node has joined again since this was said: look at 'muster "
                "status', and if it is still wanted, say it again";
     }
-    if (owed->sequence != 0 || owed->is_doubtful) {
+    if (is_outcome_unknown(core, owed)) {
         return "no answer in time; whether it was done is not known: look at "
                "the state before you try again";
     }
@@ -215,7 +281,7 @@ mu_client_expire(struct mu_core *core)
         owed->is_done = true;
         if (owed->client != 0) {
             reply_add(core, owed->client, owed->request,
-                      mu_client_is_outdated(core, owed) ? -EPROTO : -ETIMEDOUT,
+                      is_outcome_unknown(core, owed) ? -ETIMEDOUT : -EPROTO,
                       expiry_explain(core, owed));
         }
     }

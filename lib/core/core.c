@@ -46,6 +46,7 @@ mu_core_new(void)
     core->phase = MU_CORE_BOOTING;
     core->shutdown_deadline = MU_INSTANT_NEVER;
     core->ending_request = UINT64_MAX - 1;
+    core->own_request = UINT64_MAX / 4 * 3; /* Apart from those and from clients'. */
     mu_coordinate_reset(core);
     return core;
 }
@@ -182,7 +183,10 @@ consider(struct mu_core *core)
     mu_local_heed_fencing(core);
     mu_client_expire(core);
     mu_transfer_resend(core, false);
+    mu_client_withdraw(core);
+    mu_force_consider(core);
     mu_durable_consider(core);
+    mu_conflict_consider(core);
     mu_coordinate_consider(core);
     mu_local_consider(core);
     mu_jobs_consider(core);
@@ -273,6 +277,25 @@ bool
 mu_core_is_quorate(const struct mu_core *core)
 {
     return core->phase == MU_CORE_ACTIVE && core->state.is_quorate;
+}
+
+const char *
+mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
+{
+    struct mu_text_buffer text;
+
+    if (core->phase != MU_CORE_GATHERING || core->is_decided || !core->is_waiting_told) {
+        return NULL;
+    }
+    mu_text_buffer_init(&text, arena);
+    mu_text_buffer_add(&text, "%s", "");
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        if (!mu_view_has_hello(core, core->nodelist[i].id)) {
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
+                               core->nodelist[i].name);
+        }
+    }
+    return text.data;
 }
 
 bool

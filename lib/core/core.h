@@ -57,6 +57,9 @@ bool mu_core_is_quorate(const struct mu_core *core);
 /* True when an active node has heard nothing of its cluster at 'now' for so long that
  * it begins nothing new. */
 bool mu_core_is_deaf(const struct mu_core *core, struct mu_instant now);
+/* While this node cannot start the cluster: the names of the nodes that it waits for,
+ * separated by commas. The state then holds the stored configuration. Else null. */
+const char *mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena);
 /* True when nothing is in flight and the newest plan for the current state is
  * empty. */
 bool mu_core_is_idle(const struct mu_core *core);

@@ -114,6 +114,7 @@ struct mu_core_owed {
     uint64_t joined_view;   /* only as long as it has not joined again. */
     bool is_for_now;        /* Once refused it is not asked for again. */
     const char *obstacle;   /* Why it could not be done yet; or null. */
+    bool is_force;          /* Asks for forced operation. */
     bool is_delivered;      /* The newest sending, to ourselves. */
     bool is_doubtful;       /* Others may have taken an earlier sending. */
     bool is_done;
@@ -156,6 +157,16 @@ struct mu_core_record {
     bool has_jobs;              /* In 'bytes'. */
     MU_VEC(struct mu_core_step) steps; /* On the same arena. */
     size_t steps_size;
+    bool is_superseded;         /* Of another history than the state: to be replaced. */
+};
+
+/* A configuration from this disk that the cluster's history does not contain. */
+struct mu_core_conflict {
+    struct mu_span xml;    /* Empty: there is none. */
+    const char *message;   /* For the revision that keeps it. */
+    uint64_t request;      /* Number of the proposal of that revision. */
+    bool is_saved;         /* A copy is in a file. */
+    struct mu_instant due; /* Not proposed before this time. */
 };
 
 /* A run of a job that has ended here; kept until the table knows. */
@@ -226,6 +237,8 @@ struct mu_core {
     uint64_t stored_index;    /* and for which proposal. */
     uint64_t config_persist_id; /* Under way, or 0. */
     bool is_dropping;           /* It removes the newest of 'record'. */
+    bool is_saving;             /* It writes the file of 'conflict'. */
+    struct mu_core_place failed; /* What could not be stored last. */
     struct mu_core_step step;   /* Under way, if it has an index. */
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
@@ -278,7 +291,16 @@ struct mu_core {
     bool is_outvoted;         /* It had no quorum since it was last complete. */
     bool is_waiting_told;     /* "Waiting for nodes" was said once. */
 
+    bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
+
+    /* Forced operation (force.c, conflict.c). */
+    uint32_t confirmed_ids[MU_NODES_COUNT_MAX]; /* Confirmed off while we wait. */
+    uint32_t confirmed_count;
+    struct mu_core_conflict conflict;
+
     /* Messages (transfer.c). */
+    uint64_t own_request;     /* Number of the newest request that no client made. */
+    struct mu_instant withdraw_due; /* No proposal is withdrawn again before. */
     uint64_t next_sequence;
     uint64_t own_sequence;    /* Of the message of ours that is being applied;
                                  0: of another. */
@@ -456,6 +478,8 @@ void mu_durable_hello(const struct mu_core *core, struct mu_body_hello *hello);
 bool mu_durable_has_jobs(const struct mu_core *core);
 /* Starts the state from the disk's configuration. */
 void mu_durable_load(struct mu_core *core);
+/* Compares the disk with a state that was just received. */
+void mu_durable_compare(struct mu_core *core);
 /* Stores what must be on disk for the current view. Called after every event
  * while active. */
 void mu_durable_consider(struct mu_core *core);
@@ -509,6 +533,14 @@ void mu_ending_consider(struct mu_core *core);
 /* client.c: requests of tools. */
 void mu_client_request(struct mu_core *core,
                        const struct mu_event_request *event);
+/* Answers a request that is not passed on. */
+void mu_client_reply(struct mu_core *core, const struct mu_event_request *event, int error,
+                     const char *text);
+/* Passes a request on, until it is answered or has timed out. */
+struct mu_core_owed *mu_client_enqueue(struct mu_core *core,
+                                       const struct mu_event_request *event);
+/* Withdraws a proposal of ours whose client was told of a timeout. */
+void mu_client_withdraw(struct mu_core *core);
 void mu_client_gone(struct mu_core *core, uint64_t client);
 void mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome);
 /* Whether a fencing, or the word that a node is down, is about an earlier life of the
@@ -517,6 +549,28 @@ bool mu_client_is_outdated(const struct mu_core *core, const struct mu_core_owed
 /* Answers requests whose time is up. */
 void mu_client_expire(struct mu_core *core);
 void mu_client_shutdown(struct mu_core *core);
+
+/* force.c: "cluster force-start"; and the confirmation that one node is off, while this
+ * node waits to start from its disk. */
+void mu_force_start(struct mu_core *core, const struct mu_event_request *event);
+void mu_force_confirm(struct mu_core *core, const struct mu_event_request *event);
+/* A change is about to be proposed ('xml' is empty for jobs): asks for forced operation
+ * first, where a quorate minority needs it and may have it. */
+void mu_force_prepare(struct mu_core *core, struct mu_span xml);
+/* Likewise for what waits to be stored. Called after every event. */
+void mu_force_consider(struct mu_core *core);
+bool mu_force_is_pending(const struct mu_core *core);
+/* The ring has other nodes: what was confirmed does not count any more. */
+void mu_force_cancel(struct mu_core *core);
+
+/* conflict.c: the state is replaced, so what was found against the former one is void. */
+void mu_conflict_reset(struct mu_core *core);
+/* Tells whether 'xml', the content of the disk's revision 'newest', conflicts with the
+ * state, and keeps it if so. */
+bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
+                       const struct mu_revision *newest);
+/* Proposes the revision that keeps it. Called after every event. */
+void mu_conflict_consider(struct mu_core *core);
 
 /* jobs.c: submissions, words about jobs, and ends of runs. */
 void mu_jobs_request(struct mu_core *core, const struct mu_event_job *event);

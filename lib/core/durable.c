@@ -239,6 +239,48 @@ kept_load(struct mu_core *core)
     }
 }
 
+/* The ticket manager (booth) has let a ticket go once its lease has expired: another
+ * site may have it now. */
+static void
+tickets_expire(struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->state.tickets_count; i++) {
+        struct mu_status_ticket *ticket = &core->state.tickets[i];
+
+        for (uint32_t k = 0; k < ticket->attributes_count && ticket->is_granted; k++) {
+            int64_t expires_s = 0;
+
+            if (strcmp(ticket->attributes[k].name, "expires") == 0 &&
+                mu_text_parse_int64(ticket->attributes[k].value, &expires_s) == 0 &&
+                expires_s <= core->wall_ms / 1000) {
+                ticket->is_granted = false;
+                mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+                              "ticket \"%s\" expired while the cluster was down and is "
+                              "not restored",
+                              ticket->id);
+            }
+        }
+    }
+}
+
+void
+mu_durable_compare(struct mu_core *core)
+{
+    uint64_t own = mu_state_epoch_generation(core->record.place.epoch);
+    uint64_t theirs = mu_state_epoch_generation(core->state.epoch);
+    struct record record = {0};
+
+    if ((own == 0 && theirs == 0) || core->record.bytes.size == 0 ||
+        !mu_body_decode(&core->scratch, core->record.bytes, record_visit, &record)) {
+        return;
+    }
+    core->record.is_superseded =
+        (record.revisions.count > 0 &&
+         mu_conflict_check(core, record.xml,
+                           &record.revisions.items[record.revisions.count - 1])) ||
+        own != theirs;
+}
+
 void
 mu_durable_load(struct mu_core *core)
 {
@@ -246,6 +288,7 @@ mu_durable_load(struct mu_core *core)
     struct mu_state *state = &core->state;
 
     kept_load(core);
+    tickets_expire(core);
     if (core->record.bytes.size == 0) {
         return;
     }
@@ -420,8 +463,8 @@ proposal_record(struct mu_core *core, uint64_t epoch)
     };
 
     if (!state->proposal.is_jobs) {
-        record.index++;
-        record.config_epoch++;
+        record.index += mu_revision_steps(&state->proposal);
+        record.config_epoch += mu_revision_steps(&state->proposal);
         record.revisions =
             mu_revision_after(&core->scratch, state, &state->proposal);
         record.xml = state->proposal.xml;
@@ -469,6 +512,9 @@ standing_of(struct mu_core *core)
     const struct mu_core_place *record = &core->record.place;
     uint64_t sequence = mu_state_sequence(state);
 
+    if (core->record.is_superseded) {
+        return STANDING_BEHIND;
+    }
     if (record->index == sequence &&
         (record->index == 0 || rank_epoch(core) >= state->config_view_epoch)) {
         return STANDING_IN_FORCE;
@@ -629,15 +675,38 @@ force_record(const struct mu_core *core)
     };
 }
 
+/* After a failure the disk is left alone for a while, but a new proposal is tried at once:
+ * its client waits. */
+static bool
+is_config_held(const struct mu_core *core)
+{
+    const struct mu_state_proposal *proposal = &core->state.proposal;
+    bool is_new = is_proposal_open(&core->state) && core->failed.origin != 0 &&
+                  !proposal->is_jobs &&
+                  (core->failed.origin != proposal->origin_incarnation ||
+                   core->failed.request != proposal->request);
+
+    return !is_new && !mu_instant_is_due(core->config_hold, core->now);
+}
+
 /* Brings the newest configuration on disk to what the state says, and answers
  * for a proposal. Returns whether a promise may be made with what is there. */
 static bool
 config_consider(struct mu_core *core)
 {
-    bool is_held = !mu_instant_is_due(core->config_hold, core->now);
+    bool is_held = is_config_held(core);
     enum standing standing = standing_of(core);
     struct record record;
 
+    if (core->conflict.xml.size > 0 && !core->conflict.is_saved) {
+        if (!is_held) {
+            config_persist(core, MU_PERSIST_CONFLICT, core->record.place.epoch,
+                           core->record.place.index)
+                ->bytes = core->conflict.xml;
+            core->is_saving = true;
+        }
+        return false;
+    }
     if (standing == STANDING_STRAY) {
         if (!is_held) {
             stray_drop(core);
@@ -787,11 +856,17 @@ config_answered(struct mu_core *core, int error)
 {
     const struct mu_state_proposal *proposal = &core->state.proposal;
     bool is_drop = core->is_dropping;
+    bool is_saving = core->is_saving;
     bool is_step = core->step.place.index != 0;
     const struct mu_core_place place = is_step ? core->step.place : core->pending.place;
 
     core->config_persist_id = 0;
     core->is_dropping = false;
+    core->is_saving = false;
+    if (is_saving && error == 0) {
+        core->conflict.is_saved = core->conflict.xml.size > 0;
+        return;
+    }
     if (error == 0) {
         config_stored(core, is_drop);
         core->step = (struct mu_core_step){0};
@@ -799,9 +874,13 @@ config_answered(struct mu_core *core, int error)
     }
     core->step = (struct mu_core_step){0};
     core->config_hold = mu_instant_after(core->now, RETRY_MS);
+    core->failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
                   "a configuration cannot be %s: %s",
                   is_drop ? "removed" : "stored", error_text(error));
+    if (is_saving) {
+        return;
+    }
     /* Who has it since an older epoch may have been counted already: it says
      * nothing before a promise covers what it has. */
     if (!is_drop && core->phase == MU_CORE_ACTIVE && is_answer_due(core) &&

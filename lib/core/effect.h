@@ -38,6 +38,7 @@ enum mu_effect_type {
     MU_EFFECT_JOB_BEGIN, /* Run a part of a job; see below. */
     MU_EFFECT_JOB_STOP,  /* End a run; JOB_END comes as of any other. */
     MU_EFFECT_JOB_TAKEN, /* The end of a run is known for good: forget it. */
+    MU_EFFECT_UNBLOCK_QUORUM, /* Make Corosync quorate with the nodes in the ring. */
 };
 
 /* Sends with a higher priority overtake waiting ones of a lower priority. */
@@ -91,6 +92,8 @@ enum mu_persist_type {
     MU_PERSIST_STEP,   /* What has changed since the newest of these two. */
     MU_PERSIST_DROP,   /* Forget the newest of them, 'revision': it was not
                           accepted. */
+    MU_PERSIST_CONFLICT, /* A configuration, as XML, that is about to be replaced;
+                            for users only, never loaded. */
 };
 
 struct mu_effect_persist {

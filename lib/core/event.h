@@ -161,6 +161,10 @@ enum mu_request_type {
     MU_REQUEST_SURVEY,         /* Every node is to say how it finds itself. */
     MU_REQUEST_FACTS,          /* What a node says to the survey 'name' of the
                                   node 'node': 'value'. */
+    MU_REQUEST_FORCE_START,    /* A user confirms that all missing nodes are off:
+                                  go on without them. */
+    MU_REQUEST_WITHDRAW,       /* A daemon withdraws its proposal, which has timed
+                                  out; never from a client. */
 };
 
 /* Name of a CLEANUP that is about past fencings instead of resources. */

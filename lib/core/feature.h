@@ -12,6 +12,10 @@ enum {
     MU_FEATURE_LEVEL = 8,
     /* A fencing records why it was needed. */
     MU_FEATURE_FENCE_CAUSE = 8,
+    /* A minority can be forced to go on; conflicting configurations are kept. */
+    MU_FEATURE_FORCE = 8,
+    /* A change that has timed out is withdrawn. */
+    MU_FEATURE_WITHDRAW = 8,
 };
 
 #endif /* MU_CORE_FEATURE_H */

@@ -965,3 +965,15 @@ mu_fence_hasten(const struct mu_state *state, struct mu_state_fence *fence)
         fence->due_ms = state->time_ms + PAUSE_MS_MAX;
     }
 }
+
+void
+mu_fence_retry(struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        struct mu_state_fence *fence = &state->fences[i];
+
+        if (fence->state == MU_FENCE_PAUSING && fence->due_ms != INT64_MAX) {
+            fence->due_ms = state->time_ms;
+        }
+    }
+}

@@ -49,6 +49,9 @@ void mu_fence_reassign(struct mu_apply *apply);
 void mu_fence_hasten(const struct mu_state *state,
                      struct mu_state_fence *fence);
 
+/* A fence device was corrected: every fencing that pauses is tried again at once. */
+void mu_fence_retry(struct mu_state *state);
+
 /* Starts tries that are due, gives up those that are overdue. */
 void mu_fence_tick(struct mu_apply *apply);
 

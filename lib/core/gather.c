@@ -56,6 +56,7 @@ mu_gather_hello(struct mu_core *core)
         .is_quorate = core->has_quorum_news && core->is_quorate,
         .nodelist = core->nodelist,
         .nodelist_count = core->nodelist_count,
+        .is_forced = !core->is_decided && mu_force_is_pending(core),
     };
 
     mu_durable_hello(core, &hello);
@@ -160,12 +161,20 @@ hellos_level(const struct mu_core *core)
 static uint64_t
 index_in_force(const struct mu_core *core)
 {
+    uint64_t generation = 0;
     uint64_t index = 0;
 
+    /* The indexes of an earlier generation belong to another history. */
+    for (uint32_t i = 0; hellos_level(core) >= MU_FEATURE_FORCE && i < core->hellos_count; i++) {
+        uint64_t own = mu_state_epoch_generation(core->hellos[i].body.state_epoch);
+
+        generation = own > generation ? own : generation;
+    }
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         const struct mu_body_hello *body = &core->hellos[i].body;
 
         if (body->is_hot && (body->state_index & MU_HELLO_PROPOSED) == 0 &&
+            mu_state_epoch_generation(body->state_epoch) >= generation &&
             body->state_index > index) {
             index = body->state_index;
         }
@@ -213,6 +222,12 @@ disk_is_newer(const struct mu_body_hello *disk, const struct mu_body_hello *hot,
     if (disk->durable_index <= index - (is_proposed ? 1 : 0)) {
         return false;
     }
+    /* A running cluster does not take over what a node stored while it was forced. */
+    if (level >= MU_FEATURE_FORCE && (hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+        mu_state_epoch_generation(disk->durable_epoch) >
+            mu_state_epoch_generation(hot->state_epoch)) {
+        return false;
+    }
     return disk->durable_epoch > hot->state_epoch ||
            (disk->durable_epoch >= known && disk->durable_index > index);
 }
@@ -222,6 +237,17 @@ is_anybody_quorate(const struct mu_core *core)
 {
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         if (core->hellos[i].body.is_quorate) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_anybody_forced(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].body.is_forced) {
             return true;
         }
     }
@@ -285,6 +311,21 @@ is_newest_here(const struct mu_core *core)
     return promise->body.promised_count > 0;
 }
 
+/* A sound disk before a damaged one, then the newer one. */
+static bool
+disk_precedes(const struct mu_core_hello *a, const struct mu_core_hello *b)
+{
+    if (a->body.is_damaged != b->body.is_damaged) {
+        return b->body.is_damaged;
+    }
+    if (a->body.durable_epoch != b->body.durable_epoch) {
+        return a->body.durable_epoch > b->body.durable_epoch;
+    }
+    return a->body.durable_index != b->body.durable_index
+               ? a->body.durable_index > b->body.durable_index
+               : a->node_id < b->node_id;
+}
+
 /* Everybody computes the same from the same HELLOs. The newest state counts,
  * unless a disk knows of a newer configuration than any state; then, and when
  * nobody has a state, the cluster starts from that disk. */
@@ -295,6 +336,7 @@ source_choose(const struct mu_core *core)
     const struct mu_core_hello *disk = NULL;
     uint32_t level = hellos_level(core);
     uint64_t index = level >= 2 ? index_in_force(core) : 0;
+    bool is_forced = is_anybody_forced(core);
 
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         const struct mu_core_hello *at = &core->hellos[i];
@@ -308,12 +350,7 @@ source_choose(const struct mu_core *core)
               at->node_id < hot->node_id))) {
             hot = at;
         }
-        if (!at->body.is_damaged &&
-            (!disk || at->body.durable_epoch > disk->body.durable_epoch ||
-             (at->body.durable_epoch == disk->body.durable_epoch &&
-              (at->body.durable_index > disk->body.durable_index ||
-               (at->body.durable_index == disk->body.durable_index &&
-                at->node_id < disk->node_id))))) {
+        if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(at, disk))) {
             disk = at;
         }
     }
@@ -323,13 +360,13 @@ source_choose(const struct mu_core *core)
     /* Who had no quorum may go on with a majority: what others know in addition is
      * on a disk of theirs. Unless that disk is damaged. */
     if (hot && hot->body.is_outvoted && is_anybody_quorate(core) &&
-        is_anybody_damaged(core) && !is_newest_here(core)) {
+        is_anybody_damaged(core) && !is_newest_here(core) && !is_forced) {
         return (struct choice){NULL, false};
     }
     if (hot) {
         return (struct choice){hot, false};
     }
-    if (!disk || !is_anybody_quorate(core) || !is_newest_here(core)) {
+    if (!disk || !is_anybody_quorate(core) || !(is_newest_here(core) || is_forced)) {
         return (struct choice){NULL, false};
     }
     return (struct choice){disk, true};
@@ -382,6 +419,9 @@ view_first_send(struct mu_core *core, struct choice choice)
                  : choice.is_cold
                      ? mu_state_epoch_after(epoch_max + COLD_EPOCHS)
                      : mu_gather_next_epoch(core, epoch_max, view.members_count);
+    if (view.is_quorate && is_anybody_forced(core) && !is_newest_here(core)) {
+        view.epoch = mu_state_epoch_forced(view.epoch, core->wall_ms);
+    }
     mu_view_announce(core, &view);
 }
 
@@ -394,6 +434,23 @@ absent_awaited(const struct mu_core *core)
         core->promised_epoch > 0 && core->ring_nodes_count < core->nodelist_count;
 
     return mu_instant_after(core->ring_begun, may_live ? ABSENT_MS : 0);
+}
+
+/* Users see the stored configuration while this node waits; no decision rests on it. */
+static void
+stored_show(struct mu_core *core)
+{
+    core->is_changed = true;
+    if (core->is_hot || core->shows_stored) {
+        return;
+    }
+    core->shows_stored = true;
+    mu_durable_load(core);
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        if (!mu_state_find_node(&core->state, core->nodelist[i].id)) {
+            (void)mu_state_add_node(&core->state, core->nodelist[i].id, core->nodelist[i].name);
+        }
+    }
 }
 
 void
@@ -417,6 +474,7 @@ mu_gather_consider(struct mu_core *core)
                           core->hellos_count, core->nodelist_count,
                           is_anybody_damaged(core) ? ", not all with a sound disk"
                                                    : "");
+            stored_show(core);
         }
         core->is_waiting_told = true;
         /* A HELLO that was lost is said again, however often: without ours the
@@ -487,6 +545,7 @@ mu_gather_is_overtaken(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_body_hello own = {.state_epoch = state->epoch,
+                                      .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
                                       .state_index = state_index(state)};
 
     if (core->phase != MU_CORE_ACTIVE || !core->is_quorate ||
@@ -498,7 +557,7 @@ mu_gather_is_overtaken(const struct mu_core *core)
         const struct mu_body_hello *body = &core->hellos[i].body;
 
         if ((body->is_hot && body->state_epoch > state->epoch) ||
-            (!body->is_damaged && disk_is_newer(body, &own, 2))) {
+            (!body->is_damaged && disk_is_newer(body, &own, mu_state_level(state)))) {
             return true;
         }
     }
@@ -510,7 +569,8 @@ mu_gather_is_overtaken(const struct mu_core *core)
 bool
 mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello)
 {
-    return !hello->body.is_damaged || !core->is_outvoted || is_newest_here(core);
+    return !hello->body.is_damaged || !core->is_outvoted || is_newest_here(core) ||
+           is_anybody_forced(core);
 }
 
 void

@@ -85,6 +85,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
         effect->reply.text = mu_arena_strdup(&core->scratch, refusal);
         return;
     }
+    mu_force_prepare(core, (struct mu_span){0});
     owed = mu_transfer_owe(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
     owed->client = event->client;
     owed->request = event->request;

@@ -55,13 +55,28 @@ struct mu_revisions
 mu_revision_after(struct mu_arena *arena, const struct mu_state *state,
                   const struct mu_state_proposal *proposal)
 {
-    const struct mu_revision newest = {.index = state->config_index + 1,
-                                       .admin_epoch = state->admin_epoch,
-                                       .config_epoch = state->config_epoch + 1,
-                                       .author = proposal->author};
+    struct mu_revision newest = {.index = state->config_index + 1,
+                                 .admin_epoch = state->admin_epoch,
+                                 .config_epoch = state->config_epoch + 1,
+                                 .author = proposal->author};
+    struct mu_revisions log =
+        mu_revision_add(arena, &state->revisions, &newest, proposal->former);
 
-    return mu_revision_add(arena, &state->revisions, &newest,
-                           proposal->former);
+    if (proposal->kept.size == 0) {
+        return log;
+    }
+    newest.index++;
+    newest.config_epoch++;
+    newest.author.program = "musterd";
+    newest.author.message = "the configuration that stays in force";
+    return mu_revision_add(arena, &log, &newest,
+                           mu_delta_make(arena, proposal->xml, proposal->kept));
+}
+
+uint32_t
+mu_revision_steps(const struct mu_state_proposal *proposal)
+{
+    return proposal->kept.size > 0 ? 2 : 1;
 }
 
 void

@@ -27,6 +27,9 @@
 struct mu_state;
 struct mu_state_proposal;
 
+/* The program of a revision that was kept from a conflict and never came into force. */
+#define MU_REVISION_KEPT "musterd (conflict)"
+
 /* Who made a change, and why. Texts are never null. */
 struct mu_revision_author {
     const char *user;    /* As the kernel named the client's user. */
@@ -70,6 +73,9 @@ struct mu_revisions mu_revision_add(struct mu_arena *arena,
 struct mu_revisions mu_revision_after(struct mu_arena *arena,
                                       const struct mu_state *state,
                                       const struct mu_state_proposal *proposal);
+
+/* Returns how many revisions 'proposal', a configuration, adds to the log. */
+uint32_t mu_revision_steps(const struct mu_state_proposal *proposal);
 
 /* Visits an author, and the whole log; what is read is bounded, and in order
  * by index. */

@@ -10,6 +10,7 @@
 
 enum {
     EPOCH_STEP = 100,
+    GENERATION_STEP = 1000000000, /* Of epochs, too. */
     ROOM_PART = 16, /* A text may grow by such a part in its place. */
     GROWTH_SIZE_MIN = 64 << 10,
 };
@@ -645,6 +646,24 @@ uint64_t
 mu_state_epoch_after(uint64_t epoch)
 {
     return mu_state_epoch_known(epoch) + EPOCH_STEP;
+}
+
+uint64_t
+mu_state_epoch_generation(uint64_t epoch)
+{
+    return epoch / GENERATION_STEP;
+}
+
+uint64_t
+mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms)
+{
+    uint64_t next = mu_state_epoch_generation(epoch) + 1;
+    int64_t wall_s = wall_ms / 1000;
+
+    if (wall_s > (int64_t)next && wall_s <= UINT32_MAX) {
+        next = (uint64_t)wall_s;
+    }
+    return next * GENERATION_STEP;
 }
 
 uint64_t

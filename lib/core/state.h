@@ -282,6 +282,9 @@ struct mu_state_proposal {
     struct mu_span xml;
     struct mu_span former; /* Leads from 'xml' back to the configuration. */
     struct mu_revision_author author;
+    struct mu_span kept;   /* A revision that precedes 'xml' and never comes into force;
+                              'former' then leads back from it. Empty: none. */
+    bool was_interrupted;  /* A node that was asked has left the view since. */
     bool is_jobs;          /* It is none: 'xml' is a batch of entries for the
                               table of jobs; see apply_jobs.c. */
 };
@@ -303,6 +306,7 @@ struct mu_state {
     bool is_quorate;
     bool had_quorum;
     bool is_complete;         /* Enough promises: configuration may change. */
+    bool is_forced;           /* This view may be complete without a majority. */
     uint64_t version;         /* Counts what matters to the scheduler. */
     uint64_t next_op_id;
     int32_t next_call_id;
@@ -586,6 +590,10 @@ uint32_t mu_state_level(const struct mu_state *state);
  * have acknowledged meanwhile has a later hundred. */
 uint64_t mu_state_epoch_after(uint64_t epoch);
 uint64_t mu_state_epoch_of_few(uint64_t epoch);
+/* Forced operation starts a new generation of epochs. Its number is the wall clock in
+ * seconds, so that of two nodes that were forced separately the later one wins. */
+uint64_t mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms);
+uint64_t mu_state_epoch_generation(uint64_t epoch);
 /* The epoch up to which a state knows what was acknowledged. */
 uint64_t mu_state_epoch_known(uint64_t epoch);
 

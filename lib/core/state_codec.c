@@ -429,6 +429,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
             mu_archive_text(archive, &state->fences[i].cause);
         }
     }
+    if (is_own || mu_state_level(state) >= MU_FEATURE_FORCE) {
+        mu_archive_bool(archive, &state->is_forced);
+        mu_archive_span(archive, &state->proposal.kept);
+        mu_archive_bool(archive, &state->proposal.was_interrupted);
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }

@@ -41,6 +41,7 @@ static void
 state_give_up(struct mu_core *core)
 {
     core->is_hot = false;
+    core->shows_stored = false;
     core->was_away = false;
     core->synced_due = (struct mu_instant){0};
     memset(&core->held, 0, sizeof(core->held));
@@ -50,6 +51,7 @@ state_give_up(struct mu_core *core)
     mu_arena_adopt(&core->scratch, &core->state_arena);
     mu_arena_adopt(&core->scratch, &core->config_arena);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
+    mu_conflict_reset(core);
     mu_local_disown(core);
     mu_jobs_disown(core);
     mu_transfer_forget_results(core);
@@ -68,12 +70,26 @@ members_set(struct mu_core *core, const struct mu_group_member *members,
     }
 }
 
+static bool
+has_same_nodes(const struct mu_core *core, const struct mu_event_ring *event)
+{
+    bool is_same = event->ring_nodes_count == core->ring_nodes_count;
+
+    for (uint32_t i = 0; i < event->ring_nodes_count; i++) {
+        is_same &= mu_view_has_ring_node(core, event->ring_nodes[i]);
+    }
+    return is_same;
+}
+
 void
 mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
 {
     mu_assert(event->ring_nodes_count <= MU_NODES_COUNT_MAX);
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
+    }
+    if (!has_same_nodes(core, event)) {
+        mu_force_cancel(core);
     }
     core->has_ring = true;
     core->behind_sequence = 0; /* Our word may be lost with the old ring. */
@@ -680,6 +696,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
     core->lease = core->now;
     core->is_recurring_stale = true;
     core->is_changed = true;
+    mu_durable_compare(core);
     mu_transfer_replay(core, door);
     if (core->phase != MU_CORE_ACTIVE) {
         return; /* What was replayed has put us out again. */

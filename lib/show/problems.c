@@ -23,7 +23,7 @@ enum severity {
     NOTICE,  /* As wanted; worth knowing. */
 };
 
-enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4 };
+enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
 
 struct report {
     const struct mu_sight *sight;
@@ -66,6 +66,67 @@ add(struct report *report, const struct problem *problem)
 }
 
 static void
+add_waiting(struct report *report)
+{
+    const struct mu_sight *sight = report->sight;
+    const char *nodes = *sight->awaited ? sight->awaited : "quorum or an intact state disk";
+
+    add(report,
+        &(struct problem){
+            .what = "cluster",
+            .text = mu_text_make(report->arena,
+                                 "is waiting for %s: a missing node might run resources or "
+                                 "have a newer configuration%s",
+                                 nodes,
+                                 sight->snapshot ? "; the stored configuration is shown" : ""),
+            .next = "starts when enough nodes are back; if the missing nodes are powered off "
+                    "and stay off, run: muster cluster force-start",
+            .clear = "muster cluster force-start"});
+}
+
+/* A change that hangs, and a configuration that lost a conflict. */
+static void
+add_changes(struct report *report)
+{
+    const struct mu_state *state = report->sight->state;
+    const struct mu_state_proposal *proposal = &state->proposal;
+    const struct mu_revisions *log = &state->revisions;
+    const struct mu_revision *kept = log->count > 1 ? &log->items[log->count - 2] : NULL;
+
+    if (proposal->is_present && !proposal->is_jobs && !proposal->is_refused &&
+        state->wall_ms - proposal->author.wall_ms >= CHANGE_SLOW_MS) {
+        add(report,
+            &(struct problem){
+                .severity = WARNING,
+                .what = "configuration",
+                .text = mu_text_make(report->arena,
+                                     "a change by %s is pending and blocks others: %s",
+                                     proposal->author.user,
+                                     *proposal->refusal ? proposal->refusal
+                                                        : "too few nodes have stored it"),
+                .next = "is decided when enough nodes can store it",
+                .since_ms = proposal->author.wall_ms});
+    }
+    if (kept && strcmp(kept->author.program, MU_REVISION_KEPT) == 0) {
+        const char *name = mu_text_make(report->arena, "%" PRId64 ".%" PRId64,
+                                        kept->admin_epoch, kept->config_epoch);
+
+        add(report,
+            &(struct problem){
+                .severity = NOTICE,
+                .what = "configuration",
+                .text = mu_text_make(report->arena,
+                                     "%s returned with changes that this cluster does not "
+                                     "have; they are kept as revision %s and not applied",
+                                     kept->author.node, name),
+                .next = mu_text_make(report->arena,
+                                     "compare: muster diff %s; apply: muster rollback %s",
+                                     name, name),
+                .since_ms = kept->author.wall_ms});
+    }
+}
+
+static void
 add_cluster(struct report *report)
 {
     const struct mu_sight *sight = report->sight;
@@ -104,7 +165,8 @@ add_cluster(struct report *report)
                                      " of %" PRIu32 " nodes are in it",
                                      count, all),
                 .next = "bring more nodes back; until then the option "
-                        "no-quorum-policy decides what runs"});
+                        "no-quorum-policy decides what runs; if the missing nodes are "
+                        "powered off, run: muster cluster force-start"});
     }
     if (sight->is_deaf) {
         add(report,
@@ -827,8 +889,14 @@ mu_show_problems(const struct mu_sight *sight,
                             .arena = arena,
                             .problems = json_array()};
 
+    if (sight->awaited && !sight->trouble) {
+        add_waiting(&report); /* All else follows from that. */
+        *ret_is_degraded = true;
+        return report.problems;
+    }
     add_cluster(&report);
     if (sight->state) {
+        add_changes(&report);
         add_nodes(&report);
         add_fencing(&report);
         add_defenceless(&report);
