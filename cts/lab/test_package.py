@@ -22,6 +22,15 @@ from test_systemd import Machine  # noqa: E402
 
 INSTALL = "DEBIAN_FRONTEND=noninteractive dpkg --force-confold -i /muster.deb"
 
+# The files of Debian's dlm-controld that have a name of Pacemaker's. The real package
+# would load kernel modules.
+MAKE_DLM = """set -e; cd /tmp; mkdir -p dlm/DEBIAN dlm/usr/sbin dlm/usr/share/man/man8
+echo real >dlm/usr/sbin/dlm_stonith
+echo real | gzip >dlm/usr/share/man/man8/dlm_stonith.8.gz
+printf '%s\\n' 'Package: dlm-controld' 'Version: 99' 'Architecture: all' \\
+    'Maintainer: none' 'Description: files of dlm-controld' >dlm/DEBIAN/control
+dpkg-deb --build dlm /dlm.deb"""
+
 
 def first_cluster():
     """corosync.conf as muster-setup(7) gives it, for its first node alone."""
@@ -49,6 +58,11 @@ class Package(unittest.TestCase):
             raise AssertionError(done.stdout + done.stderr)
         cls.packages = glob.glob(f"{folder}/*.deb")
 
+    def copy_packages(self, machine, *names):
+        for name in names:
+            package = next(path for path in self.packages if f"/{name}_" in path)
+            shutil.copy(package, machine.path(f"{name}.deb"))
+
     def test_lintian_finds_nothing(self):
         if not shutil.which("lintian"):
             self.skipTest("lintian is not installed")
@@ -63,14 +77,19 @@ class Package(unittest.TestCase):
         machine.write("etc/corosync/corosync.conf", first_cluster())
         machine.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")
         os.chmod(machine.path("usr/sbin/policy-rc.d"), 0o755)
-        package = next(path for path in self.packages if "/muster_" in path)
-        shutil.copy(package, machine.path("muster.deb"))
+        self.copy_packages(machine, "muster", "muster-web")
         if not machine.boot():
             self.skipTest(machine.excuse())
         run, wait = machine.run, machine.wait
         run("corosync-keygen && systemctl daemon-reload && systemctl start corosync")
-        run(INSTALL, timeout=300)
+        install = f"{INSTALL} /muster-web.deb"
+        units = "musterd muster-web muster-web-login.socket"
+        run(install, timeout=300)
+        self.assertEqual(run(f"systemctl is-active {units}; systemctl is-enabled {units}",
+                             check=False).split(), ["inactive"] * 3 + ["disabled"] * 3)
         run("getent group muster && getent group muster-view")
+        run("runuser -u nobody -- env PATH=/usr/bin muster --version")
+        run(f"systemctl enable {units} && systemctl start musterd")
         wait("muster status --format json | grep -q '\"quorate\": *true'", "a cluster of one")
         run("muster configure property stonith-enabled=false")
         run("muster configure primitive any ocf:heartbeat:anything params binfile=/bin/sleep"
@@ -79,16 +98,22 @@ class Package(unittest.TestCase):
         before = run("pgrep -fx '/bin/sleep 54322'")
         daemon = run("systemctl show -p MainPID --value musterd")
 
-        run(INSTALL, timeout=300)
+        run(install, timeout=300)
+        self.assertEqual(run("systemctl is-active muster-web", check=False), "inactive",
+                         "an upgrade does not start a unit that is enabled and stopped")
+        self.assertEqual(run(f"systemctl is-enabled {units}").split(), ["enabled"] * 3)
         wait("muster wait --timeout 1 && test"
              f" $(systemctl show -p MainPID --value musterd) != {daemon}",
              "the new daemon has taken over")
         self.assertEqual(run("pgrep -fx '/bin/sleep 54322'"), before)
 
-        run("dpkg --purge muster", timeout=300)
+        run("systemctl start muster-web")
+        run("dpkg --purge muster-web muster", timeout=300)
+        self.assertNotIn("active", run(f"systemctl is-active {units}", check=False).split())
         self.assertEqual(run("pgrep -fx '/bin/sleep 54322'", check=False), "",
                          "the cluster stops its services before its manager goes")
         self.assertEqual(run("ls -d /etc/muster /var/lib/muster /usr/sbin/musterd"
+                             " /etc/systemd/system/*.wants/muster*"
                              " 2>/dev/null", check=False), "")
 
     def test_names_of_pacemaker(self):
@@ -101,32 +126,38 @@ class Package(unittest.TestCase):
         machine.write("etc/corosync/corosync.conf", first_cluster())
         machine.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")
         os.chmod(machine.path("usr/sbin/policy-rc.d"), 0o755)
-        for path in self.packages:
-            for name in "muster", "muster-pacemaker-compat":
-                if f"/{name}_" in path:
-                    shutil.copy(path, machine.path(f"{name}.deb"))
+        self.copy_packages(machine, "muster", "muster-pacemaker-compat")
         if not machine.boot():
             self.skipTest(machine.excuse())
         run, wait = machine.run, machine.wait
         run("corosync-keygen && systemctl daemon-reload && systemctl start corosync")
-        run(INSTALL, timeout=600)
-        self.assertIn("crm_mon", run("dpkg -S /usr/sbin/crm_mon"))
         run("systemctl start pacemaker")
-        self.assertEqual(run("systemctl is-active musterd pacemaker", check=False),
-                         "inactive\nactive")
+        pacemaker = run("systemctl show -p MainPID --value pacemaker")
+        for step in "installation", "upgrade":
+            run(INSTALL, timeout=600)
+            self.assertEqual(run("systemctl is-active musterd pacemaker", check=False),
+                             "inactive\nactive", step)
+            self.assertEqual(run("systemctl show -p MainPID --value pacemaker"), pacemaker)
+        self.assertIn("pacemaker.service", run("systemctl show -p After musterd"))
+        self.assertIn("crm_mon", run("dpkg -S /usr/sbin/crm_mon"))
 
+        run(MAKE_DLM)
+        run("dpkg -i /dlm.deb")
         run("DEBIAN_FRONTEND=noninteractive apt-get -y install"
             " /muster-pacemaker-compat.deb", timeout=600)
         self.assertNotIn("ii", run("dpkg-query -W -f '${db:Status-Abbrev}' pacemaker"
                                    " pacemaker-cli-utils", check=False))
         run("dpkg --audit && dpkg -s crmsh pcs resource-agents pacemaker-common")
-        self.assertIn("muster", run("readlink -f /usr/sbin/crm_mon /usr/sbin/dlm_stonith"))
+        for name in "crm_mon", "dlm_stonith":
+            self.assertIn("muster", run(f"readlink -f /usr/sbin/{name}"))
+        run("dpkg -i /dlm.deb && grep -x real /usr/sbin/dlm_stonith.dlm")
         run("systemctl start pacemaker && systemctl is-active musterd")
         wait("crm_mon -1 | grep -F 'Online: [ alpha ]'", "a cluster of one")
         run("crm configure property stonith-enabled=false && pcs resource create any"
             " ocf:pacemaker:Dummy")
         wait("crm resource status any | grep -F 'running on: alpha'", "the service runs")
-        run("systemctl disable pacemaker && ! systemctl is-enabled musterd &&"
+        run("systemctl enable musterd &&"
+            " systemctl disable pacemaker && ! systemctl is-enabled musterd &&"
             " systemctl enable pacemaker && systemctl is-enabled musterd")
 
 
