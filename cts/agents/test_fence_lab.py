@@ -103,6 +103,12 @@ class FenceLab(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("no such plug", done.stderr)
 
+    def test_wrong_password_switches_nothing(self):
+        done = self.run_agent(text="action=off\nplug=a\npassword=old\n")
+        self.assertEqual((done.returncode, self.switch.asked), (3, []))
+        done = self.run_agent(text="action=off\nplug=a\npassword=secret\n")
+        self.assertEqual((done.returncode, self.switch.asked), (0, [("off", "a")]))
+
     def test_silence_is_a_failure_after_the_timeout(self):
         """So is no answer at all."""
         del self.switch.answers["off"]
