@@ -18,6 +18,9 @@ wanted. What must hold:
   settle      the cluster rests again within --bound seconds
   daemon      no assertion of a daemon fails, and none grows
 
+With --nodes 2 Corosync runs with two_node, or with --quorum-device beside a
+corosync-qnetd, which then has faults too.
+
 One line sums up; the exit status is 0 only when all holds. A fault can be played by
 itself:
 
@@ -42,6 +45,10 @@ BAD_LINES = re.compile(r"assertion failed|segfault|AddressSanitizer|panic|runtim
                        r"|differs from the others", re.I)
 ALONE = {"nodelist", "blackout", "half-stored"}
 ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored"}
+# One of two nodes is alive and out of touch: either node can win the fencing or the
+# vote of the quorum device.
+CONTESTED = {"deaf", "fence-fails", "fence-hangs", "fence-slow", "flap", "freeze-corosync",
+             "freeze-daemon", "freeze-node", "isolate", "loss", "one-way", "split"}
 MEMORY_GROWTH_KB = 48 << 10
 DESCRIPTORS_GROWTH = 40  # Each agent that runs has two.
 
@@ -60,7 +67,7 @@ class Chaos:
         self.seen_log = 0
         self.read_logs: dict[str, int] = {}
         self.daemons: dict[int, tuple[int, int]] = {}  # {pid: first (kB, descriptors)}
-        self.cluster = Cluster(options.nodes)
+        self.cluster = Cluster(options.nodes, options.quorum_device)
         self.writers = [Writer(self.cluster, letter, options.seed) for letter in "ab"]
 
     def tell(self, text: str) -> None:
@@ -111,7 +118,7 @@ class Chaos:
         kinds: list[str] = []
         for _ in range(2 if rng.random() < 0.4 else 1):
             if not self.deck:
-                self.deck = faults.names()
+                self.deck = faults.names(bool(self.options.quorum_device))
                 rng.shuffle(self.deck)
             kinds.append(self.deck.pop())
         if ALONE & set(kinds):
@@ -123,6 +130,7 @@ class Chaos:
     def play(self, broken: list[tuple[str, str]], hold_s: float, rng: random.Random) -> None:
         tale = " + ".join(f"{kind} {node}" for kind, node in broken)
         self.tell(f"round {self.count}: {tale} for {hold_s:g}")
+        kinds = [kind for kind, _ in broken]
         before = self.cluster.active()
         for writer in self.writers:
             writer.resume()
@@ -143,22 +151,34 @@ class Chaos:
         for writer in self.writers:
             writer.rest()
         if self.settle(tale):
-            # The majority has the last word where faults took quorum away.
-            if 2 * len(touched) >= len(self.cluster.nodes):
+            if self.may_stop_all(kinds, touched):
                 touched = set(self.cluster.nodes)
             self.check_needless(before, touched)
             self.check_configuration()
             self.check_status()
         self.check_agents()
-        self.check_daemons(bool(ALL_AT_ONCE & {kind for kind, _ in broken}))
+        self.check_daemons(self.may_end_all_daemons(kinds))
         # Failures that faults have left are forgotten, as people would.
         self.cluster.try_muster("node1", "resource", "cleanup")
+
+    def may_stop_all(self, kinds: list[str], touched: set[str]) -> bool:
+        """The faults can cost a node that they did not touch its quorum or its power."""
+        if len(self.cluster.nodes) > 2:
+            return 2 * len(touched) >= len(self.cluster.nodes)
+        return bool(CONTESTED & set(kinds) or (touched and len(kinds) > 1))
+
+    def may_end_all_daemons(self, kinds: list[str]) -> bool:
+        """The faults can leave no daemon with the state of the running cluster."""
+        return bool(ALL_AT_ONCE & set(kinds)) or (len(self.cluster.nodes) == 2 and (
+            len(kinds) > 1 or bool(CONTESTED & set(kinds))))
 
     # -- coming to rest
 
     def unrest(self) -> str:
         """Why the cluster is not as it is to be; empty when it is."""
         names = self.cluster.nodes
+        if self.cluster.in_standby:
+            return f"{sorted(self.cluster.in_standby)} cannot be put online"
         for name in names:
             if not self.cluster.is_up(name):
                 return f"{name} is off"
@@ -172,6 +192,8 @@ class Chaos:
                 return f"{name} sees online only {online}"
             if not status["cluster"]["idle"]:
                 return f"{name} says that there is work left"
+            if self.options.quorum_device and not self.cluster.has_device_vote(name):
+                return f"{name} lacks the vote of the quorum device"
         active = self.cluster.active()
         wanted = self.cluster.wanted()
         for lock, node in wanted.items():
@@ -190,6 +212,7 @@ class Chaos:
         begun = time.monotonic()
         why, count = "?", 0
         while time.monotonic() - begun < self.options.bound:
+            self.cluster.put_online()
             why = self.unrest()
             if not why:
                 self.recoveries_s.append(time.monotonic() - begun)
@@ -214,6 +237,8 @@ class Chaos:
                 self.tell(f"  {name} has no Corosync: booted by hand")
                 self.cluster.cut(name)
                 self.cluster.boot(name)
+            elif self.options.quorum_device and since_s > 15:
+                self.cluster.start_qdevice(name)
 
     # -- checks
 
@@ -298,7 +323,9 @@ def main() -> int:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", default="1")
     parser.add_argument("--rounds", type=int, default=10)
-    parser.add_argument("--nodes", type=int, choices=(3, 4, 5), default=3)
+    parser.add_argument("--nodes", type=int, choices=(2, 3, 4, 5), default=3)
+    parser.add_argument("--quorum-device", nargs="?", const="ffsplit",
+                        choices=("ffsplit", "lms"), help="add corosync-qnetd (ffsplit)")
     parser.add_argument("--script", default="", help="play just this")
     parser.add_argument("--bound", type=float, default=180,
                         help="seconds until the cluster must be at rest")

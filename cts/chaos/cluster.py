@@ -27,8 +27,10 @@ OPS = "op monitor interval=10s timeout=30s op start timeout=60s op stop timeout=
 
 def configuration(nodes: list[str]) -> str:
     """What the cluster is to run, as crm text."""
+    # Two nodes that lose each other would both fence.
+    delay = ' pcmk_delay_base="node1:3s"' if len(nodes) == 2 else ""
     lines = [f"primitive power stonith:fence_lab params pcmk_host_list=\"{' '.join(nodes)}\""
-             " op monitor interval=60s timeout=60s",
+             f"{delay} op monitor interval=60s timeout=60s",
              "property stonith-enabled=true no-quorum-policy=stop",
              "rsc_defaults resource-stickiness=100"]
     for name in SINGLES:
@@ -54,9 +56,12 @@ def configuration(nodes: list[str]) -> str:
 class Cluster(Lab):
     """A lab whose nodes share a folder, and whose daemons have small disks."""
 
-    def __init__(self, count: int) -> None:
+    def __init__(self, count: int, quorum_device: str | None = None) -> None:
+        self.quorum_device = quorum_device
+        self.in_standby: set[str] = set()  # Nodes that the operator still has to put online.
         self.folder = tempfile.mkdtemp(prefix="muster-chaos.")
-        super().__init__(count, "--share", self.folder, trace=False)
+        device = [f"--quorum-device={quorum_device}"] if quorum_device else []
+        super().__init__(count, "--share", self.folder, *device, trace=False)
 
     def __enter__(self) -> "Cluster":
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "chaos", self.folder],
@@ -127,6 +132,23 @@ class Cluster(Lab):
                 return False
             return True
         self.wait(is_booted, f"{name} boots")
+
+    def put_online(self) -> None:
+        """Try once to end each standby: the cluster might have no quorum yet."""
+        self.in_standby = {node for node in self.in_standby if not any(
+            self.try_muster(by, "node", "online", node).returncode == 0 for by in self.nodes)}
+
+    def has_device_vote(self, name: str) -> bool:
+        """Corosync on the node counts the vote of the quorum device for all nodes."""
+        done = self.run(name, "corosync-quorumtool", "-s", check=False)
+        return bool(done.stdout.count(" A,V,") == len(self.nodes))
+
+    def start_qdevice(self, name: str) -> None:
+        """Start corosync-qdevice if the node has Corosync without it."""
+        if self.is_up(name) and self.pids(name, "corosync") and \
+                not self.pids(name, "corosync-qdevic"):
+            with contextlib.suppress(LabError):
+                self.shell(name, "setsid -f corosync-qdevice -f >>/var/log/qdevice.log 2>&1")
 
     def is_up(self, name: str) -> bool:
         """It has power, and its processes can be reached."""

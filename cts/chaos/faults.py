@@ -18,7 +18,8 @@ from writer import Writer
 Broken = tuple[set[str], Callable[[], object] | None]
 Mendable = tuple[set[str], Callable[[], object]]
 AGAIN_DELAY_S = 5
-NEEDS_NFT = {"deaf", "loss", "one-way", "split"}
+NEEDS_NFT = {"deaf", "loss", "one-way", "split", "qnetd-unreachable"}
+QNETD = "qnetd"
 
 
 def all_names() -> list[str]:
@@ -26,9 +27,15 @@ def all_names() -> list[str]:
                   if name.startswith("fault_"))
 
 
-def names() -> list[str]:
-    """All that can be drawn on this machine."""
-    return [name for name in all_names() if shutil.which("nft") or name not in NEEDS_NFT]
+def is_of_device(name: str) -> bool:
+    """The fault is one of the quorum device."""
+    return name.startswith(("qnetd-", "qdevice-"))
+
+
+def names(has_device: bool) -> list[str]:
+    """All that can be drawn on this machine and in this cluster."""
+    return [name for name in all_names() if (shutil.which("nft") or name not in NEEDS_NFT)
+            and (has_device or not is_of_device(name))]
 
 
 class Faults:
@@ -116,7 +123,8 @@ class Faults:
         self.fault_blackout(node)
         for name in others:
             self.cluster.boot(name)
-        self.wait_members(others, others)
+        if len(others) > 1:  # One of two does not start alone.
+            self.wait_members(others, others)
         self.cluster.boot(node)
         self.wait_members(self.cluster.nodes, self.cluster.nodes)
         before = re.search(has, self.shown(others[0]), re.M)
@@ -277,6 +285,30 @@ class Faults:
             time.sleep(self.rng.uniform(0.1, 1.5))
         return {node}, None
 
+    # -- quorum device: while all nodes see each other, no service may notice
+
+    def fault_qnetd_cut(self, _node: str) -> Broken:
+        return set(), self.fault_cut(QNETD)[1]
+
+    def fault_qnetd_crash(self, _node: str) -> Broken:
+        """The server starts again at once, without its memory of the votes."""
+        self.cluster.kill(QNETD, "corosync-qnetd")
+        return set(), None
+
+    def fault_qnetd_freeze(self, _node: str) -> Broken:
+        return set(), self.freeze(QNETD, "corosync-qnetd")[1]
+
+    def fault_qnetd_isolate(self, _node: str) -> Broken:
+        return set(), self.fault_isolate(QNETD)[1]
+
+    def fault_qnetd_unreachable(self, node: str) -> Broken:
+        """Only one node loses the server."""
+        return set(), self.filter(QNETD, f"ip saddr {self.cluster.address(node)} drop")[1]
+
+    def fault_qdevice_crash(self, node: str) -> Broken:
+        self.cluster.kill(node, "corosync-qdevic")
+        return set(), lambda: self.cluster.start_qdevice(node)
+
     # -- fencing
 
     def fence(self, node: str, mode: str, delay_ms: int = 0) -> Broken:
@@ -388,7 +420,8 @@ class Faults:
                    for by in names)
 
     def let_work(self, node: str) -> None:
-        self.cluster.wait(lambda: self.ask("online", node), "a node is let work again")
+        self.cluster.in_standby.add(node)
+        self.cluster.put_online()
 
     def reload_nodelist(self) -> None:
         for name in self.cluster.nodes:
