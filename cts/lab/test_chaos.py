@@ -33,6 +33,10 @@ class Chaos(unittest.TestCase):
         within its first look left two promoted."""
         self.play("--script", "half-stored node1 for 0.5; kill-daemon-often node2 for 1")
 
+    def test_two_nodes_with_a_quorum_device(self):
+        self.play("--nodes", "2", "--quorum-device", "--script",
+                  "qnetd-cut + qdevice-crash node2 for 3; cut node1 for 4")
+
 
 if __name__ == "__main__":
     run_tests()
