@@ -41,6 +41,7 @@ class Decisions:
         self.is_broken = False  # The oracle could not carry its plan out.
         self.warnings = []
         self.given = {}       # Action's key: timeout and parameters.
+        self.units = set()    # Keys of the actions on systemd units.
         self.told = {}        # Action's key: its clone's news.
         self.scores = {}      # (kind, numbered name, node): the last one told
 
@@ -316,6 +317,9 @@ def graph_read(root, decisions):
                     element.get("on_node")))
             found.append((int(element.get("id")), *action_read(element),
                           inputs))
+            if primitive is not None and \
+                    primitive.get("class") in ("systemd", "service"):
+                decisions.units.add(found[-1][2])
             attributes = element.find("attributes")
             if "CRM_meta_timeout" in attributes.attrib:
                 decisions.given[found[-1][2]] = (
@@ -415,6 +419,10 @@ def given_differ(pacemaker, muster):
     """Lines that tell how what agents are given differs, for what both do."""
     lines = []
     for key in sorted(set(pacemaker.given) & set(muster.given)):
+        timeout_ms, params = pacemaker.given[key]
+        if key in pacemaker.units and key[0] in ("start", "stop") and \
+                (timeout_ms, muster.given[key]) == (20000, (100000, params)):
+            continue  # The default for units differs on purpose: muster(7).
         for sign, given in (("-", pacemaker.given), ("+", muster.given)):
             if pacemaker.given[key] != muster.given[key]:
                 lines.append(f"{sign} {show(key)} {given[key]}")
