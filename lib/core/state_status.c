@@ -270,6 +270,15 @@ membership_fill(const struct mu_state *state, const struct mu_state_node *from,
     }
 }
 
+/* Without fencing a lost node runs nothing. With shutdown-lock the scheduler would still
+ * read its history, and plan a stop there again and again. */
+static bool
+is_written_off(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
+           !state->config->options.fencing_enabled && state->config->options.shutdown_lock;
+}
+
 static void
 node_fill(const struct mu_state *state, const struct mu_state_node *from,
           struct mu_arena *arena, struct mu_status_node *to)
@@ -279,7 +288,9 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->config_node = mu_state_find_configured(state, from->name);
     to->attributes = from->attributes;
     to->attributes_count = from->attributes_count;
-    histories_fill(state, from->id, arena, to);
+    if (!is_written_off(state, from)) {
+        histories_fill(state, from->id, arena, to);
+    }
     locks_fill(state, from->id, arena, to);
     membership_fill(state, from, to);
 }
