@@ -7,6 +7,7 @@
 
 #include "core/apply.h"
 #include "core/kernel.h"
+#include "core/removed.h"
 
 static void
 move_add(struct mu_state *state, uint32_t node_id, uint32_t target_id,
@@ -62,26 +63,6 @@ flight_find(const struct mu_state *state, uint32_t node_id,
     return NULL;
 }
 
-/* Nobody looks for what has left the configuration: it counts as running on the
- * target, so that it is stopped there. 'like' is what is known of it. */
-static void
-target_presume(struct mu_state *state, uint32_t target_id,
-               const struct mu_state_history *like)
-{
-    const struct mu_state_history key = {.node_id = target_id,
-                                         .resource = like->resource,
-                                         .slot = MU_SLOT_LAST,
-                                         .op_name = "monitor",
-                                         .class_name = like->class_name,
-                                         .provider = like->provider,
-                                         .type = like->type};
-    struct mu_state_history *row = mu_state_put_history(state, &key);
-
-    row->agent_class = like->agent_class;
-    row->call_id = state->next_call_id++;
-    row->changed_ms = state->wall_ms;
-}
-
 static bool
 is_removed(const struct mu_state *state, const char *resource)
 {
@@ -123,9 +104,10 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
         return false;
     }
     is_any = mu_state_forget(state, &filter) > 0;
-    if (row && is_removed(state, resource) &&
-        (is_any || (target && target->state != MU_NODE_STATE_DOWN))) {
-        target_presume(state, target_id, &like);
+    /* Nobody probes what has left the configuration: it must be stopped there. */
+    if (row && target && is_removed(state, resource) &&
+        (is_any || target->state != MU_NODE_STATE_DOWN)) {
+        mu_removed_presume(state, target, &like);
     }
     return is_any;
 }

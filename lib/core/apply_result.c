@@ -8,7 +8,6 @@
 #include "core/apply.h"
 #include "core/evidence.h"
 #include "core/fence.h"
-#include "core/removed.h"
 #include "core/runner.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -201,10 +200,12 @@ static const struct mu_body_result *
 presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight,
                     const struct mu_body_result *body)
 {
+    const struct mu_state_history *last =
+        mu_evidence_find_last(apply->state, flight->node_id, flight->resource);
     struct mu_body_result *stopped;
 
     if (flight->task != MU_TASK_STOP || op_make(flight, body).rc != MU_RC_NOT_INSTALLED ||
-        !mu_removed_is_presumed(apply->state, flight->node_id, flight->resource)) {
+        !last || !mu_evidence_is_unproven(apply->state, last)) {
         return body;
     }
     stopped = mu_arena_new(apply->scratch, struct mu_body_result, 1);
@@ -212,6 +213,16 @@ presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight
     stopped->end = MU_OP_END_EXITED;
     stopped->rc = MU_RC_OK;
     return stopped;
+}
+
+/* A probe replaces a presumption: the stop that is planned may be needless. */
+static bool
+replaces_presumption(const struct mu_state *state, const struct mu_state_flight *flight)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(state, flight->node_id, flight->resource);
+
+    return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
 }
 
 void
@@ -224,6 +235,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     struct mu_state_node *node;
     struct mu_status_mark mark;
     struct mu_status_op op;
+    bool is_news;
 
     if (!found) {
         mu_fence_result(apply, body);
@@ -235,6 +247,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         return;
     }
     flight = *found;
+    is_news = replaces_presumption(state, &flight);
     body = presumption_resolve(apply, &flight, body);
     op = op_make(&flight, body);
     mark = mu_status_mark(&op);
@@ -268,7 +281,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     }
     result_trace(apply, &flight, body, mark.is_expected);
     mu_runner_end(apply, flight.action, mark.is_expected);
-    if ((!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
+    if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {
         mu_apply_touch(apply);
     }

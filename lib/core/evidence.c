@@ -3,11 +3,15 @@
 
 #include <string.h>
 
+#include "core/feature.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
 
 static const size_t PARAMS_SIZE_MAX = (size_t)1 << 30;
+
+/* The exit reason of a history row that no agent has reported. */
+static const char PRESUMED[] = "presumed active: removed without a probe";
 
 static bool
 is_op(const struct mu_state_history *row, const char *op_name)
@@ -141,6 +145,55 @@ mu_evidence_is_failure(const struct mu_state *state, const struct mu_state_histo
             mu_status_mark(&op).is_failure && mu_state_level(state) >= 6);
 }
 
+void
+mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row)
+{
+    if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP) {
+        row->exit_reason = mu_state_text(state, PRESUMED);
+    }
+}
+
+bool
+mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return strcmp(row->exit_reason, PRESUMED) == 0 &&
+           mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP;
+}
+
+bool
+mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return mu_evidence_is_presumed(state, row) ||
+           (row->rc == MU_RC_NOT_INSTALLED &&
+            (is_op(row, "start") || is_op(row, "monitor")) &&
+            mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP);
+}
+
+bool
+mu_evidence_has_former_agent(const struct mu_state *state,
+                             const struct mu_state_history *row)
+{
+    uint32_t primitive = mu_state_find_primitive(state->config, row->resource);
+    const struct mu_config_resource *resource;
+
+    if (primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_AGENT_CHANGE) {
+        return false;
+    }
+    resource = &state->config->resources[primitive];
+    return strcmp(row->class_name, resource->class_name) != 0 ||
+           strcmp(row->provider, resource->provider ? resource->provider : "") != 0 ||
+           strcmp(row->type, resource->type) != 0;
+}
+
+const struct mu_state_history *
+mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_history key = {
+        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+
+    return mu_state_find_history(state, &key);
+}
+
 static bool
 is_promotable(const struct mu_state *state, const char *resource)
 {
@@ -154,6 +207,7 @@ struct mu_state_history *
 mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
 {
     bool was_promoted = false;
+    bool is_unproven = false;
     struct mu_state_history *row;
 
     if (key->slot == MU_SLOT_LAST && mu_state_level(state) >= 6) {
@@ -161,8 +215,12 @@ mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
 
         was_promoted = before && mu_evidence_may_be_promoted(state, before) &&
                        is_promotable(state, key->resource);
+        is_unproven = before && is_op(key, "stop") && mu_evidence_is_unproven(state, before);
     }
     row = mu_state_put_history(state, key);
+    if (is_unproven) {
+        mu_evidence_mark_presumed(state, row);
+    }
     row->was_promoted = was_promoted;
     return row;
 }

@@ -32,8 +32,27 @@ bool mu_evidence_may_be_promoted(const struct mu_state *state,
 bool mu_evidence_is_failure(const struct mu_state *state,
                             const struct mu_state_history *row);
 
+/* Marks a row as a presumption that no agent has confirmed; tells whether it is one. */
+void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);
+bool mu_evidence_is_presumed(const struct mu_state *state,
+                             const struct mu_state_history *row);
+
+/* Tells whether nothing shows that the resource ever ran: it is only presumed to, or its
+ * probe or start found no agent. A stop that finds no agent either has succeeded. */
+bool mu_evidence_is_unproven(const struct mu_state *state,
+                             const struct mu_state_history *row);
+
+/* Tells whether the resource is configured with another agent than the row names. */
+bool mu_evidence_has_former_agent(const struct mu_state *state,
+                                  const struct mu_state_history *row);
+
+/* Returns the row of a resource on a node, or null. */
+const struct mu_state_history *
+mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource);
+
 /* As mu_state_put_history(), for a row of any slot: it keeps what was known of the role
- * before, for operations that say nothing of that. */
+ * before, for operations that say nothing of that. A stop without a result proves no
+ * more than the row before it. */
 struct mu_state_history *mu_evidence_put(struct mu_state *state,
                                          const struct mu_state_history *key);
 

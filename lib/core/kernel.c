@@ -233,10 +233,8 @@ is_about(const struct mu_config *config,
     return false;
 }
 
-/* Some resources are not looked for everywhere, because the operator said so;
- * then an unknown state is what is to be expected. */
-static bool
-is_probed_everywhere(const struct mu_config *config, uint32_t primitive)
+bool
+mu_kernel_is_probed_everywhere(const struct mu_config *config, uint32_t primitive)
 {
     if (!config || primitive == MU_CONFIG_NONE) {
         return true;
@@ -263,7 +261,7 @@ is_unseen(const struct mu_state *state, const struct mu_state_node *node,
 
     if ((is_record_proof(state, node, primitive) &&
          is_looked_for(state, node, config->resources[primitive].id)) ||
-        !is_probed_everywhere(config, primitive)) {
+        !mu_kernel_is_probed_everywhere(config, primitive)) {
         return false;
     }
     switch (node->state) {
@@ -414,7 +412,7 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
          !is_record_proof(state, node, primitive)) &&
         !mu_state_is_left_alone(node) &&
         (node->state != MU_NODE_STATE_PENDING || node->has_run) &&
-        is_probed_everywhere(config, primitive)) {
+        mu_kernel_is_probed_everywhere(config, primitive)) {
         mu_errbuf_set(err, "nobody has looked whether node %s runs it",
                       node->name);
         return true;
@@ -569,7 +567,7 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE &&
             resource->agent_class != MU_AGENT_FENCE &&
-            is_probed_everywhere(config, i) &&
+            mu_kernel_is_probed_everywhere(config, i) &&
             (mu_state_level(state) >= 4 || is_managed(state, resource->id)) &&
             !is_looked_for(state, node, resource->id)) {
             return resource->id;

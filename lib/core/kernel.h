@@ -53,4 +53,8 @@ bool mu_kernel_has_runs(const struct mu_state *state, uint32_t node_id);
 bool mu_kernel_is_said_of(const struct mu_state *state,
                           const struct mu_state_node *node, const char *attribute);
 
+/* Some resources are not looked for everywhere, because the operator said so;
+ * then an unknown state is what is to be expected. */
+bool mu_kernel_is_probed_everywhere(const struct mu_config *config, uint32_t primitive);
+
 #endif /* MU_CORE_KERNEL_H */

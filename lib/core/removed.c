@@ -5,12 +5,11 @@
 
 #include "core/earlier.h"
 #include "core/evidence.h"
+#include "core/feature.h"
+#include "core/kernel.h"
+#include "sched/sched.h"
 
-/* From this level on a presumption is marked, and a missing agent refutes it. */
-enum { MU_FEATURE_PRESUMED_STOP = 8 };
-
-/* The exit reason of a history row that no agent has reported. */
-static const char PRESUMED[] = "presumed active: removed without a probe";
+static const size_t SCRATCH_SIZE_MAX = (size_t)1 << 32;
 
 /* So many configurations may be decided before the list is on disk. */
 enum { LATE_COUNT_MAX = 4 };
@@ -78,32 +77,155 @@ is_known(const struct mu_state *state, const struct mu_state_node *node,
                    mu_state_find_member(state, node->id));
 }
 
+/* The last configuration that had a removed resource. It is read only on demand, and
+ * serves all resources that were removed with it. */
+struct origin {
+    struct mu_arena arena;
+    const struct mu_config *config; /* Null: none was read. */
+    const struct mu_plan *probes;   /* Null: not made yet. */
+    const struct mu_status *status; /* The nodes of 'probes'. */
+    size_t budget;
+    bool is_cold; /* No node has a record. */
+};
+
+static void
+origin_init(struct origin *origin, const struct mu_state *state)
+{
+    *origin = (struct origin){.budget = MU_EARLIER_SIZE_MAX + state->config_xml.size};
+    mu_arena_init(&origin->arena, SCRATCH_SIZE_MAX);
+}
+
+/* Returns the index of 'resource' in origin->config, or MU_CONFIG_NONE when the log
+ * does not reach back to it. */
+static uint32_t
+origin_find(struct origin *origin, const struct mu_state *state, const char *resource)
+{
+    const struct mu_revisions *log = &state->revisions;
+    uint32_t primitive = mu_state_find_primitive(origin->config, resource);
+
+    for (uint32_t i = log->count; primitive == MU_CONFIG_NONE && i > 1; i--) {
+        mu_arena_reset(&origin->arena);
+        origin->probes = NULL;
+        origin->config =
+            mu_earlier_read(&origin->arena, state, &log->items[i - 2], &origin->budget);
+        if (!origin->config) {
+            break;
+        }
+        primitive = mu_state_find_primitive(origin->config, resource);
+    }
+    return primitive;
+}
+
+/* Asks the scheduler what it would probe if all nodes had just joined. */
+static void
+origin_plan(struct origin *origin, const struct mu_state *state)
+{
+    struct mu_state fresh = {
+        .config = origin->config,
+        .nodes = mu_arena_copy(&origin->arena, state->nodes,
+                               state->nodes_count * sizeof(*state->nodes)),
+        .nodes_count = state->nodes_count,
+        .is_quorate = true};
+    const struct mu_snapshot *snapshot;
+
+    for (uint32_t i = 0; i < fresh.nodes_count; i++) {
+        fresh.nodes[i].state = MU_NODE_STATE_ACTIVE;
+    }
+    snapshot = mu_state_make_snapshot(&fresh, 0, state->wall_ms, &origin->arena);
+    origin->status = snapshot->status;
+    origin->probes = mu_sched_plan(&origin->arena, snapshot, 0);
+}
+
+/* Tells whether the configuration forbade a probe of 'resource' on 'node'. Without any
+ * probes only the record of an active member tells where it does not run. */
+static bool
+is_undiscovered(struct origin *origin, const struct mu_state *state,
+                const struct mu_state_node *node, const char *resource)
+{
+    uint32_t primitive = origin_find(origin, state, resource);
+
+    if (primitive == MU_CONFIG_NONE ||
+        mu_kernel_is_probed_everywhere(origin->config, primitive)) {
+        return false;
+    }
+    if (!origin->config->options.enable_startup_probes) {
+        return node->state == MU_NODE_STATE_ACTIVE && !origin->is_cold;
+    }
+    if (!origin->probes) {
+        origin_plan(origin, state);
+    }
+    for (uint32_t i = 0; i < origin->probes->actions_count; i++) {
+        const struct mu_action *action = &origin->probes->actions[i];
+
+        if (action->task == MU_TASK_MONITOR && action->interval_ms == 0 &&
+            action->primitive == primitive && action->node != MU_PLAN_NONE &&
+            strcmp(origin->status->nodes[action->node].name, node->name) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Records 'removed' as active on 'node', unless it cannot have run there. 'last' is
+ * what was recorded before, or null. */
+static void
+presume(struct origin *origin, struct mu_state *state, const struct mu_state_node *node,
+        const struct mu_state_removed *removed, const struct mu_state_history *last)
+{
+    const struct mu_state_history key = key_of(removed, node);
+    bool is_held = last && mu_evidence_hold(state, last) == MU_HOLD_YES;
+    bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
+    struct mu_state_history *put;
+
+    if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP && !is_held &&
+        (last && last->rc == MU_RC_NOT_INSTALLED
+             ? strcmp(last->type, removed->type) == 0
+             : is_undiscovered(origin, state, node, removed->resource))) {
+        return;
+    }
+    put = mu_state_put_history(state, &key);
+    if (!has_evidence) {
+        mu_evidence_mark_presumed(state, put);
+    }
+    put->rc = put->expected_rc = 0;
+    put->status = MU_OP_STATUS_DONE;
+    put->agent_class = removed->agent_class;
+    put->class_name = mu_state_text(state, removed->class_name);
+    put->provider = mu_state_text(state, removed->provider);
+    put->type = mu_state_text(state, removed->type);
+    put->call_id = state->next_call_id++;
+    put->changed_ms = state->wall_ms;
+}
+
+void
+mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
+                   const struct mu_state_history *like)
+{
+    const struct mu_state_removed removed = {.resource = like->resource,
+                                             .agent_class = like->agent_class,
+                                             .class_name = like->class_name,
+                                             .provider = like->provider,
+                                             .type = like->type};
+    struct origin origin;
+
+    origin_init(&origin, state);
+    presume(&origin, state, node, &removed, like->node_id == node->id ? like : NULL);
+    mu_arena_done(&origin.arena);
+}
+
 /* It counts as running wherever nobody knows better, so that it is stopped. */
 static void
-expect(struct mu_state *state, const struct mu_state_removed *removed)
+expect(struct origin *origin, struct mu_state *state,
+       const struct mu_state_removed *removed)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         struct mu_state_history row = key_of(removed, node);
         const struct mu_state_history *last = mu_state_find_history(state, &row);
-        bool has_evidence = last && mu_evidence_hold(state, last) == MU_HOLD_YES;
-        struct mu_state_history *put;
 
-        if (!may_run(state, node) || is_known(state, node, last)) {
-            continue;
+        if (may_run(state, node) && !is_known(state, node, last)) {
+            presume(origin, state, node, removed, last);
         }
-        put = mu_state_put_history(state, &row);
-        if (!has_evidence && mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP) {
-            put->exit_reason = mu_state_text(state, PRESUMED);
-        }
-        put->rc = put->expected_rc = 0;
-        put->status = MU_OP_STATUS_DONE;
-        put->agent_class = removed->agent_class;
-        put->class_name = mu_state_text(state, removed->class_name);
-        put->provider = mu_state_text(state, removed->provider);
-        put->type = mu_state_text(state, removed->type);
-        put->call_id = state->next_call_id++;
-        put->changed_ms = state->wall_ms;
     }
 }
 
@@ -163,18 +285,57 @@ put(struct mu_state *state, const struct mu_removed *list)
     state->removed_count = list->count;
 }
 
+static bool
+is_stopping(const struct mu_state *state, const struct mu_state_history *row)
+{
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->task == MU_TASK_STOP && flight->node_id == row->node_id &&
+            strcmp(flight->resource, row->resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A resource that is configured again is probed, which is better than a presumption. */
+static void
+presumptions_withdraw(struct mu_state *state)
+{
+    uint32_t i = 0;
+
+    while (i < state->histories_count) {
+        const struct mu_state_history *row = &state->histories[i++];
+
+        if (mu_evidence_is_presumed(state, row) && row->status != MU_OP_STATUS_PENDING &&
+            mu_state_find_primitive(state->config, row->resource) != MU_CONFIG_NONE &&
+            !mu_evidence_has_former_agent(state, row) &&
+            !is_stopping(state, row)) {
+            (void)mu_state_forget(state,
+                                  &(struct mu_state_filter){.node_id = row->node_id,
+                                                            .resource = row->resource});
+            i--;
+        }
+    }
+}
+
 void
 mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
 {
     struct mu_removed list = {state->removed, 0};
     struct mu_removed gone = {former->items, 0};
+    struct origin origin;
 
+    origin_init(&origin, state);
     for (uint32_t i = 0; i < former->count; i++) {
         if (!is_configured(state, &former->items[i])) {
-            expect(state, &former->items[i]);
+            expect(&origin, state, &former->items[i]);
             gone.items[gone.count++] = former->items[i];
         }
     }
+    mu_arena_done(&origin.arena);
+    presumptions_withdraw(state);
     if (mu_state_level(state) < 3 || gone.count + state->removed_count == 0) {
         return;
     }
@@ -262,21 +423,14 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
 void
 mu_removed_expect(struct mu_state *state)
 {
+    struct origin origin;
+
+    origin_init(&origin, state);
+    origin.is_cold = true;
     for (uint32_t i = 0; i < state->removed_count; i++) {
-        expect(state, &state->removed[i]);
+        expect(&origin, state, &state->removed[i]);
     }
-}
-
-bool
-mu_removed_is_presumed(const struct mu_state *state, uint32_t node_id,
-                       const char *resource)
-{
-    const struct mu_state_history key = {
-        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
-    const struct mu_state_history *last = mu_state_find_history(state, &key);
-
-    return last && mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP &&
-           strcmp(last->exit_reason, PRESUMED) == 0;
+    mu_arena_done(&origin.arena);
 }
 
 bool

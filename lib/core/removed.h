@@ -5,7 +5,8 @@
 /* Removed: what may still run although the configuration does not name it?
  *
  * A primitive that is removed is stopped. Where nobody has looked for it
- * before, nobody would look again: it counts as running there. When all daemons
+ * before, nobody would look again: it counts as running there, unless
+ * resource-discovery forbade a probe or the agent is missing. When all daemons
  * die before it is stopped, only their disks know of it: the list of what is
  * not stopped yet is written beside the promise (durable.c), and the log of
  * revisions knows what went with the newest configurations, should that have
@@ -42,10 +43,10 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 /* Its first view is known: what is in the list is looked for everywhere. */
 void mu_removed_expect(struct mu_state *state);
 
-/* Tells whether a resource counts as running on a node only because it was removed
- * without a probe there. If its agent is not installed there, it is stopped. */
-bool mu_removed_is_presumed(const struct mu_state *state, uint32_t node_id,
-                            const char *resource);
+/* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
+ * its last record there, or else on another node. */
+void mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
+                        const struct mu_state_history *like);
 
 /* Forgets the failures of a removed resource on a node. Nobody would look for it again:
  * it counts as running, so that it is stopped. False when nothing is recorded of it. */

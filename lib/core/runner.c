@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "core/feature.h"
 #include "core/fence.h"
 #include "core/kernel.h"
 #include "core/removed.h"
@@ -292,6 +293,22 @@ way_clear(struct mu_apply *apply, const struct mu_state_action *action)
     }
 }
 
+/* Only the agent that runs a resource can stop it, whatever is configured now. */
+static void
+flight_keep_agent(const struct mu_state *state, struct mu_state_flight *flight)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(state, flight->node_id, flight->resource);
+
+    if (last && *last->type && mu_state_level(state) >= MU_FEATURE_AGENT_CHANGE &&
+        (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE ||
+         flight->task == MU_TASK_MIGRATE_TO)) {
+        flight->class_name = last->class_name;
+        flight->provider = last->provider;
+        flight->type = last->type;
+    }
+}
+
 static void
 flight_begin(struct mu_apply *apply, uint32_t index)
 {
@@ -314,6 +331,7 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     flight->class_name = action->class_name;
     flight->provider = action->provider;
     flight->type = action->type;
+    flight_keep_agent(state, flight);
     flight->migrate_source =
         mu_state_text(state, mu_state_get_meta(action, "migrate_source"));
     flight->migrate_target =
@@ -348,6 +366,9 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
         (void)mu_removed_retry(state, action->node_id, action->resource);
         mu_apply_touch(apply);
         return;
+    }
+    if (last && mu_evidence_has_former_agent(state, last)) {
+        mu_apply_touch(apply); /* The next plan probes: the new agent may be missing. */
     }
     (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = action->node_id,
                                                            .resource = action->resource});
