@@ -89,6 +89,14 @@ struct mu_check_released { /* What a node had released at its last position. */
     uint64_t next_op_id;
 };
 
+struct mu_check_verdict { /* Of the newest crash that the verdict tolerated. */
+    uint64_t active_mask; /* Resources of the agents before it. */
+    uint64_t promoted_mask;
+    int64_t crashed_us;
+    int64_t bad_us; /* When the cluster was last seen not to have recovered. */
+    bool is_fencing_broken;
+};
+
 struct mu_check {
     struct mu_check_digest digests[MU_CHECK_DIGESTS];
     uint64_t positions[8];               /* Newest one digested, by node. */
@@ -108,6 +116,7 @@ struct mu_check {
     struct mu_check_repeat repeats[MU_CHECK_REPEATS];
     struct mu_check_plans plans;
     struct mu_check_released released[8]; /* By node. */
+    struct mu_check_verdict verdict;
     struct mu_arena scratch;
     const char *waits_for; /* Why the cluster is not well yet. */
     uint32_t waits_node;
@@ -187,5 +196,8 @@ void mu_check_live_lost(struct mu_sim *sim);
 /* Everything has been put right: looks now and then whether the cluster is
  * well, ends the run when it is, fails it when it takes too long. */
 void mu_check_live_begin(struct mu_sim *sim);
+
+/* The cluster is well: crashes nodes as the verdict allows, and ends the run. */
+void mu_check_verdict_begin(struct mu_sim *sim);
 
 #endif /* MU_CHECK_CHECK_H */

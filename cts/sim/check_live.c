@@ -157,6 +157,7 @@ static bool
 is_truth_well(struct mu_sim *sim, const struct mu_sim_version *version)
 {
     static char text[64];
+    const char *wrong;
 
     for (uint32_t i = 0; i < MU_SIM_PRIMITIVES_MAX; i++) {
         const struct mu_sim_primitive *primitive = &version->wishes.primitives[i];
@@ -180,7 +181,8 @@ is_truth_well(struct mu_sim *sim, const struct mu_sim_version *version)
         }
         return wait_for(sim, 0, text);
     }
-    return true;
+    wrong = mu_sim_partial_find_wrong(sim, &version->wishes);
+    return !wrong || wait_for(sim, 0, wrong);
 }
 
 static bool
@@ -262,7 +264,11 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         if (sim->checks.well_us == 0) {
             sim->checks.well_us = sim->world.now_us;
         } else if (sim->world.now_us - sim->checks.well_us >= 4 * LOOK_US) {
-            sim->is_finished = true;
+            if (sim->options.drill == MU_SIM_DRILL_VERDICT) {
+                mu_check_verdict_begin(sim);
+            } else {
+                sim->is_finished = true;
+            }
             return;
         }
     } else {

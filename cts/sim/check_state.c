@@ -196,6 +196,7 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
     mu_check_repeats_plan(sim, node, state);
     mu_check_changes(sim, node, state);
     mu_check_moves(sim, node, state);
+    mu_sim_partial_check(sim, node);
     if (state->position % POSITIONS_STRIDE == 0) {
         compare_digest(sim, node, state);
     }

@@ -35,6 +35,8 @@ class Mutant(NamedTuple):
 
 
 MIXED_SEED = 10000001
+AGENTS_SEED = 600000001
+VERDICT_SEED = 700000001
 KEEP_STRAYS = Edit("lib/core/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
 BEGIN_ALONE = [
     Edit("lib/core/view.c", "if (view.members_count > 0) {", "if (false) {"),
@@ -59,6 +61,17 @@ MUTANTS = [
         Edit("lib/core/local.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
     Mutant("stopped-while-fencing", "L2: ", [
         Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
+    Mutant("stopped-undiscovered", "S9: .* discovery is off", [
+        Edit("lib/core/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
+             ": false")], AGENTS_SEED),
+    Mutant("fenced-without-agent", "S9: healthy", [
+        Edit("lib/core/apply_result.c", "!mu_evidence_is_unproven(apply->state, last)", "true")],
+        AGENTS_SEED),
+    Mutant("stopped-by-new-agent", "S9: healthy", [
+        Edit("lib/core/runner.c", "    flight_keep_agent(state, flight);", "")], AGENTS_SEED),
+    Mutant("verdict-ignores-device", "V1: ", [
+        Edit("lib/model/votes.c", "has_device && votes->nodes[i].has_device_vote", "has_device")],
+        VERDICT_SEED),
 ]
 
 

@@ -43,10 +43,14 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 #ifdef __SANITIZE_ADDRESS__
 static const char *const default_seeds[] = {"1-200", "10000001-10000020",
                                             "500000001-500000020",
+                                            "600000001-600000010",
+                                            "700000001-700000010",
                                             "1000000001-1000000020"};
 #else
 static const char *const default_seeds[] = {"1-1000", "10000001-10000100",
                                             "500000001-500000200",
+                                            "600000001-600000060",
+                                            "700000001-700000060",
                                             "1000000001-1000000100"};
 #endif
 

@@ -22,10 +22,18 @@
 #include "cts/sim/sim_faults.h"
 #include "cts/sim/sim_job.h"
 #include "cts/sim/sim_node.h"
+#include "cts/sim/sim_partial.h"
 #include "cts/sim/sim_ring.h"
 #include "cts/sim/sim_scenes.h"
 #include "cts/sim/sim_story.h"
 #include "cts/sim/sim_world.h"
+
+/* What a run plays beyond faults and changes. */
+enum mu_sim_drill {
+    MU_SIM_DRILL_NONE,
+    MU_SIM_DRILL_AGENTS,   /* See sim_partial.h. */
+    MU_SIM_DRILL_VERDICT,  /* See check_verdict.c. */
+};
 
 struct mu_sim_options {
     uint64_t seed;
@@ -40,6 +48,7 @@ struct mu_sim_options {
     int64_t watchdog_ms;
     uint32_t scene;   /* See sim_scenes.h; 0: none. */
     int64_t scene_us; /* When it begins. */
+    enum mu_sim_drill drill;
     struct mu_sim_ring_options ring;
 };
 
@@ -52,6 +61,7 @@ struct mu_sim {
     struct mu_sim_node nodes[MU_SIM_NODES_MAX + 1];
     struct mu_sim_agents agents;
     struct mu_sim_configs configs;
+    struct mu_sim_partials partials;
     struct mu_sim_clients clients;
     struct mu_sim_jobs jobs;
     struct mu_sim_faults faults;

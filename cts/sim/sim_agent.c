@@ -38,6 +38,7 @@ struct mu_sim_op {
     enum mu_op_end end; /* How it will end. */
     bool will_work;     /* What it is for will have happened. */
     int32_t failure_rc; /* Else it says this; 0: the general error. */
+    enum mu_sim_presence presence;
     bool takes_disks;   /* Fencing: instead of the power. */
 };
 
@@ -62,7 +63,8 @@ is_named(const struct mu_sim_op *op, const char *name)
 static bool
 is_activation(const struct mu_sim_op *op)
 {
-    return !op->is_fence_device && is_named(op, "start");
+    return !op->is_fence_device && is_named(op, "start") &&
+           op->presence == MU_SIM_AGENT_PRESENT;
 }
 
 uint32_t
@@ -219,6 +221,7 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     op->is_fence_device = effect->agent_class == MU_AGENT_FENCE;
     op->is_beside = effect->is_beside;
     op->is_tunable = effect->type && strcmp(effect->type, "Tunable") == 0;
+    op->presence = mu_sim_partial_exec(sim, node, effect);
     sim->agents.is_device[op->resource] = op->is_fence_device;
     if (effect->target) {
         op->target = find_node(sim, effect->target);
@@ -293,6 +296,11 @@ draw_fate(struct mu_sim *sim, struct mu_sim_op *op)
     if (op->target) {
         duration_us = mu_sim_world_draw_wide(prng, 20000, 2000000);
     }
+    if (op->presence != MU_SIM_AGENT_PRESENT) {
+        op->will_work = false;
+        op->end = op->presence == MU_SIM_AGENT_NO_FILE ? MU_OP_END_NOT_INSTALLED : op->end;
+        return duration_us;
+    }
     if (!trouble) {
         return duration_us;
     }
@@ -311,6 +319,10 @@ draw_fate(struct mu_sim *sim, struct mu_sim_op *op)
     case MU_SIM_TROUBLE_FAIL:
         op->will_work = false;
         op->failure_rc = trouble->rc;
+        if (trouble->rc == MU_RC_NOT_INSTALLED &&
+            mu_sim_partial_has(sim, sim->agents.names[op->resource])) {
+            op->failure_rc = 0; /* Of these it is said only where it is true. */
+        }
         break;
     case MU_SIM_TROUBLE_DISKS:
         op->takes_disks = true;
@@ -480,6 +492,9 @@ result_code(struct mu_sim *sim, const struct mu_sim_op *op)
     const struct mu_sim_instance *instance =
         &sim->agents.instances[op->node][op->resource];
 
+    if (op->presence != MU_SIM_AGENT_PRESENT) {
+        return MU_RC_NOT_INSTALLED;
+    }
     if (!op->will_work) {
         /* Nothing can be promised of an agent that denies what runs. */
         return op->failure_rc == 0 || (instance->is_active && denies(op, op->failure_rc))
@@ -585,7 +600,8 @@ on_end(struct mu_sim *sim, const struct mu_sim_event *event)
     if (op->interval_ms > 0) {
         instance->watched_us = sim->world.now_us;
     }
-    if (op->end != MU_OP_END_EXITED || rc == RC_ERROR || op->failure_rc != 0) {
+    if (op->presence == MU_SIM_AGENT_PRESENT &&
+        (op->end != MU_OP_END_EXITED || rc == RC_ERROR || op->failure_rc != 0)) {
         mu_check_repeats_news(sim);
         sim->agents.has_op_failed[op->node] = true;
     }

@@ -283,6 +283,7 @@ write_resources(struct mu_sim *sim, struct mu_text_buffer *text)
          node++) {
         write_device(sim, text, node);
     }
+    mu_sim_partial_write_resources(sim, text);
     mu_text_buffer_add(text, "</resources>");
 }
 
@@ -389,6 +390,7 @@ write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
         mu_sim_world_chance(&sim->configs.override_prng, 600)) {
         write_override(sim, text);
     }
+    mu_sim_partial_write_constraints(sim, text);
     mu_text_buffer_add(text, "</constraints>");
 }
 
@@ -551,6 +553,7 @@ mu_sim_config_change(struct mu_sim *sim)
     for (int64_t i = 0; i < times; i++) {
         change_once(sim);
     }
+    mu_sim_partial_change(sim);
     wishes->is_in_maintenance =
         mu_sim_world_chance(&sim->configs.more_prng,
                             wishes->is_in_maintenance ? 300 : 50);

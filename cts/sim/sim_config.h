@@ -16,6 +16,7 @@
 
 #include "base/prng.h"
 #include "base/span.h"
+#include "cts/sim/sim_partial.h"
 
 struct mu_sim;
 
@@ -47,6 +48,7 @@ struct mu_sim_primitive {
 /* The random part that changes. */
 struct mu_sim_wishes {
     struct mu_sim_primitive primitives[MU_SIM_PRIMITIVES_MAX];
+    struct mu_sim_partial partials[MU_SIM_PARTIALS_MAX];
     uint32_t standby; /* Node on standby, or 0. */
     bool is_in_maintenance; /* Ends before all must be well. */
     int32_t timeout_s;

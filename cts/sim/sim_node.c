@@ -79,7 +79,7 @@ mu_sim_node_power_on(struct mu_sim *sim, uint32_t node)
 {
     struct mu_sim_node *self = &sim->nodes[node];
 
-    if (self->is_powered) {
+    if (self->is_powered || self->is_dead) {
         return;
     }
     self->is_powered = true;
@@ -131,6 +131,15 @@ mu_sim_node_power_off(struct mu_sim *sim, uint32_t node)
     mu_sim_ring_stop(sim, node, true);
     mu_sim_agent_power_lost(sim, node);
     forget_daemon(sim, node);
+}
+
+void
+mu_sim_node_destroy(struct mu_sim *sim, uint32_t node)
+{
+    mu_sim_story_tell(sim, node, "loses power for good");
+    mu_check_repeats_news(sim);
+    sim->nodes[node].is_dead = true;
+    mu_sim_node_power_off(sim, node);
 }
 
 static void

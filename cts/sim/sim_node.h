@@ -36,6 +36,7 @@ struct mu_sim_inbox { /* What a frozen daemon has not read yet. */
 struct mu_sim_node {
     char name[8];
     bool is_powered;
+    bool is_dead;    /* It never gets power again. */
     bool is_cut_off; /* Its disks were taken: it cannot do harm any more. */
     uint64_t boots_count;
     char boot_id[40];
@@ -79,6 +80,9 @@ struct mu_sim_node {
  * machine that gets power boots: Corosync and the daemon start. */
 void mu_sim_node_power_on(struct mu_sim *sim, uint32_t node);
 void mu_sim_node_power_off(struct mu_sim *sim, uint32_t node);
+
+/* The machine loses power for good. */
+void mu_sim_node_destroy(struct mu_sim *sim, uint32_t node);
 
 /* Starts the daemon, if it does not run and the machine has power. */
 void mu_sim_node_start(struct mu_sim *sim, uint32_t node);

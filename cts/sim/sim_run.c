@@ -21,6 +21,8 @@ enum {
     JOBS_SEED = 1000000,
     MIXED_SEED = 10000000,
     VOTES_SEED = 500000000, /* Mixed seeds with the quorum setups of sim_votes.h. */
+    DRILLS_SEED = 600000000, /* Each drill has DRILL_SEEDS of them. */
+    DRILL_SEEDS = 100000000,
     UPGRADES_SEED = 1000000000,
     LEVEL_MIN = 2, /* Level 1 chooses states by rules that lose changes. */
 };
@@ -74,6 +76,23 @@ draw_scene(struct mu_prng *prng, uint64_t seed, struct mu_sim_options *options)
     }
 }
 
+/* One run in four of a drill keeps the plain majority. */
+static void
+draw_drill(struct mu_prng *prng, struct mu_sim_options *options)
+{
+    uint64_t drill =
+        options->seed < DRILLS_SEED ? 0 : 1 + (options->seed - DRILLS_SEED) / DRILL_SEEDS;
+
+    options->drill =
+        drill <= MU_SIM_DRILL_VERDICT ? (enum mu_sim_drill)drill : MU_SIM_DRILL_NONE;
+    if (options->drill == MU_SIM_DRILL_NONE || mu_sim_world_chance(prng, 750)) {
+        mu_sim_votes_draw(options);
+    }
+    if (options->drill == MU_SIM_DRILL_AGENTS) {
+        options->changes_count += 8;
+    }
+}
+
 void
 mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
 {
@@ -108,7 +127,7 @@ mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
     options.has_exit_codes = is_mixed(seed);
     draw_scene(&prng, seed, &options);
     if (seed >= VOTES_SEED && seed < UPGRADES_SEED) {
-        mu_sim_votes_draw(&options);
+        draw_drill(&prng, &options);
     }
     *ret_options = options;
 }
@@ -191,6 +210,10 @@ prepare(struct mu_sim *sim)
         mu_sim_world_draw_wide(&sim->prng, 20000, 1500000);
     sim->agents.is_uneven = sim->options.seed % 4 == 1;
     mu_sim_init(sim);
+    if (sim->options.drill == MU_SIM_DRILL_AGENTS ||
+        (sim->options.drill == MU_SIM_DRILL_VERDICT && sim->options.seed % 5 == 0)) {
+        mu_sim_partial_init(sim);
+    }
     mu_sim_config_init(sim);
     mu_sim_faults_init(sim, sim->options.faults_count, sim->options.faults_us);
     if (sim->options.scene) {

@@ -110,6 +110,23 @@ device_decide(struct mu_sim *sim)
     sim->ring.votes.holder = best;
 }
 
+/* Corosync gives a tie to the lowest node of the last quorate membership, and takes half
+ * of an odd number, rounded down, for a tie unless those who left could be quorate. That
+ * is played where nodes only crash. Among random faults the tie goes to the first node:
+ * sides that remember different memberships could both be quorate. */
+static bool
+wins_tie(const struct mu_sim *sim, uint32_t mask, uint32_t expected)
+{
+    uint32_t before_mask = sim->ring.votes.before_mask;
+
+    if (before_mask == 0) {
+        return 2 * node_votes(sim, mask) == expected && mask >> LOWEST_NODE & 1;
+    }
+    return node_votes(sim, mask) == expected / 2 &&
+           node_votes(sim, before_mask & ~mask) <= expected / 2 &&
+           mask >> __builtin_ctz(before_mask) & 1;
+}
+
 static bool
 is_quorate(const struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
 {
@@ -129,10 +146,8 @@ is_quorate(const struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *t
     if (totem == sim->ring.votes.holder && is_device_up(sim)) {
         votes += device_votes(sim);
     }
-    if (2 * votes == expected && (is_shrinking || kind == MU_SIM_QUORUM_TIE_BREAKER)) {
-        return totem->mask >> LOWEST_NODE & 1;
-    }
-    return 2 * votes > expected;
+    return 2 * votes > expected || ((is_shrinking || kind == MU_SIM_QUORUM_TIE_BREAKER) &&
+                                    wins_tie(sim, totem->mask, expected));
 }
 
 /* A node that joins takes over the lowered expected votes; they cover all members. */
@@ -204,4 +219,39 @@ mu_sim_votes_init(struct mu_sim *sim)
         mu_sim_world_after(&sim->world, REVIEW_US,
                            (struct mu_sim_event){.handler = on_review});
     }
+}
+
+const struct mu_votes *
+mu_sim_votes_report(const struct mu_sim *sim, uint32_t node, struct mu_arena *arena)
+{
+    enum mu_sim_quorum kind = sim->ring.options.votes.kind;
+    const struct mu_sim_totem *ring = sim->ring.nodes[node].ring;
+    uint32_t lowered = sim->ring.votes.expected[node];
+    struct mu_votes *votes = mu_arena_new(arena, struct mu_votes, 1);
+    struct mu_votes_node *nodes =
+        mu_arena_new(arena, struct mu_votes_node, sim->options.nodes_count);
+
+    for (uint32_t id = 1; id <= sim->options.nodes_count; id++) {
+        bool is_member = ring && ring->mask >> id & 1;
+
+        nodes[id - 1] = (struct mu_votes_node){
+            .name = sim->nodes[id].name,
+            .id = id,
+            .votes = node_votes(sim, 1U << id),
+            .is_member = is_member,
+            .has_device_vote =
+                is_member && ring == sim->ring.votes.holder && is_device_up(sim)};
+    }
+    votes->nodes = nodes;
+    votes->nodes_count = sim->options.nodes_count;
+    votes->expected = lowered ? lowered : node_votes(sim, UINT32_MAX) + device_votes(sim);
+    votes->is_two_node = kind == MU_SIM_QUORUM_TWO_NODE;
+    if (kind == MU_SIM_QUORUM_TIE_BREAKER || kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
+        votes->tie_breaker = MU_VOTES_TIE_LOWEST;
+    }
+    if (device_votes(sim) > 0) {
+        votes->device.algorithm = kind == MU_SIM_QUORUM_LMS ? MU_VOTES_LMS : MU_VOTES_FFSPLIT;
+        votes->device.votes = device_votes(sim);
+    }
+    return votes;
 }

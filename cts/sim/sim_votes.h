@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "cts/sim/sim_members.h"
+#include "model/votes.h"
 
 struct mu_sim;
 struct mu_sim_options;
@@ -37,6 +38,7 @@ struct mu_sim_votes {
     const struct mu_sim_totem *holder; /* Has, or last had, the device's votes. */
     uint32_t expected[MU_SIM_NODES_MAX + 1]; /* last_man_standing; 0: as configured. */
     int64_t changed_us[MU_SIM_NODES_MAX + 1]; /* When the node activated its ring. */
+    uint32_t before_mask; /* Members before the newest announced crash; 0: none. */
 };
 
 /* Draws a quorum setup and a number of nodes that suits it, from a stream of its own. */
@@ -51,5 +53,9 @@ void mu_sim_votes_init(struct mu_sim *sim);
 /* 'node' activates 'totem': tells whether it is quorate there. */
 bool mu_sim_votes_activate(struct mu_sim *sim, uint32_t node,
                            const struct mu_sim_totem *totem);
+
+/* Returns on 'arena' what Corosync on 'node' tells its daemon of the votes. */
+const struct mu_votes *mu_sim_votes_report(const struct mu_sim *sim, uint32_t node,
+                                           struct mu_arena *arena);
 
 #endif /* MU_SIM_VOTES_H */

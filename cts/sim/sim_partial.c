@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cts/sim/sim_partial.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "core/state.h"
+#include "cts/sim/sim.h"
+
+static const char *const names[MU_SIM_PARTIALS_MAX] = {"x0", "x1", "x2"};
+
+static const struct {
+    const char *type;
+    const char *standard;
+} agents[MU_SIM_PARTIAL_AGENTS] = {
+    {"Rare", "class=\"ocf\" provider=\"sim\""},
+    {"Other", "class=\"ocf\" provider=\"sim\""},
+    {"unit", "class=\"systemd\""},
+};
+
+static uint32_t
+draw(struct mu_sim *sim, uint32_t low, uint32_t high)
+{
+    return (uint32_t)mu_sim_world_draw(&sim->partials.prng, low, high);
+}
+
+static bool
+chance(struct mu_sim *sim, uint32_t per_thousand)
+{
+    return mu_sim_world_chance(&sim->partials.prng, per_thousand);
+}
+
+static uint32_t
+draw_mask(struct mu_sim *sim)
+{
+    return draw(sim, 0, (1U << sim->options.nodes_count) - 1) << 1;
+}
+
+static enum mu_sim_confinement
+draw_confinement(struct mu_sim *sim, const struct mu_sim_partial_site *site)
+{
+    return (enum mu_sim_confinement)draw(
+        sim, site->is_undiscovered ? MU_SIM_CONFINED_BY_NEVER : MU_SIM_CONFINED_BY_AGENT,
+        MU_SIM_CONFINED_BY_EXCLUSIVE);
+}
+
+void
+mu_sim_partial_init(struct mu_sim *sim)
+{
+    mu_prng_init(&sim->partials.prng, sim->options.seed ^ 0x70617274);
+    sim->partials.count = MU_SIM_PARTIALS_MAX;
+    for (uint32_t i = 0; i < sim->partials.count; i++) {
+        struct mu_sim_partial_site *site = &sim->partials.sites[i];
+        uint32_t anchor_mask = 1U << draw(sim, 1, sim->options.nodes_count);
+
+        site->home_mask = draw_mask(sim) | anchor_mask;
+        site->installed_masks[0] = site->home_mask;
+        for (uint32_t agent = 1; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
+            site->installed_masks[agent] = (draw_mask(sim) & site->home_mask) | anchor_mask;
+        }
+        site->is_undiscovered = chance(sim, 400);
+        site->changes_agent = chance(sim, 400);
+        site->may_migrate = !site->changes_agent && chance(sim, 400);
+        site->lacks_program = chance(sim, 500);
+        sim->configs.wishes.partials[i].exists = chance(sim, 800);
+        sim->configs.wishes.partials[i].confinement = draw_confinement(sim, site);
+    }
+}
+
+void
+mu_sim_partial_change(struct mu_sim *sim)
+{
+    for (uint32_t i = 0; i < sim->partials.count; i++) {
+        const struct mu_sim_partial_site *site = &sim->partials.sites[i];
+        struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
+
+        self->exists ^= chance(sim, 400);
+        self->is_stopped ^= chance(sim, 200);
+        if (chance(sim, 300)) {
+            self->confinement = draw_confinement(sim, site);
+        }
+        if (site->changes_agent && chance(sim, 500)) {
+            self->agent = draw(sim, 0, MU_SIM_PARTIAL_AGENTS - 1);
+        }
+    }
+}
+
+void
+mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text)
+{
+    for (uint32_t i = 0; i < sim->partials.count; i++) {
+        const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
+        const char *id = names[i];
+
+        if (!self->exists) {
+            continue;
+        }
+        mu_text_buffer_add(text, "<primitive id=\"%s\" %s type=\"%s\">", id,
+                           agents[self->agent].standard, agents[self->agent].type);
+        mu_text_buffer_add(text,
+                           "<meta_attributes id=\"%s-meta\">"
+                           "<nvpair id=\"%s-role\" name=\"target-role\" value=\"%s\"/>"
+                           "<nvpair id=\"%s-live\" name=\"allow-migrate\" value=\"%s\"/>"
+                           "</meta_attributes>",
+                           id, id, self->is_stopped ? "Stopped" : "Started", id,
+                           sim->partials.sites[i].may_migrate ? "true" : "false");
+        mu_text_buffer_add(text,
+                           "<operations><op id=\"%s-monitor\" name=\"monitor\" "
+                           "interval=\"10s\"/></operations></primitive>",
+                           id);
+    }
+}
+
+void
+mu_sim_partial_write_constraints(const struct mu_sim *sim, struct mu_text_buffer *text)
+{
+    static const char *const terms[] = {
+        [MU_SIM_CONFINED_BY_BAN] = "score=\"-INFINITY\"",
+        [MU_SIM_CONFINED_BY_NEVER] = "score=\"-INFINITY\" resource-discovery=\"never\"",
+        [MU_SIM_CONFINED_BY_EXCLUSIVE] = "score=\"0\" resource-discovery=\"exclusive\""};
+
+    for (uint32_t i = 0; i < sim->partials.count; i++) {
+        const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
+
+        for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+            bool is_home = sim->partials.sites[i].home_mask >> node & 1;
+
+            if (self->exists && terms[self->confinement] &&
+                is_home == (self->confinement == MU_SIM_CONFINED_BY_EXCLUSIVE)) {
+                mu_text_buffer_add(
+                    text, "<rsc_location id=\"%s-%s\" rsc=\"%s\" node=\"%s\" %s/>",
+                    names[i], sim->nodes[node].name, names[i], sim->nodes[node].name,
+                    terms[self->confinement]);
+            }
+        }
+    }
+}
+
+static const struct mu_sim_partial_site *
+find_site(const struct mu_sim *sim, const char *resource)
+{
+    for (uint32_t i = 0; i < sim->partials.count; i++) {
+        if (strcmp(names[i], resource) == 0) {
+            return &sim->partials.sites[i];
+        }
+    }
+    return NULL;
+}
+
+enum mu_sim_presence
+mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_effect_exec *effect)
+{
+    const struct mu_sim_partial_site *site = find_site(sim, effect->resource);
+
+    if (!site) {
+        return MU_SIM_AGENT_PRESENT;
+    }
+    if (site->is_undiscovered && !(site->home_mask >> node & 1)) {
+        mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off", node,
+                    effect->op_name, effect->resource);
+    }
+    for (uint32_t agent = 0; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
+        if (strcmp(agents[agent].type, effect->type) == 0 &&
+            site->installed_masks[agent] >> node & 1) {
+            return MU_SIM_AGENT_PRESENT;
+        }
+    }
+    return site->lacks_program ? MU_SIM_AGENT_NO_PROGRAM : MU_SIM_AGENT_NO_FILE;
+}
+
+/* A failed stop is a fencing, or with fencing off a blocked resource. Injected failures
+ * of these resources never say "not installed". */
+void
+mu_sim_partial_check(struct mu_sim *sim, uint32_t node)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+
+    for (uint32_t i = 0; sim->partials.count > 0 && i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->rc == MU_RC_NOT_INSTALLED && strcmp(row->op_name, "stop") == 0 &&
+            find_site(sim, row->resource)) {
+            mu_sim_fail(sim,
+                        "S9: healthy n%" PRIu32 " is to be fenced: it lacks the agent %s "
+                        "for a stop of %s",
+                        row->node_id, row->type, row->resource);
+        }
+    }
+}
+
+bool
+mu_sim_partial_has(const struct mu_sim *sim, const char *resource)
+{
+    return find_site(sim, resource) != NULL;
+}
+
+const char *
+mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes)
+{
+    for (uint32_t i = 0; i < sim->partials.count; i++) {
+        const struct mu_sim_partial *self = &wishes->partials[i];
+        uint32_t resource = mu_sim_agent_resource(sim, names[i]);
+        uint32_t installed_mask = sim->partials.sites[i].installed_masks[self->agent];
+        bool is_wanted = self->exists && !self->is_stopped &&
+                         (installed_mask & ~(1U << wishes->standby)) != 0;
+        uint32_t active = 0;
+
+        /* No probe finds what a former agent runs where the present one is missing. */
+        for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+            active += sim->agents.instances[node][resource].is_active &&
+                      installed_mask >> node & 1;
+        }
+        if (active != is_wanted && (self->exists || !sim->partials.sites[i].changes_agent)) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
