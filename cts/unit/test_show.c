@@ -384,7 +384,7 @@ START_TEST(copies_of_which_none_is_promoted_are_a_problem)
     before[0].role = before[1].role = after[0].role = after[1].role = MU_ROLE_UNPROMOTED;
     for (int wanted = 0; wanted < 2; wanted++) {
         answer = mu_show_status(&sight, &arena);
-        ck_assert_str_eq(text_of(answer, "health"), "degraded");
+        ck_assert_str_eq(text_of(answer, "health"), wanted ? "degraded" : "outage");
         ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what",
                                       "db-clone"),
                                  "text"),
@@ -396,6 +396,7 @@ START_TEST(copies_of_which_none_is_promoted_are_a_problem)
         ck_assert_str_eq(stand.vacant[0].resource, "db-clone");
         json_decref(answer);
         after[1].role = MU_ROLE_PROMOTED; /* That will be over soon. */
+        sight.is_idle = false;
     }
     sight.is_quorate = false; /* The others may have promoted somebody. */
     ck_assert_uint_eq(mu_show_stand(&sight, &arena).vacant_count, 0);
@@ -531,6 +532,7 @@ START_TEST(lost_node_comes_first_with_what_is_waited_for)
     plan_nodes[2].is_online = false;
     plan_nodes[2].is_unclean = true;
     place("web", NULL, 2, 0, NULL);
+    ((struct mu_config *)(uintptr_t)state.config)->options.fencing_enabled = true;
     answer = mu_show_status(&sight, &arena);
     one = json_array_get(json_object_get(answer, "problems"), 0);
     ck_assert_str_eq(text_of(one, "what"), "node3");
@@ -538,6 +540,79 @@ START_TEST(lost_node_comes_first_with_what_is_waited_for)
                      "its work waits for proof that it is down");
     one = find(json_object_get(answer, "nodes"), "name", "node3");
     ck_assert_str_eq(text_of(one, "state"), "unclean");
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(one_service_down_is_an_outage_though_others_run)
+{
+    json_t *answer;
+
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    place("ping", "ping:0", 0, 0, NULL);
+    place("ping", "ping:1", MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(answer, "health"), "outage");
+    ck_assert_uint_eq(json_array_size(json_object_get(answer, "down")), 1);
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(a_resource_on_an_unclean_node_is_unknown_and_then_down)
+{
+    struct mu_action action = {.kind = MU_ACTION_FENCE, .node = 2};
+    struct mu_state_fence fence = {
+        .target_id = 3, .action = "reboot", .device = "", .reason = ""};
+
+    plan_nodes[2] = (struct mu_plan_node){.is_unclean = true};
+    plan.actions = &action;
+    plan.actions_count = 1;
+    state.fences = &fence;
+    state.fences_count = 1;
+    sight.is_idle = false;
+    place("web", NULL, 2, 0, NULL);
+    for (fence.rounds = 0; fence.rounds < 2; fence.rounds++) {
+        json_t *answer = mu_show_status(&sight, &arena);
+
+        ck_assert_str_eq(
+            text_of(find(json_object_get(answer, "resources"), "id", "web"), "state"),
+            "unknown");
+        ck_assert_str_eq(
+            text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
+            "waits for the fencing of node3");
+        ck_assert_str_eq(text_of(answer, "health"), fence.rounds ? "outage" : "degraded");
+        json_decref(answer);
+    }
+}
+END_TEST
+
+START_TEST(without_fencing_no_work_waits_for_proof)
+{
+    json_t *answer;
+
+    nodes[2].state = MU_NODE_STATE_UNCLEAN;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert(json_is_false(
+        json_object_get(json_object_get(answer, "cluster"), "fencing_enabled")));
+    ck_assert_ptr_nonnull(strstr(
+        text_of(find(json_object_get(answer, "problems"), "what", "node3"), "next"),
+        "might run twice"));
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(a_resource_on_two_nodes_is_a_problem)
+{
+    json_t *answer;
+
+    place("web", NULL, 0, 0, NULL);
+    place("web", NULL, 1, 1, NULL);
+    before[1].index = after[1].index = 0;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(
+        text_of(find(json_object_get(answer, "resources"), "id", "web"), "reason"),
+        "is active on 2 nodes");
+    ck_assert_str_eq(text_of(answer, "health"), "degraded");
     json_decref(answer);
 }
 END_TEST
@@ -645,6 +720,10 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
+    tcase_add_test(tcase, one_service_down_is_an_outage_though_others_run);
+    tcase_add_test(tcase, a_resource_on_an_unclean_node_is_unknown_and_then_down);
+    tcase_add_test(tcase, without_fencing_no_work_waits_for_proof);
+    tcase_add_test(tcase, a_resource_on_two_nodes_is_a_problem);
     tcase_add_test(tcase, without_a_configuration_the_nodes_are_shown);
     tcase_add_test(tcase, without_a_configuration_tickets_are_shown);
     tcase_add_loop_test(tcase, broken_utf8_is_replaced_byte_by_byte, 0, 9);

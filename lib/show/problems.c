@@ -195,7 +195,10 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             .severity = ERROR,
             .what = node->name,
             .text = "is lost, and what it ran may still run",
-            .next = is_being_fenced
+            .next = state->config && !state->config->options.fencing_enabled
+                        ? "fencing is off: its resources are recovered without "
+                          "proof that it is down, and might run twice"
+                    : is_being_fenced
                         ? "is being fenced; its work waits for the proof"
                         : "its work waits for proof that it is down",
             .clear = mu_text_make(report->arena,
@@ -559,7 +562,7 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                                                    failure->interval_ms}));
     instance = find_instance(report, failure->resource, node->name);
     is_well = instance && !instance->reason && !instance->is_failed &&
-              instance->nodes_count > 0;
+              !instance->is_unknown && instance->nodes_count > 0;
     add(report,
         &(struct problem){
             .severity =
@@ -647,6 +650,10 @@ static const char *
 remedy_of(const struct report *report, const struct mu_tree_item *instance)
 {
     const struct mu_config *config = report->sight->state->config;
+    const struct mu_plan *plan = report->sight->plan;
+    bool is_placed = instance->is_unknown ||
+                     (instance->after && instance->after->role > MU_ROLE_STOPPED &&
+                      !instance->is_blocked);
     bool has_device = !config->options.fencing_enabled;
 
     for (uint32_t i = 0; i < config->resources_count && !has_device; i++) {
@@ -657,6 +664,15 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
         return "define a fence device (see: muster ra list stonith), or, where "
                "two nodes cannot harm the same data: muster configure property "
                "stonith-enabled=false";
+    }
+    for (uint32_t i = 0; is_placed && i < plan->actions_count; i++) {
+        const struct mu_action *one = &plan->actions[i];
+
+        if (one->kind == MU_ACTION_FENCE) {
+            return mu_text_make(report->arena, "waits for the %s of %s",
+                                one->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing",
+                                report->sight->snapshot->status->nodes[one->node].name);
+        }
     }
     return mu_text_make(report->arena,
                         "nothing by itself; details: muster why %s",
@@ -692,7 +708,8 @@ add_unplaced(struct report *report)
                 .what = one->name,
                 .text =
                     mu_text_make(report->arena, "%s: %s",
-                                 one->is_blocked          ? "blocked"
+                                 one->is_unknown          ? "unknown"
+                                 : one->is_blocked       ? "blocked"
                                  : one->nodes_count == 0 ? "stopped"
                                                           : "not as wanted",
                                  one->reason ? one->reason

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "show/health.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
 
@@ -14,6 +15,7 @@ struct build {
     const struct mu_sight *sight;
     struct mu_tree tree; /* Empty without a configuration. */
     struct mu_arena *arena;
+    json_t *down; /* See show/health.h. */
 };
 
 /* Parts of jobs that run and wait, and jobs of the last day that have failed or were
@@ -89,12 +91,13 @@ cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
     }
     name = options.cluster_name ? options.cluster_name : sight->cluster_name;
     return json_pack(
-        "{s:s?, s:s?, s:b, s:s?, s:s?, s:b, s:b, s:s?, s:s, s:s?, "
+        "{s:s?, s:s?, s:b, s:s?, s:s?, s:b, s:b, s:b, s:s?, s:s, s:s?, "
         "s:{s:o, s:s?, s:s?}}",
         "name", name, "waiting_for", sight->awaited, "quorate", sight->is_quorate ? 1 : 0, "coordinator",
         mu_show_node(state, sight->coordinator), "revision",
         state ? mu_show_revision_name(state, arena, true) : NULL, "maintenance",
-        options.maintenance_mode ? 1 : 0, "idle",
+        options.maintenance_mode ? 1 : 0, "fencing_enabled",
+        !sight->snapshot || options.fencing_enabled, "idle",
         sight->is_idle ? 1 : 0, "local",
         mu_show_node(state, sight->node_id), "version", PACKAGE_VERSION,
         "survives", sight->outlook ? sight->outlook->text : NULL, "changed",
@@ -258,6 +261,37 @@ nodes_build(const struct build *build)
     return nodes;
 }
 
+/* 'role' is only the last known one on an unclean node. */
+static const char *
+state_word(enum mu_role role, bool is_failed, bool is_unknown)
+{
+    return is_unknown                   ? "unknown"
+           : is_failed                  ? "failed"
+           : role == MU_ROLE_PROMOTED   ? "promoted"
+           : role == MU_ROLE_UNPROMOTED ? "unpromoted"
+           : role > MU_ROLE_STOPPED     ? "started"
+                                        : "stopped";
+}
+
+/* The state of a group or clone is the best that is known of its instances. */
+static const char *
+container_state(const struct mu_tree_item *const *row)
+{
+    enum mu_role role = MU_ROLE_STOPPED;
+    bool is_failed = false;
+    bool is_unknown = false;
+
+    for (uint32_t i = 1; i <= (*row)->rows_count; i++) {
+        if (row[i]->is_unknown) {
+            is_unknown = true;
+        } else if (row[i]->resource) {
+            role = row[i]->role > role ? row[i]->role : role;
+            is_failed = is_failed || row[i]->is_failed;
+        }
+    }
+    return state_word(role, is_failed, is_unknown && role == MU_ROLE_STOPPED);
+}
+
 static json_t *
 instance_json(const struct build *build, const struct mu_tree_item *item)
 {
@@ -275,14 +309,14 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
         target = mu_names_role(item->after->role);
     }
     return json_pack(
-        "{s:s, s:s, s:s?, s:s?, s:s, s:s, s:o, s:b, s:b, s:b, s:s?, s:o, s:s?}", "id",
+        "{s:s, s:s, s:s?, s:s?, s:s, s:s, s:o, s:b, s:b, s:b, s:s?, s:o, s:s?, s:s}", "id",
         item->name, "kind", "primitive", "agent",
         item->index == MU_CONFIG_NONE ? NULL : item->agent, "parent",
         item->parent ? item->parent->name : NULL, "role", mu_names_role(item->role),
         "target_role", target, "nodes", nodes, "managed", item->is_managed ? 1 : 0,
         "failed", item->is_failed ? 1 : 0, "blocked", item->is_blocked ? 1 : 0,
         "pending", item->next, "since", mu_show_time(since_of(build, item)), "reason",
-        item->reason);
+        item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
 }
 
 /* A group or a clone, with what its instances have in common: they follow it. */
@@ -312,13 +346,13 @@ container_json(const struct build *build, const struct mu_tree_item *const *row)
         }
     }
     return json_pack(
-        "{s:s, s:s, s:n, s:s?, s:s, s:b, s:b, s:b, s:n, s:b, s:o, s:s, s:o, s:s?}", "id",
+        "{s:s, s:s, s:n, s:s?, s:s, s:b, s:b, s:b, s:n, s:b, s:o, s:s, s:o, s:s?, s:s}", "id",
         item->name, "kind", item->kind == MU_RESOURCE_GROUP ? "group" : "clone", "agent",
         "parent", item->parent ? item->parent->name : NULL, "target_role",
         item->wanted ? item->wanted : "Started", "managed", 1, "failed", 0, "blocked", 0,
         "pending", "promotable", item->is_promotable ? 1 : 0, "nodes", nodes, "role",
         mu_names_role(item->role > MU_ROLE_STOPPED ? item->role : MU_ROLE_STOPPED),
-        "since", mu_show_time(since_ms), "reason", reason);
+        "since", mu_show_time(since_ms), "reason", reason, "state", container_state(row));
 }
 
 static json_t *
@@ -389,7 +423,7 @@ health_of(const struct build *build, bool is_degraded)
     uint32_t active = 0;
 
     if (!build->sight->is_quorate || build->sight->trouble ||
-        build->sight->phase != MU_CORE_ACTIVE) {
+        build->sight->phase != MU_CORE_ACTIVE || json_array_size(build->down) > 0) {
         return "outage";
     }
     for (uint32_t i = 0; i < build->tree.instances_count; i++) {
@@ -436,9 +470,10 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
         }
     }
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
+    build.down = mu_health_list_down(sight, &build.tree, scratch);
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
                      mu_show_time(sight->wall_ms), "health",
-                     health_of(&build, is_degraded), "cluster",
+                     health_of(&build, is_degraded), "down", build.down, "cluster",
                      cluster_build(sight, scratch), "nodes", nodes_build(&build),
                      "resources", resources_build(&build), "problems", problems,
                      "fencing", mu_show_fencing(sight, scratch), "overrides",

@@ -98,6 +98,9 @@ reason_of(const struct build *build, const struct mu_tree_item *item)
     if (after->reason) {
         return after->reason;
     }
+    if (item->nodes_count > 1 && !item->pending) {
+        return mu_text_make(build->arena, "is active on %u nodes", item->nodes_count);
+    }
     if (after->node != MU_PLAN_NONE && after->role > MU_ROLE_STOPPED && !is_there) {
         return mu_text_make(build->arena, "is wanted on %s",
                             build->snapshot->status->nodes[after->node].name);
@@ -182,6 +185,7 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
         if (places[i].node != MU_PLAN_NONE) {
             nodes[item->nodes_count++] = places[i].node;
             build->tree->running_counts[places[i].node]++;
+            item->is_unknown |= build->plan->nodes_before[places[i].node].is_unclean;
         }
     }
     return item;

@@ -38,6 +38,7 @@ struct mu_tree_item {
     const char *reason;  /* Why it is not as wanted; null when it is. */
     const struct mu_plan_placement *after; /* Where the plan leads. */
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
+    bool is_unknown; /* A primitive was last seen on an unclean node. */
     bool is_in_maintenance; /* Its own. */
     bool is_promotable, is_unique;
     int64_t copies_max; /* Clones: clone-max. */

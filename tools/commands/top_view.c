@@ -68,6 +68,13 @@ word_of(const json_t *object, const char *name)
     return text ? text : "?";
 }
 
+static const char *
+role_of(const json_t *resource)
+{
+    return mu_field_is(resource, "state", "unknown") ? "unknown"
+                                                     : word_of(resource, "role");
+}
+
 static void
 add_header(struct screen *screen)
 {
@@ -88,6 +95,9 @@ add_header(struct screen *screen)
         &text, "cluster %s  %s %s   %s", name ? name : "?",
         screen->view->is_ascii ? "*" : "●", health ? health : "unknown",
         mu_field_is_true(cluster, "quorate") ? "quorate" : "NO QUORUM");
+    if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
+        mu_text_buffer_add(&text, "   fencing is off");
+    }
     if (coordinator) {
         mu_text_buffer_add(&text, "   coordinator %s", coordinator);
     }
@@ -243,6 +253,12 @@ cell_of(const struct screen *screen, const json_t *resource, const char *node)
     {
         if (!node || strcmp(json_string_value(at), node) != 0) {
             continue;
+        }
+        if (mu_field_is(resource, "state", "unknown") ||
+            mu_field_is_true(
+                mu_field_find(json_object_get(screen->input->status, "nodes"), "name", node),
+                "unclean")) {
+            return "?";
         }
         if (mu_field_is_true(resource, "failed")) {
             return screen->view->is_ascii ? "x" : "✗";
@@ -539,7 +555,7 @@ build_resource(struct screen *screen)
                              since ? "   since " : "", since ? since : ""));
         row_add(screen, MU_TABLE_PLAIN,
                 mu_text_make(screen->arena, "  is %s, wanted %s%s%s",
-                             word_of(one, "role"), word_of(one, "target_role"),
+                             role_of(one), word_of(one, "target_role"),
                              note ? "   " : "", note ? note : ""));
     }
     row_add(screen, MU_TABLE_PLAIN, "");
@@ -590,7 +606,7 @@ build_node(struct screen *screen)
         if (*cell && kind && strcmp(kind, "primitive") == 0) {
             row_add(screen, MU_TABLE_PLAIN,
                     mu_text_make(screen->arena, "  %s %s   %s", cell,
-                                 word_of(one, "id"), word_of(one, "role")));
+                                 word_of(one, "id"), role_of(one)));
         }
     }
     row_add(screen, MU_TABLE_PLAIN, "");

@@ -43,6 +43,9 @@ add_gauge(struct mu_text_buffer *text, const char *name, const char *help,
 static const char *
 state_of(const json_t *resource)
 {
+    if (mu_field_is(resource, "state", "unknown")) {
+        return "unknown";
+    }
     if (mu_field_text(resource, "pending")) {
         return "moving";
     }
@@ -56,7 +59,8 @@ state_of(const json_t *resource)
 static void
 add_resources(const json_t *status, struct mu_text_buffer *text)
 {
-    static const char *const states[] = {"running", "stopped", "moving", "broken"};
+    static const char *const states[] = {"running", "stopped", "moving", "broken",
+                                         "unknown"};
     const json_t *resource;
     size_t i;
 

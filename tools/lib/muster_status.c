@@ -43,8 +43,10 @@ struct tally { /* Primitives below an item. */
     unsigned active;
     unsigned promoted;
     unsigned healthy;
+    unsigned unknown; /* On an unclean node; neither active nor promoted. */
     int64_t since_ms; /* Newest change; 0 unknown. */
     MU_VEC(const char *) nodes;
+    MU_VEC(const char *) promoted_nodes;
 };
 
 static void
@@ -197,6 +199,9 @@ write_header(const struct page *page)
     }
     if (mu_field_text(cluster, "survives")) {
         add_piece(page, &column, mu_field_text(cluster, "survives"));
+    }
+    if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
+        add_piece(page, &column, "fencing is off");
     }
     if (mu_field_is_true(cluster, "maintenance")) {
         add_piece(page, &column, "MAINTENANCE: nothing is managed");
@@ -355,6 +360,9 @@ node_note(const struct page *page, const json_t *node)
         mu_text_buffer_add(&note, "%s%s%s",
                            when && !page->view->is_utc ? " ago" : "",
                            device ? " by " : "", device ? device : "");
+        if (mu_field_text(one, "cause")) {
+            mu_text_buffer_add(&note, " (%s)", mu_field_text(one, "cause"));
+        }
         break;
     }
     if (reason) {
@@ -449,6 +457,7 @@ is_healthy(const json_t *resource)
 
     return !mu_field_text(resource, "reason") &&
            !mu_field_text(resource, "pending") &&
+           !mu_field_is(resource, "state", "unknown") &&
            !mu_field_is_true(resource, "failed") &&
            !mu_field_is_true(resource, "blocked") && !json_is_false(managed);
 }
@@ -458,7 +467,8 @@ count_below(const struct page *page, const struct item *item,
             struct tally *tally)
 {
     const json_t *nodes = json_object_get(item->json, "nodes");
-    const char *role = mu_field_text(item->json, "role");
+    bool is_unknown = mu_field_is(item->json, "state", "unknown");
+    bool is_promoted = !is_unknown && mu_field_is(item->json, "role", "Promoted");
     const json_t *node;
     int64_t since_ms;
     size_t i;
@@ -471,8 +481,9 @@ count_below(const struct page *page, const struct item *item,
         return;
     }
     tally->count++;
-    tally->active += json_array_size(nodes) > 0 ? 1 : 0;
-    tally->promoted += role && strcmp(role, "Promoted") == 0 ? 1 : 0;
+    tally->active += json_array_size(nodes) > 0 && !is_unknown ? 1 : 0;
+    tally->promoted += is_promoted ? 1 : 0;
+    tally->unknown += is_unknown ? 1 : 0;
     tally->healthy += is_healthy(item->json) ? 1 : 0;
     since_ms = time_of(item->json, "since");
     if (since_ms > tally->since_ms) {
@@ -488,6 +499,9 @@ count_below(const struct page *page, const struct item *item,
         }
         if (!is_known) {
             *mu_vec_add(page->text->arena, &tally->nodes) = name;
+        }
+        if (name && is_promoted) {
+            *mu_vec_add(page->text->arena, &tally->promoted_nodes) = name;
         }
     }
 }
@@ -557,18 +571,59 @@ note_of(const struct page *page, const json_t *resource)
     return note.data;
 }
 
+static bool
+is_promoted_on(const struct tally *tally, const char *node)
+{
+    for (size_t i = 0; i < tally->promoted_nodes.count; i++) {
+        if (strcmp(tally->promoted_nodes.items[i], node) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "n2 (promoted) n1 n3": promoted nodes come first, so they are not cut off. */
+static const char *
+nodes_text(const struct page *page, const struct tally *tally)
+{
+    struct mu_text_buffer text;
+    size_t count = 0;
+
+    mu_text_buffer_init(&text, page->text->arena);
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < tally->nodes.count; i++) {
+            const char *node = tally->nodes.items[i];
+
+            if (is_promoted_on(tally, node) != (pass == 0)) {
+                continue;
+            }
+            if (count == NODES_SHOWN_MAX && !page->view->is_full) {
+                mu_text_buffer_add(&text, " +%zu", tally->nodes.count - count);
+                return text.data;
+            }
+            mu_text_buffer_add(&text, "%s%s%s", count++ ? " " : "", node,
+                               pass == 0 && tally->nodes.count > 1 ? " (promoted)" : "");
+        }
+    }
+    return text.data ? text.data : "-";
+}
+
 static void
 fill_state(const struct page *page, struct mu_table_row *row,
            const struct item *item, const struct tally *tally)
 {
     const char *pending = mu_field_text(item->json, "pending");
     struct mu_arena *arena = page->text->arena;
-    struct mu_text_buffer nodes;
     const char *mark = symbol(page, "○", "-");
     const char *word = "stopped";
     enum mu_table_color color = MU_TABLE_YELLOW;
 
-    if (mu_field_is_true(item->json, "failed")) {
+    if (tally->unknown > 0 && tally->active == 0) {
+        mark = "?";
+        word = "unknown";
+        color = MU_TABLE_RED;
+        pending = NULL;
+    } else if (mu_field_is_true(item->json, "failed")) {
         mark = symbol(page, "✗", "x");
         word = "failed";
         color = MU_TABLE_RED;
@@ -589,15 +644,7 @@ fill_state(const struct page *page, struct mu_table_row *row,
     }
     row->cells[COLUMN_STATE].text = mu_text_make(arena, "%s %s", mark, word);
     row->cells[COLUMN_STATE].color = color;
-    mu_text_buffer_init(&nodes, arena);
-    for (size_t i = 0; i < tally->nodes.count; i++) {
-        if (i == NODES_SHOWN_MAX && !page->view->is_full) {
-            mu_text_buffer_add(&nodes, " +%zu", tally->nodes.count - i);
-            break;
-        }
-        mu_text_buffer_add(&nodes, "%s%s", i ? " " : "", tally->nodes.items[i]);
-    }
-    row->cells[COLUMN_NODE].text = nodes.data ? nodes.data : "-";
+    row->cells[COLUMN_NODE].text = nodes_text(page, tally);
     row->cells[COLUMN_SINCE].text = age_of(page, tally->since_ms);
     if (item->children.count == 0 || tally->active < tally->count) {
         row->cells[COLUMN_NOTE].text = note_of(page, item->json);

@@ -26,6 +26,9 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
                        json_array_size(json_object_get(status, "nodes")),
                        mu_field_is_true(cluster, "quorate") ? "quorate"
                                                             : "NO quorum");
+    if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
+        mu_text_buffer_add(text, ", fencing is off");
+    }
     if (first) {
         mu_text_buffer_add(
             text, ", %zu problem%s: %s: %s", json_array_size(problems),

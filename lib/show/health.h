@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SHOW_HEALTH_H
+#define MU_SHOW_HEALTH_H
+
+/* Health: which wanted services are down with no recovery under way?
+ *
+ * A service is up if an instance that has not failed has the wanted role (see
+ * foresee/wanted.h) on a node that is not unclean. */
+
+#include "show/sight.h"
+#include "show/tree.h"
+
+/* Returns the ids of these primitives as a new array. */
+json_t *mu_health_list_down(const struct mu_sight *sight,
+                            const struct mu_tree *tree, struct mu_arena *arena);
+
+#endif /* MU_SHOW_HEALTH_H */
