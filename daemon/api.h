@@ -89,9 +89,11 @@ struct mu_api_host {
      * be left out. */
     const struct mu_outlook_answer *(*outlook)(void *context);
 
-    /* Which nodes could be fenced, by what their devices answered last; see
-     * daemon/fence_answers.h. A new reference. May be left out. */
-    struct json_t *(*fencing)(void *context);
+    /* Brings that answer up to date if that is cheap. May be left out. */
+    void (*outlook_refresh)(void *context);
+
+    /* Votes, results of fence checks and state disks. May be left out. */
+    struct mu_readings (*readings)(void *context);
 
     /* Whether this node hears nothing of its cluster. */
     bool (*is_deaf)(void *context);

@@ -54,6 +54,7 @@ answer_version(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_status(struct mu_api *api, const struct mu_api_call *call)
 {
+    mu_api_sight_refresh(api);
     mu_api_respond_text(api, call->client, mu_api_cache_status);
 }
 

@@ -17,6 +17,12 @@ enum { SECONDS_LENGTH = 10 }; /* Digits of the seconds since 1970. */
 static const char status_head[] = "{\"result\":{\"now\":\"";
 static const char cib_head[] = "execution-date=\\\"";
 
+static bool
+has_verdict(const struct mu_sight *sight)
+{
+    return sight->outlook && sight->outlook->is_current;
+}
+
 /* A daemon in trouble tells of it in words that may change at any time. */
 static bool
 is_good(const struct mu_api *api, const struct mu_api_cache *cache)
@@ -25,6 +31,8 @@ is_good(const struct mu_api *api, const struct mu_api_cache *cache)
 
     return cache->text && !sight->trouble && api->has_plan &&
            cache->is_deaf == sight->is_deaf &&
+           cache->has_verdict == has_verdict(sight) &&
+           cache->readings_version == sight->readings.version &&
            cache->plans_count == api->plans_count &&
            cache->phase == sight->phase &&
            cache->coordinator == sight->coordinator &&
@@ -51,6 +59,8 @@ fill(struct mu_api *api, struct mu_api_cache *cache, char *text, const char *hea
     cache->coordinator = api->sight.coordinator;
     cache->is_idle = api->sight.is_idle;
     cache->is_deaf = api->sight.is_deaf;
+    cache->has_verdict = has_verdict(&api->sight);
+    cache->readings_version = api->sight.readings.version;
     return cache->text;
 }
 
@@ -66,17 +76,11 @@ mu_api_cache_status(struct mu_api *api, size_t *ret_size)
         mu_time_format(sight->wall_ms, now);
         memcpy(cache->text + cache->time_at, now, strlen(now));
     } else {
-        json_t *fencing = api->host.fencing
-                              ? api->host.fencing(api->host.context)
-                              : NULL;
         json_t *result;
         json_t *answer;
 
         mu_api_override_look(api);
-        api->sight.fence_answers = fencing;
         result = mu_show_status(sight, &api->scratch);
-        api->sight.fence_answers = NULL;
-        json_decref(fencing);
         answer = result ? json_pack("{s:o}", "result", result) : NULL;
         if (!fill(api, cache, answer ? json_dumps(answer, JSON_COMPACT) : NULL,
                   status_head)) {

@@ -53,6 +53,8 @@ struct mu_api_cache {
     uint32_t coordinator;
     bool is_idle;
     bool is_deaf;
+    bool has_verdict;
+    uint64_t readings_version;
 };
 
 struct mu_api_access;
@@ -128,6 +130,9 @@ const struct mu_sight *mu_api_sight_look(struct mu_api *api);
 
 /* What the core knows now; the plan in it may be an older one. */
 const struct mu_sight *mu_api_sight_facts(struct mu_api *api);
+
+/* Brings the verdict up to date for the next look, if the cluster is idle. */
+void mu_api_sight_refresh(struct mu_api *api);
 
 /* The same without a plan, which is dropped: the next look makes one. */
 const struct mu_sight *mu_api_sight_glance(struct mu_api *api);

@@ -27,7 +27,20 @@ mu_api_sight_facts(struct mu_api *api)
     sight->cluster_name =
         host->cluster_name ? host->cluster_name(host->context) : NULL;
     sight->outlook = host->outlook ? host->outlook(host->context) : NULL;
+    sight->readings =
+        host->readings ? host->readings(host->context) : (struct mu_readings){0};
     return sight;
+}
+
+void
+mu_api_sight_refresh(struct mu_api *api)
+{
+    const struct mu_core *core = api->host.core(api->host.context);
+
+    /* A recovery has better use for the time. */
+    if (api->host.outlook_refresh && core && mu_core_is_idle(core)) {
+        api->host.outlook_refresh(api->host.context);
+    }
 }
 
 const struct mu_sight *

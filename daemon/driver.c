@@ -29,6 +29,7 @@
 #include "daemon/nodelist.h"
 #include "daemon/notify.h"
 #include "daemon/outlook.h"
+#include "daemon/readings.h"
 #include "daemon/request_queue.h"
 #include "daemon/ring.h"
 #include "daemon/ring_facts.h"
@@ -37,6 +38,7 @@
 #include "daemon/survey.h"
 #include "daemon/watchdog.h"
 #include "daemon/zone.h"
+#include "show/hazard.h"
 
 enum {
     CHANGED_DELAY_MS = 4,  /* Many steps make one event for subscribers. */
@@ -75,6 +77,7 @@ struct mu_driver {
     struct mu_request_queue requests;
     struct mu_fence_checks *fence_checks;
     struct mu_fence_watch *fence_watch;
+    struct mu_readings_keeper *readings;
     uint64_t next_request;       /* Number of the next request of a client. */
     struct mu_instant now;       /* Of the newest event. */
     struct mu_zone zone;         /* Of this machine, */
@@ -276,6 +279,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_FACTS:
         mu_fence_watch_hear(driver->fence_watch, effect->survey.node,
                             effect->survey.facts);
+        mu_readings_hear(driver->readings, effect->survey.node, effect->survey.facts);
         if (effect->survey.is_for_us) {
             mu_api_facts(driver->api, &effect->survey);
         }
@@ -283,6 +287,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_CHANGED:
         mu_outlook_changed(driver->outlook);
         mu_fence_watch_changed(driver->fence_watch);
+        mu_readings_update(driver->readings);
         mu_alerts_look(driver->alerts, driver->core, &driver->zone);
         arm_once(&driver->changed, CHANGED_DELAY_MS);
         break;
@@ -357,7 +362,9 @@ static void
 on_stored(void *user, const struct mu_event_stored *stored)
 {
     struct mu_event event = {.type = MU_EVENT_STORED, .stored = *stored};
+    const struct mu_driver *driver = user;
 
+    mu_readings_stored(driver->readings, stored->error);
     driver_step(user, &event);
 }
 
@@ -569,12 +576,20 @@ api_outlook(void *context)
     return mu_outlook_get(driver->outlook);
 }
 
-static json_t *
-api_fencing(void *context)
+static void
+api_outlook_refresh(void *context)
 {
     const struct mu_driver *driver = context;
 
-    return mu_fence_watch_judge(driver->fence_watch);
+    mu_outlook_refresh(driver->outlook);
+}
+
+static struct mu_readings
+api_readings(void *context)
+{
+    const struct mu_driver *driver = context;
+
+    return mu_readings_get(driver->readings);
 }
 
 static bool
@@ -609,12 +624,19 @@ api_alert_test(void *context, const char *id, uint64_t test)
     return mu_alerts_test(driver->alerts, driver->core, &driver->zone, id, test);
 }
 
+/* Without Corosync's votes there is no verdict. */
 static const struct mu_snapshot *
-look(void *user, struct mu_arena *arena)
+look(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
 {
     const struct mu_driver *driver = user;
+    const struct mu_sight sight = {.state = mu_core_get_state(driver->core),
+                                   .readings = mu_readings_get(driver->readings)};
+    json_t *hazards = mu_hazard_build(&sight, arena);
 
-    return mu_core_make_snapshot(driver->core, arena, mu_clock_wall_ms());
+    *facts = mu_hazard_read(hazards, arena);
+    json_decref(hazards);
+    return facts->votes ? mu_core_make_snapshot(driver->core, arena, mu_clock_wall_ms())
+                        : NULL;
 }
 
 static void
@@ -658,6 +680,37 @@ fencing_ask(void *user)
 }
 
 static void
+readings_announce(void *user, const char *facts)
+{
+    facts_send(user, &(struct mu_effect_survey){.node = own_name(user)}, facts);
+}
+
+static void
+on_readings_changed(void *user)
+{
+    struct mu_driver *driver = user;
+
+    mu_outlook_changed(driver->outlook);
+    arm_once(&driver->changed, CHANGED_DELAY_MS);
+}
+
+static int
+open_readings(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    driver->readings = mu_readings_new(&(struct mu_readings_config){
+        driver->config.loop, driver->core, driver->fence_watch,
+        driver->config.settings->state_folder, readings_announce, on_readings_changed,
+        driver});
+    if (!driver->readings) {
+        int error = -errno;
+
+        mu_errbuf_set(err, "cannot start polling Corosync's votes: %s", strerror(-error));
+        return error;
+    }
+    return 0;
+}
+
+static void
 on_kept(void *user, const char *line, size_t size)
 {
     mu_api_recall(user, line, size);
@@ -679,7 +732,8 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .trouble = api_trouble,
         .is_joining = api_is_joining,
         .outlook = api_outlook,
-        .fencing = api_fencing,
+        .outlook_refresh = api_outlook_refresh,
+        .readings = api_readings,
         .is_deaf = api_is_deaf,
         .ring_facts = api_ring_facts,
         .keep = api_keep,
@@ -1051,6 +1105,9 @@ mu_driver_new(const struct mu_driver_config *config,
         error = open_clients(driver, err);
     }
     if (!error) {
+        error = open_readings(driver, err);
+    }
+    if (!error) {
         error = open_jobs(driver, err);
     }
     if (!error) {
@@ -1116,6 +1173,7 @@ mu_driver_free(struct mu_driver *driver)
     }
     mu_fence_checks_free(driver->fence_checks);
     mu_ring_facts_free(driver->ring_facts);
+    mu_readings_free(driver->readings);
     mu_fence_watch_free(driver->fence_watch);
     if (driver->store) {
         mu_store_close(driver->store);

@@ -27,7 +27,8 @@ struct mu_fence_watch {
     json_t *answers;          /* Of each node, by its name. */
 };
 
-/* Adds which devices would end this life of a node, and who would ask them. */
+/* Adds which devices would fence a node, and which nodes would run them. A new
+ * daemon has no earlier answers, so its incarnation counts too. */
 static void
 ways_add(struct mu_text_buffer *text, const struct mu_state *state,
          const struct mu_state_node *node, struct mu_arena *arena)
@@ -35,7 +36,7 @@ ways_add(struct mu_text_buffer *text, const struct mu_state *state,
     const struct mu_fence_way *ways;
     uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
 
-    mu_text_buffer_add(text, "%s %s:", node->name, node->boot_id);
+    mu_text_buffer_add(text, "%s %" PRIu64 ":", node->name, node->incarnation);
     for (uint32_t i = 0; i < count; i++) {
         mu_text_buffer_add(text, "%" PRIu32 " %" PRIu32 " %" PRIu32 " %s,",
                            ways[i].device, ways[i].level, ways[i].executor_id,

@@ -19,7 +19,7 @@
 #include "base/text.h"
 #include "daemon/clock.h"
 #include "daemon/log.h"
-#include "foresee/audit.h"
+#include "foresee/verdict.h"
 
 enum {
     CHILD_SECONDS_MAX = 120,
@@ -27,6 +27,7 @@ enum {
     ANSWER_FD = 3,    /* In the child. */
     REAP_MS = 100,    /* It has answered: is it gone? */
     LOWEST_PRIORITY = 19,
+    REFRESH_COST_MAX = 5000, /* Nodes cubed times resources. */
 };
 #define ARENA_SIZE_MAX ((size_t)1 << 32)
 
@@ -37,8 +38,6 @@ struct mu_outlook {
     struct mu_instant rest_to; /* No child before that. */
     pid_t pid;                 /* 0: none. */
     int fd;                    /* Where it answers; -1: it has. */
-    char line[2 * MU_OUTLOOK_TEXT_SIZE]; /* Its answer so far. */
-    size_t line_length;
     bool has_changed;          /* Since the child was started. */
     bool has_answer;
     struct mu_outlook_answer answer;
@@ -57,34 +56,33 @@ child_is_gone(struct mu_outlook *outlook)
 }
 
 static void
-child_answer(const struct mu_audit *audit)
+answer_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+            const struct mu_audit_facts *facts, struct mu_outlook_answer *answer)
 {
-    enum mu_audit_level *levels =
-        calloc((size_t)audit->events_count + 1, sizeof(*levels));
-    struct mu_outlook_answer answer = {.nodes = audit->members};
-    struct mu_arena arena;
+    const struct mu_audit *audit = mu_audit_make_with(arena, snapshot, facts);
+    bool *known = mu_arena_new(arena, bool, (size_t)audit->events_count + 1);
+    struct mu_verdict_summary summary;
+    struct mu_arena scratch;
 
-    if (!levels) {
-        return;
-    }
-    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    mu_arena_init(&scratch, ARENA_SIZE_MAX);
     for (uint32_t i = 0; i < audit->events_count; i++) {
         struct mu_audit_event event = audit->events[i];
 
-        if (event.kind != MU_AUDIT_NODE && event.kind != MU_AUDIT_PAIR) {
-            continue;
-        }
-        mu_arena_reset(&arena);
-        levels[i] = mu_audit_run(&arena, audit, event)->level;
-        if (levels[i] == MU_AUDIT_LOST) {
-            answer.lost_nodes += event.kind == MU_AUDIT_NODE;
-            answer.lost_pairs += event.kind == MU_AUDIT_PAIR;
+        if (event.kind == MU_AUDIT_NODE || event.kind == MU_AUDIT_PAIR) {
+            mu_arena_reset(&scratch);
+            known[i] = !mu_audit_run(&scratch, audit, event)->cause;
         }
     }
-    (void)dprintf(ANSWER_FD, "%u %u %u %s\n", answer.nodes, answer.lost_nodes,
-                  answer.lost_pairs, mu_audit_figure(&arena, audit, levels));
-    mu_arena_done(&arena);
-    free(levels);
+    mu_arena_done(&scratch);
+    summary = mu_verdict_summarize(arena, audit, known);
+    *answer = (struct mu_outlook_answer){.tolerates = summary.verdict->tolerates,
+                                         .nodes = audit->members,
+                                         .lost_nodes = summary.lost_nodes,
+                                         .lost_pairs = summary.lost_pairs,
+                                         .is_current = true};
+    (void)mu_text_format(answer->text, sizeof(answer->text), "%s",
+                         summary.verdict->text);
+    (void)mu_text_format(answer->figure, sizeof(answer->figure), "%s", summary.figure);
 }
 
 /* The child of a daemon that others watch: it must not hold its sockets open,
@@ -94,6 +92,8 @@ child_run(const struct mu_outlook *outlook)
 {
     const struct sched_param none = {.sched_priority = 0};
     const struct mu_snapshot *snapshot;
+    struct mu_audit_facts facts = {0};
+    struct mu_outlook_answer answer;
     struct mu_arena arena;
 
     (void)syscall(SYS_close_range, ANSWER_FD + 1U, ~0U, 0U);
@@ -103,9 +103,10 @@ child_run(const struct mu_outlook *outlook)
     (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
     (void)sched_setscheduler(0, SCHED_IDLE, &none);
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    snapshot = outlook->config.snapshot(outlook->config.user, &arena);
+    snapshot = outlook->config.snapshot(outlook->config.user, &arena, &facts);
     if (snapshot) {
-        child_answer(mu_audit_make(&arena, snapshot));
+        answer_make(&arena, snapshot, &facts, &answer);
+        (void)!write(ANSWER_FD, &answer, sizeof(answer)); /* Below PIPE_BUF: atomic. */
     }
 }
 
@@ -119,49 +120,29 @@ pipe_close(struct mu_outlook *outlook)
     }
 }
 
-static bool
-answer_read(const char *line, struct mu_outlook_answer *answer)
-{
-    size_t length = strcspn(line, "\n");
-    int begin = 0;
-
-    *answer = (struct mu_outlook_answer){.wall_ms = mu_clock_wall_ms()};
-    if (line[length] != '\n' ||
-        sscanf(line, "%u %u %u %n", &answer->nodes, &answer->lost_nodes,
-               &answer->lost_pairs, &begin) != 3 ||
-        begin == 0) {
-        return false;
-    }
-    (void)mu_text_format(answer->text, sizeof(answer->text), "%.*s",
-                         (int)length - begin, line + begin);
-    return true;
-}
-
 static void
 on_answer(void *user, int fd, int events)
 {
     struct mu_outlook *outlook = user;
     struct mu_outlook_answer answer;
-    size_t room = sizeof(outlook->line) - 1 - outlook->line_length;
-    ssize_t size = read(fd, outlook->line + outlook->line_length, room);
+    ssize_t size = read(fd, &answer, sizeof(answer));
     struct mu_instant now = mu_clock_now();
 
     (void)events;
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (size > 0) {
-        outlook->line_length += (size_t)size;
-        return; /* The end of the pipe is the end of the child. */
-    }
-    outlook->line[outlook->line_length] = '\0';
     pipe_close(outlook);
     outlook->rest_to = mu_instant_after(
         now, (now.ms - outlook->began.ms) * (int64_t)REST_FACTOR);
     mu_loop_timer_arm(&outlook->timer, mu_instant_after(now, REAP_MS));
-    if (answer_read(outlook->line, &answer)) {
+    /* An outdated answer must not replace one of mu_outlook_refresh(). */
+    if (size == sizeof(answer) && !outlook->answer.is_current) {
         outlook->answer = answer;
+        outlook->answer.is_current = !outlook->has_changed;
         outlook->has_answer = true;
+    }
+    if (size == sizeof(answer)) {
         outlook->config.told(outlook->config.user);
     }
 }
@@ -224,7 +205,10 @@ on_timer(void *user)
         return;
     }
     outlook->has_changed = false;
-    outlook->line_length = 0;
+    if (outlook->answer.is_current) {
+        outlook->config.told(outlook->config.user);
+        return;
+    }
     outlook->began = mu_clock_now();
     error = child_start(outlook);
     if (error) {
@@ -267,11 +251,36 @@ void
 mu_outlook_changed(struct mu_outlook *outlook)
 {
     outlook->has_changed = true;
+    outlook->answer.is_current = false;
     if (outlook->pid == 0) {
         mu_loop_timer_arm(
             &outlook->timer,
             mu_instant_after(mu_clock_now(), outlook->config.quiet_ms));
     }
+}
+
+void
+mu_outlook_refresh(struct mu_outlook *outlook)
+{
+    const struct mu_snapshot *snapshot;
+    struct mu_audit_facts facts = {0};
+    struct mu_arena arena;
+
+    if (outlook->answer.is_current) {
+        return;
+    }
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    snapshot = outlook->config.snapshot(outlook->config.user, &arena, &facts);
+    if (snapshot) {
+        uint64_t nodes = snapshot->status->nodes_count;
+
+        if (nodes * nodes * nodes * (snapshot->config->resources_count + 1) <=
+            REFRESH_COST_MAX) {
+            answer_make(&arena, snapshot, &facts, &outlook->answer);
+            outlook->has_answer = true;
+        }
+    }
+    mu_arena_done(&arena);
 }
 
 const struct mu_outlook_answer *

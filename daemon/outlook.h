@@ -7,7 +7,7 @@
  * Has the question answered beside the daemon: by a child process that nothing
  * waits for, at the lowest priority, when nothing has changed for a moment, and
  * never for more than a small share of the time. The newest answer is kept.
- * What the answer means is foresee/audit.h's.
+ * What the answer means is foresee/verdict.h's.
  *
  * Invariant: at most one child at a time; it has no descriptor of the daemon
  * but the pipe for its answer. */
@@ -18,7 +18,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "daemon/loop.h"
-#include "model/snapshot.h"
+#include "foresee/audit.h"
 #include "show/sight.h"
 
 enum { MU_OUTLOOK_QUIET_MS = 3000 }; /* What suits a daemon. */
@@ -28,8 +28,9 @@ struct mu_outlook_config {
     int64_t quiet_ms; /* So long nothing must have changed. */
 
     /* Returns the cluster as it is now, on 'arena', or null when there is
-     * nothing to ask about. Called in the child. */
-    const struct mu_snapshot *(*snapshot)(void *user, struct mu_arena *arena);
+     * nothing to ask about. Fills in 'facts'. Usually called in the child. */
+    const struct mu_snapshot *(*snapshot)(void *user, struct mu_arena *arena,
+                                          struct mu_audit_facts *facts);
 
     /* There is a new answer. */
     void (*told)(void *user);
@@ -46,6 +47,10 @@ void mu_outlook_free(struct mu_outlook *outlook);
 
 /* Something has changed that may matter. */
 void mu_outlook_changed(struct mu_outlook *outlook);
+
+/* Brings the answer up to date at once if the cluster is small enough for the
+ * daemon to spend the time. */
+void mu_outlook_refresh(struct mu_outlook *outlook);
 
 /* Returns the newest answer, or null while there is none. */
 const struct mu_outlook_answer *

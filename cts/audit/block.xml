@@ -30,7 +30,7 @@
   </status>
 </cib>
 <!-- what is said:
-survives any 1 node, no two
+tolerates 1 node failure
 
 Services are lost when
   web breaks where it runs: 1 lost

@@ -33,7 +33,7 @@
   </status>
 </cib>
 <!-- what is said:
-survives the loss of no node
+cannot tolerate a node failure: c is not recovered if n1 fails
 
 Services are lost when
   node n1 is lost: 1 lost, 2 moved

@@ -35,7 +35,7 @@
   </status>
 </cib>
 <!-- what is said:
-does not survive the loss of n1
+cannot tolerate a node failure: n1 cannot be fenced (no other node may run its fence device)
 
 Services are lost when
   node n1 is lost: 1 lost

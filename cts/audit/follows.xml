@@ -35,7 +35,7 @@
   </status>
 </cib>
 <!-- what is said:
-does not survive the loss of n3
+cannot tolerate a node failure: app is not recovered if n3 fails
 
 Services are lost when
   node n3 is lost: 2 lost

@@ -36,7 +36,7 @@
   </status>
 </cib>
 <!-- what is said:
-survives any 1 node, no two
+tolerates 1 node failure
 
 Services are lost when
   nodes n1 and n2 are lost: 2 lost

@@ -34,7 +34,7 @@
   </status>
 </cib>
 <!-- what is said:
-does not survive the loss of n2
+cannot tolerate a node failure: web is not recovered if n2 fails
 
 Services are lost when
   node n2 is lost: 1 lost

@@ -40,7 +40,7 @@
   </status>
 </cib>
 <!-- what is said:
-survives any 1 node; not n1+n2
+tolerates 1 node failure
 
 Services are lost when
   nodes n1 and n2 are lost: 1 lost

@@ -27,7 +27,7 @@
   </status>
 </cib>
 <!-- what is said:
-survives any 1 node
+tolerates 1 node failure
 
 Something is less when
   fence device power does not work

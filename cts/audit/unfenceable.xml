@@ -33,7 +33,7 @@
   </status>
 </cib>
 <!-- what is said:
-does not survive the loss of n3
+cannot tolerate a node failure: n3 cannot be fenced (no fence device is configured for it)
 
 Services are lost when
   node n3 is lost: 1 lost

@@ -325,6 +325,20 @@ START_TEST(a_cluster_that_survives_less_is_told)
 }
 END_TEST
 
+START_TEST(a_hazard_is_reported_once_while_it_lasts)
+{
+    const struct mu_alert_hazard disk = {"state disk n2", "n2 cannot write its state"};
+    const struct mu_alert_stand bad = {.hazards = &disk, .hazards_count = 1};
+
+    (void)look();
+    ck_assert_uint_eq(stand(&bad), 2);
+    ck_assert_str_eq(told(0, "CRM_alert_desc"), disk.text);
+    ck_assert_uint_eq(stand(&bad), 0);
+    ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
+    ck_assert_uint_eq(stand(&bad), 2);
+}
+END_TEST
+
 START_TEST(times_look_as_date_writes_them)
 {
     static const struct {
@@ -366,6 +380,7 @@ main(void)
     tcase_add_test(tcase, a_service_without_a_way_back_is_told);
     tcase_add_test(tcase, a_service_of_which_nobody_is_promoted_for_a_minute_is_told);
     tcase_add_test(tcase, a_cluster_that_survives_less_is_told);
+    tcase_add_test(tcase, a_hazard_is_reported_once_while_it_lasts);
     tcase_add_test(tcase, times_look_as_date_writes_them);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

@@ -21,7 +21,7 @@ static bool has_nothing;
 static unsigned asked_here; /* Counts in this process only. */
 
 static const struct mu_snapshot *
-cluster(void *user, struct mu_arena *arena)
+cluster(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
 {
     const char *xml = mu_text_make(
         arena,
@@ -42,6 +42,7 @@ cluster(void *user, struct mu_arena *arena)
     struct mu_errbuf err = {0};
 
     (void)user;
+    (void)facts;
     asked_here++;
     if (has_nothing ||
         mu_cib_status_read_cib(
@@ -114,7 +115,7 @@ START_TEST(a_change_is_answered_by_a_child)
     wait_for_answer(DEADLINE_MS);
     answer = mu_outlook_get(outlook);
     ck_assert_ptr_nonnull(answer);
-    ck_assert_str_eq(answer->text, "survives any 1 node, no two");
+    ck_assert_str_eq(answer->figure, "survives any 1 node, no two");
     ck_assert_uint_eq(answer->nodes, 3);
     ck_assert_uint_eq(answer->lost_nodes, 0);
     ck_assert_uint_eq(answer->lost_pairs, 3);
@@ -133,7 +134,7 @@ START_TEST(the_next_change_has_a_new_answer)
                   "node='n2' score='-INFINITY'/>";
     mu_outlook_changed(outlook);
     wait_for_answer(DEADLINE_MS);
-    ck_assert_str_eq(mu_outlook_get(outlook)->text,
+    ck_assert_str_eq(mu_outlook_get(outlook)->figure,
                      "does not survive the loss of n3");
     ck_assert_uint_eq(mu_outlook_get(outlook)->lost_nodes, 1);
 }
@@ -157,6 +158,22 @@ START_TEST(a_change_on_the_way_is_looked_at_afterwards)
     }
     ck_assert_ptr_nonnull(mu_outlook_get(outlook));
     ck_assert_uint_eq(mu_outlook_get(outlook)->lost_nodes, 1);
+}
+END_TEST
+
+START_TEST(a_change_outdates_the_answer_until_it_is_refreshed)
+{
+    mu_outlook_refresh(outlook);
+    ck_assert(mu_outlook_get(outlook)->is_current);
+    ck_assert_uint_eq(mu_outlook_get(outlook)->tolerates, 1);
+    constraints = "<rsc_location id='a' rsc='web' node='n1' "
+                  "score='-INFINITY'/><rsc_location id='b' rsc='web' "
+                  "node='n2' score='-INFINITY'/>";
+    mu_outlook_changed(outlook);
+    ck_assert(!mu_outlook_get(outlook)->is_current);
+    mu_outlook_refresh(outlook);
+    ck_assert(mu_outlook_get(outlook)->is_current);
+    ck_assert_uint_eq(mu_outlook_get(outlook)->tolerates, 0);
 }
 END_TEST
 
@@ -185,6 +202,7 @@ main(void)
     tcase_add_test(all, a_change_is_answered_by_a_child);
     tcase_add_test(all, the_next_change_has_a_new_answer);
     tcase_add_test(all, a_change_on_the_way_is_looked_at_afterwards);
+    tcase_add_test(all, a_change_outdates_the_answer_until_it_is_refreshed);
     tcase_add_test(all, no_configuration_gives_no_answer);
     suite_add_tcase(suite, all);
     runner = srunner_create(suite);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "daemon/api_private.h"
 #include "doc/doc.h"
+#include "show/hazard.h"
 #include "show/show.h"
 
 static struct mu_arena arena;
@@ -237,9 +238,9 @@ START_TEST(what_devices_answered_is_told_before_it_matters)
         members[i].node_id = i + 1;
     }
     state.members = members;
-    sight.fence_answers = answers;
+    sight.readings.fencing = answers;
     answer = mu_show_status(&sight, &arena);
-    sight.fence_answers = NULL;
+    sight.readings.fencing = NULL;
     json_decref(answers);
     problem = find(json_object_get(answer, "problems"), "what", "fencing");
     ck_assert_str_eq(text_of(problem, "node"), "node2");
@@ -283,6 +284,7 @@ START_TEST(what_is_not_survived_is_a_notice)
 {
     static const struct mu_outlook_answer outlook = {
         .text = "does not survive the loss of node2",
+        .is_current = true,
         .nodes = 3,
         .lost_nodes = 1};
     const json_t *problems;
@@ -291,7 +293,7 @@ START_TEST(what_is_not_survived_is_a_notice)
     place("web", NULL, 0, 0, NULL);
     sight.outlook = &outlook;
     answer = mu_show_status(&sight, &arena);
-    ck_assert_str_eq(text_of(json_object_get(answer, "cluster"), "survives"),
+    ck_assert_str_eq(text_of(json_object_get(answer, "cluster"), "verdict"),
                      outlook.text);
     problems = json_object_get(answer, "problems");
     ck_assert_uint_eq(json_array_size(problems), 1);
@@ -301,6 +303,60 @@ START_TEST(what_is_not_survived_is_a_notice)
                      "resilience");
     ck_assert_str_eq(text_of(answer, "health"), "healthy");
     json_decref(answer);
+}
+END_TEST
+
+START_TEST(an_outdated_verdict_is_not_shown)
+{
+    struct mu_outlook_answer outlook = {.text = "tolerates 1 node failure",
+                                        .tolerates = 1};
+
+    sight.outlook = &outlook;
+    for (int round = 0; round < 3; round++) {
+        json_t *answer;
+        const json_t *cluster;
+
+        outlook.is_current = round == 0;
+        plan_nodes[2].is_unclean = round == 2;
+        answer = mu_show_status(&sight, &arena);
+        cluster = json_object_get(answer, "cluster");
+        ck_assert(json_is_null(json_object_get(cluster, "tolerates")) == (round == 1));
+        ck_assert_int_eq(json_integer_value(json_object_get(cluster, "tolerates")),
+                         round == 0);
+        ck_assert(json_is_string(json_object_get(cluster, "survives")));
+        json_decref(answer);
+    }
+}
+END_TEST
+
+START_TEST(votes_and_disks_reach_the_problems_and_an_audit)
+{
+    json_t *votes = json_loads(
+        "{\"expected\": 4, \"tie_breaker\": \"3 1\", \"device\": {\"host\": \"q\","
+        "\"algorithm\": \"lms\", \"votes\": 1}, \"nodes\": [{\"name\": \"node1\","
+        "\"id\": 1, \"votes\": 2, \"member\": true}]}",
+        0, NULL);
+    json_t *disks = json_pack("{s:s}", "node2", "full");
+    struct mu_audit_facts facts;
+    const json_t *problems;
+    json_t *answer;
+
+    sight.readings = (struct mu_readings){.votes = votes, .disks = disks};
+    answer = mu_show_status(&sight, &arena);
+    problems = json_object_get(answer, "problems");
+    ck_assert_str_eq(text_of(find(problems, "what", "quorum device"), "text"),
+                     "the quorum device q gives no vote to node1");
+    ck_assert_str_eq(text_of(find(problems, "what", "state disk"), "node"), "node2");
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).hazards_count, 2);
+    facts = mu_hazard_read(json_object_get(answer, "cluster"), &arena);
+    ck_assert_uint_eq(facts.votes->nodes[0].votes, 2);
+    ck_assert_int_eq(facts.votes->device.algorithm, MU_VOTES_LMS);
+    ck_assert_uint_eq(facts.votes->tie_ids_count, 2);
+    ck_assert_uint_eq(facts.votes->tie_ids[0], 3);
+    ck_assert_str_eq(facts.faults[0].disk, "full");
+    json_decref(answer);
+    json_decref(disks);
+    json_decref(votes);
 }
 END_TEST
 
@@ -562,7 +618,7 @@ START_TEST(a_resource_on_an_unclean_node_is_unknown_and_then_down)
 {
     struct mu_action action = {.kind = MU_ACTION_FENCE, .node = 2};
     struct mu_state_fence fence = {
-        .target_id = 3, .action = "reboot", .device = "", .reason = ""};
+        .target_id = 3, .action = "reboot", .device = "", .reason = "", .cause = ""};
 
     plan_nodes[2] = (struct mu_plan_node){.is_unclean = true};
     plan.actions = &action;
@@ -720,6 +776,8 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
+    tcase_add_test(tcase, an_outdated_verdict_is_not_shown);
+    tcase_add_test(tcase, votes_and_disks_reach_the_problems_and_an_audit);
     tcase_add_test(tcase, one_service_down_is_an_outage_though_others_run);
     tcase_add_test(tcase, a_resource_on_an_unclean_node_is_unknown_and_then_down);
     tcase_add_test(tcase, without_fencing_no_work_waits_for_proof);

@@ -466,10 +466,10 @@ mu_alert_look(struct mu_alert_seen *seen, const struct mu_state *state,
 /* ---- How things stand ------------------------------------------------------- */
 
 static bool
-was_down(const struct mu_alert_seen *seen, const char *resource)
+is_listed(const char *const *names, uint32_t count, const char *name)
 {
-    for (uint32_t i = 0; i < seen->down_count; i++) {
-        if (strcmp(seen->down[i], resource) == 0) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(names[i], name) == 0) {
             return true;
         }
     }
@@ -483,7 +483,7 @@ compare_down(struct look *look, const struct mu_alert_stand *stand)
     bool is_changed = stand->down_count != seen->down_count;
 
     for (uint32_t i = 0; i < stand->down_count; i++) {
-        if (!was_down(seen, stand->down[i].resource)) {
+        if (!is_listed(seen->down, seen->down_count, stand->down[i].resource)) {
             struct draft draft = draft_begin(look);
 
             draft_text(&draft, "rsc", stand->down[i].resource);
@@ -576,6 +576,32 @@ mu_alert_next(const struct mu_alert_seen *seen)
 }
 
 static void
+compare_hazards(struct look *look, const struct mu_alert_stand *stand)
+{
+    struct mu_alert_seen *seen = look->seen;
+    bool is_changed = stand->hazards_count != seen->hazards_count;
+
+    for (uint32_t i = 0; i < stand->hazards_count; i++) {
+        if (!is_listed(seen->hazards, seen->hazards_count, stand->hazards[i].id)) {
+            struct draft draft = draft_begin(look);
+
+            draft_text(&draft, "desc", stand->hazards[i].text);
+            draft_end(&draft, MU_ALERT_NODE, NULL);
+            look->events.items[look->events.count - 1].name = "resilience";
+            is_changed = true;
+        }
+    }
+    if (!is_changed) {
+        return;
+    }
+    seen->hazards = mu_arena_new(seen->arena, const char *, stand->hazards_count + 1);
+    seen->hazards_count = stand->hazards_count;
+    for (uint32_t i = 0; i < stand->hazards_count; i++) {
+        seen->hazards[i] = mu_arena_strdup(seen->arena, stand->hazards[i].id);
+    }
+}
+
+static void
 compare_survival(struct look *look, const struct mu_alert_stand *stand)
 {
     struct mu_alert_seen *seen = look->seen;
@@ -611,6 +637,7 @@ mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_stand *stand,
     compare_vacant(&look, stand, now);
     if (!stand->is_busy) {
         compare_down(&look, stand);
+        compare_hazards(&look, stand);
         compare_survival(&look, stand);
     }
     return (struct mu_alert_events){look.events.items,
@@ -695,4 +722,13 @@ mu_alert_visit_vacant(struct mu_archive *archive, struct mu_alert_seen *seen)
 
     MU_ARCHIVE_ROWS(archive, seen->vacant, seen->vacant_count, capacity, visit_vacant);
     (void)capacity; /* It is made anew at each look. */
+}
+
+void
+mu_alert_visit_hazards(struct mu_archive *archive, struct mu_alert_seen *seen)
+{
+    uint32_t capacity;
+
+    MU_ARCHIVE_ROWS(archive, seen->hazards, seen->hazards_count, capacity, visit_name);
+    (void)capacity; /* It is copied when it changes. */
 }

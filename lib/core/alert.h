@@ -40,6 +40,12 @@ struct mu_alert_down {
     const char *text; /* Why. */
 };
 
+/* Something that would prevent the next recovery. */
+struct mu_alert_hazard {
+    const char *id; /* Stays the same while the hazard lasts. */
+    const char *text;
+};
+
 /* How things stand. */
 struct mu_alert_stand {
     bool is_busy; /* The cluster has more to do: of the rest only 'vacant' counts. */
@@ -47,6 +53,8 @@ struct mu_alert_stand {
     uint32_t vacant_count;
     const struct mu_alert_down *down; /* Has no way back by itself. */
     uint32_t down_count;
+    const struct mu_alert_hazard *hazards;
+    uint32_t hazards_count;
     const char *survives; /* In words; null: not known. */
     uint32_t lost_nodes;  /* Nodes whose loss would cost a service. */
     uint32_t lost_pairs;  /* Pairs whose loss would. */
@@ -97,6 +105,8 @@ struct mu_alert_seen {
     uint32_t lost_pairs;
     struct mu_alert_seen_vacant *vacant;
     uint32_t vacant_count;
+    const char **hazards; /* Ids. */
+    uint32_t hazards_count;
 };
 
 /* Looks at 'state' as the node 'node_id' and returns what is new, in the order in
@@ -107,8 +117,8 @@ struct mu_alert_events mu_alert_look(struct mu_alert_seen *seen,
                                      uint32_t node_id, struct mu_arena *arena);
 
 /* The same for how things stand at 'now' of the boot-time clock: a service that
- * went down for good, one of which nobody has been promoted for a minute, and a
- * cluster that survives less than before, are events for every node. */
+ * went down for good, one of which nobody has been promoted for a minute, a new
+ * hazard, and a cluster that survives less than before, are events for every node. */
 struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
                                         const struct mu_alert_stand *stand,
                                         struct mu_instant now,
@@ -118,9 +128,10 @@ struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
 struct mu_instant mu_alert_next(const struct mu_alert_seen *seen);
 
 /* Write or read what was seen; see archive.h. The second is for how things stood,
- * the third for who waited for somebody to be promoted. */
+ * the third for who waited for somebody to be promoted, the fourth for hazards. */
 void mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_stand(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_vacant(struct mu_archive *archive, struct mu_alert_seen *seen);
+void mu_alert_visit_hazards(struct mu_archive *archive, struct mu_alert_seen *seen);
 
 #endif /* MU_CORE_ALERT_H */

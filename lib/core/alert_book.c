@@ -313,6 +313,9 @@ visit_book(struct mu_archive *archive, struct mu_alert_book *book)
     if (mu_archive_more(archive, true)) {
         mu_alert_visit_vacant(archive, &book->seen);
     }
+    if (mu_archive_more(archive, true)) {
+        mu_alert_visit_hazards(archive, &book->seen);
+    }
 }
 
 struct mu_span

@@ -7,12 +7,11 @@
 enum { SETS_MAX = 130 }; /* Of one size above 2: enough for 9 nodes. */
 static const size_t scratch_size_max = (size_t)1 << 32;
 
-static const char *
-present_fault(struct mu_arena *arena, const struct mu_audit *audit)
+const char *
+mu_verdict_present_fault(struct mu_arena *arena,
+                         const struct mu_snapshot *snapshot,
+                         const struct mu_plan *plan)
 {
-    const struct mu_snapshot *snapshot = audit->snapshot;
-    const struct mu_plan *plan = audit->first_plan;
-
     if (!snapshot->is_quorate) {
         return "the cluster has no quorum";
     }
@@ -144,7 +143,8 @@ static const char *
 nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
 {
     const struct mu_audit *audit = search->audit;
-    const char *fault = present_fault(arena, audit);
+    const char *fault =
+        mu_verdict_present_fault(arena, audit->snapshot, audit->first_plan);
     const char *first;
 
     fault = fault ? fault : service_fault(arena, audit);
@@ -162,6 +162,12 @@ nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
         first = first ? first : causes[node];
     }
     return first || search->online_count > 0 ? first : "no node is online";
+}
+
+const char *
+mu_verdict_text_none(struct mu_arena *arena, const char *cause)
+{
+    return mu_text_make(arena, "cannot tolerate a node failure: %s", cause);
 }
 
 const struct mu_verdict *
@@ -186,7 +192,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
     }
     mu_arena_done(&search.scratch);
     verdict->text =
-        cause ? mu_text_make(arena, "cannot tolerate a node failure: %s", cause)
+        cause ? mu_verdict_text_none(arena, cause)
               : mu_text_make(arena, "tolerates %u node failure%s%s",
                              verdict->tolerates,
                              verdict->tolerates == 1 ? "" : "s",
@@ -194,4 +200,29 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
                                  ? ""
                                  : ", but no network split");
     return verdict;
+}
+
+struct mu_verdict_summary
+mu_verdict_summarize(struct mu_arena *arena, const struct mu_audit *audit,
+                     const bool *known)
+{
+    struct mu_verdict_summary summary = {
+        .verdict = mu_verdict_make(arena, audit, known)};
+    enum mu_audit_level *levels = mu_arena_new(arena, enum mu_audit_level,
+                                               (size_t)audit->events_count + 1);
+
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        struct mu_audit_event event = audit->events[i];
+
+        if (event.kind == MU_AUDIT_NODE &&
+            summary.verdict->causes[event.first]) {
+            levels[i] = MU_AUDIT_LOST;
+            summary.lost_nodes++;
+        } else if (event.kind == MU_AUDIT_PAIR && !known[i]) {
+            levels[i] = MU_AUDIT_LOST;
+            summary.lost_pairs++;
+        }
+    }
+    summary.figure = mu_audit_figure(arena, audit, levels);
+    return summary;
 }

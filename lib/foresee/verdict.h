@@ -31,4 +31,27 @@ const struct mu_verdict *mu_verdict_make(struct mu_arena *arena,
                                          const struct mu_audit *audit,
                                          const bool *known);
 
+/* A verdict with the nodes and pairs whose failure is not tolerated. */
+struct mu_verdict_summary {
+    const struct mu_verdict *verdict;
+    const char *figure; /* See mu_audit_figure(). */
+    uint32_t lost_nodes;
+    uint32_t lost_pairs;
+};
+
+/* Like mu_verdict_make(), for a caller that has run all node and pair
+ * events. */
+struct mu_verdict_summary mu_verdict_summarize(struct mu_arena *arena,
+                                               const struct mu_audit *audit,
+                                               const bool *known);
+
+/* Returns why no failure is tolerated, if that is evident without an audit;
+ * else null. */
+const char *mu_verdict_present_fault(struct mu_arena *arena,
+                                     const struct mu_snapshot *snapshot,
+                                     const struct mu_plan *plan);
+
+/* Returns the text of a verdict that tolerates no failure. */
+const char *mu_verdict_text_none(struct mu_arena *arena, const char *cause);
+
 #endif /* MU_FORESEE_VERDICT_H */

@@ -14,6 +14,7 @@
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "show/hazard.h"
 #include "show/show.h"
 #include "tell/why.h"
 
@@ -295,105 +296,18 @@ add_fencing(struct report *report)
     }
 }
 
-/* Returns why no level of devices can end the node now, or null when one can. */
-static const char *
-defence_lack(const struct report *report, const struct mu_state_node *node)
-{
-    const struct mu_state *state = report->sight->state;
-    const struct mu_fence_way *ways;
-    uint32_t count = mu_fence_ways(state, node->id, report->arena, &ways);
-    const char *lack = "no fence device that is enabled knows it";
-
-    for (uint32_t i = 0; i < count;) {
-        uint32_t level = ways[i].level;
-        bool is_good = true;
-
-        for (; i < count && ways[i].level == level; i++) {
-            const char *device = state->config->resources[ways[i].device].id;
-
-            if (ways[i].executor_id != 0 && ways[i].is_started) {
-                continue;
-            }
-            is_good = false;
-            lack = mu_text_make(report->arena,
-                                ways[i].executor_id == 0
-                                    ? "no node may run the agent of %s"
-                                    : "%s does not answer or was not started",
-                                device);
-        }
-        if (is_good) {
-            return NULL;
-        }
-    }
-    return lack;
-}
-
-/* The same by what the devices answered when they were asked last. */
-static const char *
-defence_fault(const struct report *report, const char *name)
-{
-    const char *fault = NULL;
-    const json_t *node;
-    const json_t *way;
-    size_t i;
-    size_t k;
-
-    json_array_foreach(report->sight->fence_answers, i, node)
-    {
-        const json_t *ways = json_object_get(node, "devices");
-        const char *own = json_string_value(json_object_get(node, "node"));
-
-        if (!own || strcmp(own, name) != 0 ||
-            json_is_true(json_object_get(node, "can_be_fenced"))) {
-            continue;
-        }
-        json_array_foreach(ways, k, way)
-        {
-            const char *text = json_string_value(json_object_get(way, "text"));
-            const char *device =
-                json_string_value(json_object_get(way, "device"));
-
-            if (text && device && !fault) {
-                fault = mu_text_make(report->arena, "%s: %s", device, text);
-            }
-        }
-    }
-    return fault;
-}
-
-/* What would be missing at the next failover is mended before it. */
+/* What would be missing at the next failover is fixed before it. */
 static void
-add_defenceless(struct report *report)
+add_hazards(struct report *report)
 {
-    const struct mu_sight *sight = report->sight;
-    const struct mu_config *config = sight->state->config;
+    struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
 
-    /* Without any device nothing starts, and that is said already. */
-    if (!config || !config->options.fencing_enabled || !sight->is_idle ||
-        !sight->is_quorate || !sight->plan || sight->plan->lacks_fence_device) {
-        return;
-    }
-    for (uint32_t i = 0; i < sight->state->nodes_count; i++) {
-        const struct mu_state_node *node = &sight->state->nodes[i];
-        const char *lack = node->state == MU_NODE_STATE_ACTIVE
-                               ? defence_lack(report, node)
-                               : NULL;
-
-        if (!lack && node->state == MU_NODE_STATE_ACTIVE) {
-            lack = defence_fault(report, node->name);
-        }
-        if (lack) {
-            add(report,
-                &(struct problem){
-                    .severity = WARNING,
-                    .what = "fencing",
-                    .node = node->name,
-                    .text = mu_text_make(report->arena,
-                                         "%s could not be fenced now: %s",
-                                         node->name, lack),
-                    .next = "if it is lost, its work is not recovered; see: "
-                            "muster fence check"});
-        }
+    for (uint32_t i = 0; i < list.count; i++) {
+        add(report, &(struct problem){.severity = WARNING,
+                                      .what = list.items[i].what,
+                                      .node = list.items[i].node,
+                                      .text = list.items[i].text,
+                                      .next = list.items[i].remedy});
     }
 }
 
@@ -886,7 +800,7 @@ add_outlook(struct report *report)
 {
     const struct mu_outlook_answer *outlook = report->sight->outlook;
 
-    if (outlook && outlook->nodes > 1 && outlook->lost_nodes > 0) {
+    if (outlook && outlook->is_current && outlook->nodes > 1 && outlook->lost_nodes > 0) {
         add(report,
             &(struct problem){.severity = NOTICE,
                               .what = "resilience",
@@ -916,7 +830,7 @@ mu_show_problems(const struct mu_sight *sight,
         add_changes(&report);
         add_nodes(&report);
         add_fencing(&report);
-        add_defenceless(&report);
+        add_hazards(&report);
         add_jobs(&report);
     }
     if (sight->snapshot) {
@@ -967,6 +881,24 @@ stand_vacant(const struct report *report, struct mu_alert_stand *stand)
     stand->vacant_count = (uint32_t)vacant.count;
 }
 
+static void
+stand_hazards(const struct report *report, struct mu_alert_stand *stand)
+{
+    struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
+    struct mu_alert_hazard *hazards =
+        mu_arena_new(report->arena, struct mu_alert_hazard, (size_t)list.count + 1);
+
+    for (uint32_t i = 0; i < list.count; i++) {
+        const struct mu_hazard *one = &list.items[i];
+
+        hazards[i] = (struct mu_alert_hazard){
+            mu_text_make(report->arena, "%s %s", one->what, one->node ? one->node : ""),
+            one->text};
+    }
+    stand->hazards = hazards;
+    stand->hazards_count = list.count;
+}
+
 struct mu_alert_stand
 mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
 {
@@ -976,7 +908,7 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     struct report report = {.sight = sight, .tree = &tree, .arena = arena};
     MU_VEC(struct mu_alert_down) down = {0};
 
-    if (outlook) {
+    if (outlook && outlook->is_current) {
         stand.survives = outlook->text;
         stand.lost_nodes = outlook->lost_nodes;
         stand.lost_pairs = outlook->lost_pairs;
@@ -1007,5 +939,6 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     stand.down = down.items;
     stand.down_count = (uint32_t)down.count;
     stand_vacant(&report, &stand);
+    stand_hazards(&report, &stand);
     return stand;
 }

@@ -16,16 +16,25 @@
 #include "core/state.h"
 #include "sched/plan.h"
 
-enum { MU_OUTLOOK_TEXT_SIZE = 192 };
+enum { MU_OUTLOOK_TEXT_SIZE = 384 };
 
-/* What the cluster would survive; see sched/audit.h. */
+/* The failure tolerance of the cluster; see foresee/verdict.h. */
 struct mu_outlook_answer {
-    char text[MU_OUTLOOK_TEXT_SIZE]; /* "survives any 1 node; not n2+n3" */
-    uint32_t nodes;                  /* Nodes that are there. */
-    uint32_t lost_nodes;             /* Of these, the ones whose loss costs a
-                                        service. */
-    uint32_t lost_pairs;             /* Pairs whose loss does. */
-    int64_t wall_ms;                 /* When it was found. */
+    char text[MU_OUTLOOK_TEXT_SIZE];   /* "tolerates 1 node failure" */
+    char figure[MU_OUTLOOK_TEXT_SIZE]; /* "survives any 1 node; not n2+n3" */
+    uint32_t tolerates;
+    uint32_t nodes;      /* Nodes that are online. */
+    uint32_t lost_nodes; /* Nodes whose failure is not tolerated. */
+    uint32_t lost_pairs; /* Pairs whose failure is not tolerated. */
+    bool is_current;     /* Nothing has changed since it was computed. */
+};
+
+/* What the daemon measures outside the replicated state. Null: unknown. */
+struct mu_readings {
+    const json_t *votes;   /* Corosync's; see muster-api(7). */
+    const json_t *fencing; /* For each node, which devices respond. */
+    const json_t *disks;   /* By node name: why it cannot write its state. */
+    uint64_t version;      /* Changes when any of them does. */
 };
 
 struct mu_sight {
@@ -44,7 +53,7 @@ struct mu_sight {
     const char *awaited;      /* As mu_core_list_awaited() returns it. */
     const char *cluster_name; /* Corosync's, or null. */
     const struct mu_outlook_answer *outlook; /* Or null. */
-    const json_t *fence_answers; /* Of each node, which devices answer; or null. */
+    struct mu_readings readings;
     const struct mu_origins *origins; /* Who set the overrides; or null. */
 };
 

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "foresee/verdict.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "show/hazard.h"
 #include "show/health.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
@@ -76,12 +78,46 @@ or_null(const char *text)
     return text && *text ? text : NULL;
 }
 
+/* Takes the reference to 'fields'. */
+static void
+fields_add(json_t *object, json_t *fields)
+{
+    (void)json_object_update(object, fields);
+    json_decref(fields);
+}
+
+/* Never shows an outdated verdict. A 'survives' that has been a string stays one. */
+static json_t *
+verdict_build(const struct mu_sight *sight, struct mu_arena *arena)
+{
+    const struct mu_outlook_answer *outlook = sight->outlook;
+    bool is_live = sight->snapshot && sight->phase == MU_CORE_ACTIVE &&
+                   !sight->trouble && !sight->is_deaf;
+    const char *fault =
+        is_live ? mu_verdict_present_fault(arena, sight->snapshot, sight->plan) : NULL;
+
+    if (is_live && outlook && outlook->is_current) {
+        return json_pack("{s:I, s:s, s:s}", "tolerates", (json_int_t)outlook->tolerates,
+                         "verdict", mu_show_clean(mu_arena_strdup(arena, outlook->text)),
+                         "survives",
+                         mu_show_clean(mu_arena_strdup(arena, outlook->figure)));
+    }
+    if (fault) {
+        return json_pack("{s:i, s:s, s:s}", "tolerates", 0, "verdict",
+                         mu_verdict_text_none(arena, fault), "survives",
+                         "survives the loss of no node");
+    }
+    return json_pack("{s:n, s:n, s:s?}", "tolerates", "verdict", "survives",
+                     outlook ? "survives an unknown number of node failures" : NULL);
+}
+
 static json_t *
 cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
 {
     const struct mu_state *state = sight->state;
     struct mu_config_options options = {0};
     const char *name;
+    json_t *cluster;
     const struct mu_revision *newest =
         state ? mu_revision_newest(state) : NULL;
 
@@ -90,8 +126,8 @@ cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
                              NULL);
     }
     name = options.cluster_name ? options.cluster_name : sight->cluster_name;
-    return json_pack(
-        "{s:s?, s:s?, s:b, s:s?, s:s?, s:b, s:b, s:b, s:s?, s:s, s:s?, "
+    cluster = json_pack(
+        "{s:s?, s:s?, s:b, s:s?, s:s?, s:b, s:b, s:b, s:s?, s:s, "
         "s:{s:o, s:s?, s:s?}}",
         "name", name, "waiting_for", sight->awaited, "quorate", sight->is_quorate ? 1 : 0, "coordinator",
         mu_show_node(state, sight->coordinator), "revision",
@@ -100,10 +136,13 @@ cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
         !sight->snapshot || options.fencing_enabled, "idle",
         sight->is_idle ? 1 : 0, "local",
         mu_show_node(state, sight->node_id), "version", PACKAGE_VERSION,
-        "survives", sight->outlook ? sight->outlook->text : NULL, "changed",
+        "changed",
         "at", mu_show_time(newest ? newest->author.wall_ms : 0), "by",
         newest ? or_null(newest->author.user) : NULL, "message",
         newest ? or_null(newest->author.message) : NULL);
+    fields_add(cluster, verdict_build(sight, arena));
+    fields_add(cluster, mu_hazard_build(sight, arena));
+    return cluster;
 }
 
 static const char *

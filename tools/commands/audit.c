@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "show/hazard.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/job_look.h"
 #include "tools/lib/audit_run.h"
 #include "tools/lib/field.h"
 #include "tools/lib/job_loss.h"
+#include "tools/lib/live.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/snapshot.h"
 #include "tools/lib/table.h"
@@ -93,8 +95,10 @@ print_json(const struct report *report)
         (void)json_array_append(
             events, report->run->rows[index_of(report, report->order[i])]);
     }
-    answer = json_pack("{s:s, s:s, s:i, s:i, s:o}", "format", "audit-1",
-                       "survives", report->run->figure, "nodes",
+    answer = json_pack("{s:s, s:i, s:s, s:s, s:i, s:i, s:o}", "format", "audit-1",
+                       "tolerates", (int)report->run->summary.verdict->tolerates,
+                       "verdict", report->run->summary.verdict->text,
+                       "survives", report->run->summary.figure, "nodes",
                        (int)report->run->audit->members, "votes",
                        (int)report->run->audit->votes, "events", events);
     mu_tool_print_json(answer);
@@ -200,6 +204,10 @@ write_event(struct report *report, uint32_t index)
     }
     mu_text_buffer_add(&report->text, "\n");
     write_losses(report, json_object_get(row, "losses"));
+    if (outcome->level != MU_AUDIT_LOST && mu_field_text(row, "cause")) {
+        mu_text_buffer_add(&report->text, "%*snot tolerated: %s\n", INDENT, "",
+                           mu_field_text(row, "cause"));
+    }
     mu_job_loss_write(json_object_get(row, "jobs"), "    ", &report->text);
     if (mu_field_text(row, "advice")) {
         mu_text_buffer_add(&report->text, "%*s", INDENT, "");
@@ -220,8 +228,8 @@ write_text(struct report *report)
     enum mu_audit_level level = MU_AUDIT_KEPT;
     bool is_first = true;
 
-    mu_table_paint(report->tool->is_color, MU_TABLE_BOLD, report->run->figure,
-                   &report->text);
+    mu_table_paint(report->tool->is_color, MU_TABLE_BOLD,
+                   report->run->summary.verdict->text, &report->text);
     mu_text_buffer_add(&report->text, "\n");
     for (uint32_t i = 0; i < report->count; i++) {
         uint32_t index = index_of(report, report->order[i]);
@@ -245,10 +253,23 @@ write_text(struct report *report)
     }
 }
 
+/* A file has no votes, fence checks or disks. Returns an exit code. */
+static int
+facts_get(struct mu_tool *tool, struct mu_audit_facts *facts)
+{
+    json_t *status = NULL;
+    int code = tool->file ? MU_TOOL_OK : mu_live_status(tool, &status);
+
+    *facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena);
+    json_decref(status);
+    return code;
+}
+
 int
 mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_snapshot *snapshot = NULL;
+    struct mu_audit_facts facts;
     struct mu_audit_run run;
     struct report report = {.tool = tool, .run = &run};
     int code;
@@ -264,7 +285,10 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_snapshot_get(tool, &snapshot);
     if (code == MU_TOOL_OK) {
-        code = mu_audit_run_start(tool, snapshot, MU_AUDIT_RUN_ALL, &run);
+        code = facts_get(tool, &facts);
+    }
+    if (code == MU_TOOL_OK) {
+        code = mu_audit_run_start(tool, snapshot, &facts, &run);
     }
     if (code != MU_TOOL_OK) {
         return code;
@@ -276,7 +300,7 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->is_json) {
         print_json(&report);
     } else if (tool->output && strcmp(tool->output, "oneline") == 0) {
-        mu_outlet_line(run.figure);
+        mu_outlet_line(run.summary.figure);
     } else {
         mu_text_buffer_init(&report.text, &tool->arena);
         write_text(&report);

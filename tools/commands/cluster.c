@@ -19,6 +19,29 @@ text_of(const json_t *object, const char *name)
     return text ? text : "-";
 }
 
+static void
+write_tolerance(struct mu_tool *tool, const json_t *status)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *votes = json_object_get(cluster, "votes");
+    const char *device = mu_muster_status_device(status, &tool->arena);
+    const char *verdict = mu_muster_status_verdict(status);
+
+    if (json_is_object(votes)) {
+        mu_outlet_format("Votes:         %lld of %lld, %lld needed\n",
+                         (long long)mu_field_number(votes, "total"),
+                         (long long)mu_field_number(votes, "expected"),
+                         (long long)mu_field_number(votes, "quorum"));
+    }
+    if (device) {
+        mu_outlet_format("Quorum device: %s\n", device);
+    }
+    if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
+        mu_outlet_format("Fencing:       off\n");
+    }
+    mu_outlet_format("Tolerance:     %s\n", verdict ? verdict : "unknown");
+}
+
 int
 mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
 {
@@ -44,6 +67,7 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                      text_of(cluster, "local"), text_of(cluster, "version"));
     mu_outlet_format("Quorum:        %s\n",
                      mu_field_is_true(cluster, "quorate") ? "yes" : "no");
+    write_tolerance(tool, status);
     mu_outlet_format("Coordinator:   %s\n", text_of(cluster, "coordinator"));
     mu_outlet_format("Configuration: revision %s, changed %s by %s%s%s\n",
                      text_of(cluster, "revision"), text_of(changed, "at"),

@@ -95,6 +95,12 @@ add_header(struct screen *screen)
         &text, "cluster %s  %s %s   %s", name ? name : "?",
         screen->view->is_ascii ? "*" : "●", health ? health : "unknown",
         mu_field_is_true(cluster, "quorate") ? "quorate" : "NO QUORUM");
+    if (json_is_integer(json_object_get(cluster, "tolerates"))) {
+        int64_t count = mu_field_number(cluster, "tolerates");
+
+        mu_text_buffer_add(&text, "   tolerates %lld node failure%s", (long long)count,
+                           count == 1 ? "" : "s");
+    }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_text_buffer_add(&text, "   fencing is off");
     }

@@ -107,13 +107,13 @@ row_make(const struct mu_audit *audit, const struct mu_audit_outcome *outcome,
                               (int)shift->stickiness));
     }
     return json_pack(
-        "{s:s, s:o, s:s, s:s, s:b, s:i, s:i, s:i, s:o, s:o, s:s?}", "kind",
+        "{s:s, s:o, s:s, s:s, s:b, s:i, s:i, s:i, s:o, s:o, s:s?, s:s?}", "kind",
         kinds[event.kind], "about", about, "event",
         mu_audit_event_text(arena, audit, event), "level",
         level_word(outcome->level), "quorum", outcome->has_quorum, "lost",
         (int)outcome->lost_count, "degraded", (int)outcome->degraded_count,
         "moved", (int)outcome->moved_count, "losses", losses, "shifts", shifts,
-        "advice", mu_audit_advice(arena, outcome));
+        "advice", mu_audit_advice(arena, outcome), "cause", outcome->cause);
 }
 
 /* Every 'share[1]'th event, from 'share[0]' on. */
@@ -230,9 +230,11 @@ worker_read(struct mu_tool *tool, struct mu_audit_run *run,
 
 int
 mu_audit_run_start(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-                   unsigned kinds, struct mu_audit_run *ret_run)
+                   const struct mu_audit_facts *facts, struct mu_audit_run *ret_run)
 {
-    const struct mu_audit *audit = mu_audit_make(&tool->arena, snapshot);
+    const struct mu_audit *audit = mu_audit_make_with(&tool->arena, snapshot, facts);
+    const unsigned kinds = MU_AUDIT_RUN_ALL;
+    bool *known = mu_arena_new(&tool->arena, bool, (size_t)audit->events_count + 1);
     struct worker workers[WORKERS_MAX];
     unsigned count = workers_count(audit, kinds);
     unsigned started = 0;
@@ -263,7 +265,10 @@ mu_audit_run_start(struct mu_tool *tool, const struct mu_snapshot *snapshot,
         return mu_tool_fail(tool, "the audit was not finished: %s; try again",
                             strerror(-error));
     }
-    ret_run->figure = mu_audit_figure(&tool->arena, audit, ret_run->levels);
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        known[i] = ret_run->rows[i] && !mu_field_text(ret_run->rows[i], "cause");
+    }
+    ret_run->summary = mu_verdict_summarize(&tool->arena, audit, known);
     return MU_TOOL_OK;
 }
 

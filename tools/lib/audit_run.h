@@ -10,7 +10,7 @@
 #include <jansson.h>
 
 #include "base/span.h"
-#include "foresee/audit.h"
+#include "foresee/verdict.h"
 #include "tools/lib/tool.h"
 
 /* Which kinds of events: 1 << enum mu_audit_kind. */
@@ -26,15 +26,15 @@ struct mu_audit_run {
                                                  asked for. Without losses. */
     json_t **rows;                            /* The same for people. */
     enum mu_audit_level *levels;
-    const char *figure; /* The line about the whole cluster. */
+    struct mu_verdict_summary summary;
 };
 
-/* Lets the events of 'kinds' happen to the cluster of 'snapshot'. The result is
+/* Lets all events happen to the cluster of 'snapshot' and 'facts'. The result is
  * on the tool's arena, the rows to be released with mu_audit_run_done(). Returns
  * an exit code and says itself what is wrong. */
 MU_NODISCARD int mu_audit_run_start(struct mu_tool *tool,
                                     const struct mu_snapshot *snapshot,
-                                    unsigned kinds,
+                                    const struct mu_audit_facts *facts,
                                     struct mu_audit_run *ret_run);
 
 void mu_audit_run_done(struct mu_audit_run *run);

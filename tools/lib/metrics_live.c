@@ -118,11 +118,22 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
 void
 mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
 {
-    const char *revision =
-        mu_field_text(json_object_get(status, "cluster"), "revision");
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *device = json_object_get(cluster, "quorum_device");
+    const char *revision = mu_field_text(cluster, "revision");
 
     add_gauge(text, "muster_health", "0 healthy, 1 degraded, 2 outage",
               mu_muster_status_exit(status));
+    if (json_is_integer(json_object_get(cluster, "tolerates"))) {
+        add_gauge(text, "muster_tolerated_node_failures",
+                  "Node failures that the cluster tolerates",
+                  mu_field_number(cluster, "tolerates"));
+    }
+    if (json_is_object(device)) {
+        add_gauge(text, "muster_quorum_device_voting",
+                  "Whether the quorum device votes for all members",
+                  mu_field_is_true(device, "voting"));
+    }
     add_resources(status, text);
     add_overrides(status, text);
     add_head(text, "muster_revision", "info", "Revision of the configuration");

@@ -165,6 +165,7 @@ write_header(const struct page *page)
     size_t problems = problems_count(json_object_get(page->status, "problems"));
     int health = mu_muster_status_exit(page->status);
     struct mu_arena *arena = page->text->arena;
+    const char *device = mu_muster_status_device(page->status, arena);
     const json_t *node;
     size_t online = 0;
     unsigned column;
@@ -197,8 +198,11 @@ write_header(const struct page *page)
                   mu_text_make(arena, "%zu problem%s", problems,
                                problems == 1 ? "" : "s"));
     }
-    if (mu_field_text(cluster, "survives")) {
-        add_piece(page, &column, mu_field_text(cluster, "survives"));
+    if (device) {
+        add_piece(page, &column, mu_text_make(arena, "quorum device %s", device));
+    }
+    if (mu_muster_status_verdict(page->status)) {
+        add_piece(page, &column, mu_muster_status_verdict(page->status));
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         add_piece(page, &column, "fencing is off");
@@ -813,6 +817,30 @@ mu_muster_status_render(const json_t *status,
     }
     write_resources(&page);
     write_jobs(&page);
+}
+
+const char *
+mu_muster_status_verdict(const json_t *status)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+
+    /* An older daemon has only 'survives'. */
+    return mu_field_text(cluster,
+                         json_object_get(cluster, "verdict") ? "verdict" : "survives");
+}
+
+const char *
+mu_muster_status_device(const json_t *status, struct mu_arena *arena)
+{
+    const json_t *device =
+        json_object_get(json_object_get(status, "cluster"), "quorum_device");
+    const char *host = mu_field_text(device, "host");
+
+    return json_is_object(device)
+               ? mu_text_make(arena, "%s%s(%s): %s", host ? host : "", host ? " " : "",
+                              mu_field_text(device, "algorithm"),
+                              mu_field_is_true(device, "voting") ? "voting" : "NO VOTE")
+               : NULL;
 }
 
 void

@@ -40,4 +40,10 @@ void mu_muster_status_line_write(const json_t *status,
 /* Exit status of muster status: 0 healthy, 1 degraded, 2 outage. */
 int mu_muster_status_exit(const json_t *status);
 
+/* Returns the failure tolerance as text, or null if it is unknown. */
+const char *mu_muster_status_verdict(const json_t *status);
+
+/* Returns "192.0.2.9 (ffsplit): voting", or null without a quorum device. */
+const char *mu_muster_status_device(const json_t *status, struct mu_arena *arena);
+
 #endif /* MU_TOOLS_LIB_MUSTER_STATUS_H */

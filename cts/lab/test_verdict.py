@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The verdict follows Corosync's votes, the fence checks and the state disks,
+and all commands, all nodes and the alerts agree on it."""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+
+PROGRAM = "/usr/sbin/alert_test"
+AGENT = """#!/bin/sh
+echo "$CRM_alert_kind $CRM_alert_desc" >>/var/log/told
+"""
+STATE = "/var/lib/muster"
+
+
+class Verdict(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, "--quorum-device")
+
+    @classmethod
+    def prepare_lab(cls):
+        for node in cls.lab.nodes:
+            cls.lab.write(node, PROGRAM, AGENT)
+            cls.lab.shell(node, f"chmod 755 {PROGRAM}; touch /var/log/told;"
+                                " chmod 666 /var/log/told")
+
+    def setUp(self):
+        super().setUp()
+        self.good("configure", "load", "update", "-", text=f"""\
+primitive power stonith:fence_lab op monitor interval=60s
+property stonith-enabled=true
+primitive web {DUMMY} op monitor interval=5s
+alert log {PROGRAM}
+""")
+        self.settle()
+        self.assertIsInstance(self.status()["cluster"]["tolerates"], int)
+        self.expect(1, "tolerates 1 node failure")
+
+    def expect(self, number, text):
+        for node in self.lab.nodes:
+            self.lab.wait(
+                lambda node=node:
+                text in (self.status(node)["cluster"]["verdict"] or ""),
+                f"{node}: {text}")
+        cluster = self.status()["cluster"]
+        audit = json.loads(self.good("audit", "--format", "json"))
+        self.assertEqual(cluster["tolerates"], number)
+        for field in ("tolerates", "verdict", "survives"):
+            self.assertEqual(audit[field], cluster[field])
+        self.assertIn(f"muster_tolerated_node_failures {number}\n",
+                      self.good("metrics"))
+
+    def expect_problem(self, text):
+        self.lab.wait(lambda: any(text in problem["text"] for problem
+                                  in self.status()["problems"]), text)
+        self.assertEqual(self.status()["health"], "degraded")
+        self.lab.wait(lambda: text in self.lab.log("node1", "told"),
+                      f"an alert: {text}")
+
+    def map_node2(self, plug):
+        self.good("resource", "param", "power", "set", "pcmk_host_map",
+                  f"node1:node1;node2:{plug}")
+        self.settle()
+
+    def test_a_quorum_device_without_a_vote(self):
+        self.assertIn("(ffsplit): voting", self.good("cluster", "status"))
+        self.lab.stop_daemon("qnetd")
+        self.addCleanup(self.lab.start_daemon, "qnetd")
+        self.expect_problem("gives no vote to node1")
+        self.expect(0, "quorum is lost without")
+        self.assertIn("(ffsplit): NO VOTE", self.good("cluster", "status"))
+
+    def test_a_failed_fence_check(self):
+        self.map_node2("node9")
+        self.tool("fence", "check")
+        self.expect(0, "node2 cannot be fenced")
+        self.expect_problem("node2 could not be fenced")
+        self.map_node2("node2")
+        self.good("fence", "check")
+        self.expect(1, "tolerates 1 node failure")
+
+    def test_a_full_disk_on_the_other_node(self):
+        self.lab.shell("node2", f"mount -t tmpfs -o size=4k full {STATE}")
+        self.expect(0, "node2 cannot write its state")
+        self.expect_problem(f"the disk of {STATE} is full")
+        self.lab.run("node2", "umount", STATE)
+        self.expect(1, "tolerates 1 node failure")
+
+
+if __name__ == "__main__":
+    run_tests()

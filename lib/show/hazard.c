@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/hazard.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "base/vec.h"
+#include "core/fence.h"
+
+static const char *
+text_get(const json_t *object, const char *name, struct mu_arena *arena)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text ? mu_arena_strdup(arena, text) : NULL;
+}
+
+static uint32_t
+number_get(const json_t *object, const char *name)
+{
+    return (uint32_t)json_integer_value(json_object_get(object, name));
+}
+
+/* ---- Faults of nodes ----------------------------------------------------- */
+
+/* Returns why no level of devices can end the node now, or null when one can.
+ */
+static const char *
+defence_lack(const struct mu_state *state, const struct mu_state_node *node,
+             struct mu_arena *arena)
+{
+    const struct mu_fence_way *ways;
+    uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
+    const char *lack = "no fence device that is enabled knows it";
+
+    for (uint32_t i = 0; i < count;) {
+        uint32_t level = ways[i].level;
+        bool is_good = true;
+
+        for (; i < count && ways[i].level == level; i++) {
+            const char *device = state->config->resources[ways[i].device].id;
+
+            if (ways[i].executor_id != 0 && ways[i].is_started) {
+                continue;
+            }
+            is_good = false;
+            lack = mu_text_make(arena,
+                                ways[i].executor_id == 0
+                                    ? "no node may run the agent of %s"
+                                    : "%s does not answer or was not started",
+                                device);
+        }
+        if (is_good) {
+            return NULL;
+        }
+    }
+    return lack;
+}
+
+/* The same by what the devices answered when they were asked last. */
+static const char *
+defence_fault(const json_t *answers, const char *name, struct mu_arena *arena)
+{
+    const char *fault = NULL;
+    const json_t *node;
+    const json_t *way;
+    size_t i;
+    size_t k;
+
+    json_array_foreach(answers, i, node)
+    {
+        const json_t *ways = json_object_get(node, "devices");
+        const char *own = json_string_value(json_object_get(node, "node"));
+
+        if (!own || strcmp(own, name) != 0 ||
+            json_is_true(json_object_get(node, "can_be_fenced"))) {
+            continue;
+        }
+        json_array_foreach(ways, k, way)
+        {
+            const char *text = json_string_value(json_object_get(way, "text"));
+            const char *device =
+                json_string_value(json_object_get(way, "device"));
+
+            if (text && device && !fault) {
+                fault = mu_text_make(arena, "%s: %s", device, text);
+            }
+        }
+    }
+    return fault;
+}
+
+static struct mu_audit_fault
+fault_of(const struct mu_sight *sight, const struct mu_state_node *node,
+         struct mu_arena *arena)
+{
+    const struct mu_config *config = sight->state->config;
+    struct mu_audit_fault fault = {.node = node->name};
+
+    if (node->state != MU_NODE_STATE_ACTIVE) {
+        return fault;
+    }
+    fault.disk = text_get(sight->readings.disks, node->name, arena);
+    if (config && config->options.fencing_enabled) {
+        fault.fencing = defence_lack(sight->state, node, arena);
+        if (!fault.fencing) {
+            fault.fencing =
+                defence_fault(sight->readings.fencing, node->name, arena);
+        }
+    }
+    return fault;
+}
+
+/* ---- Votes --------------------------------------------------------------- */
+
+static void
+tie_breaker_read(const json_t *json, struct mu_votes *votes,
+                 struct mu_arena *arena)
+{
+    const char *text = text_get(json, "tie_breaker", arena);
+    uint32_t *ids;
+
+    if (!text) {
+        return;
+    }
+    votes->tie_breaker = strcmp(text, "lowest") == 0    ? MU_VOTES_TIE_LOWEST
+                         : strcmp(text, "highest") == 0 ? MU_VOTES_TIE_HIGHEST
+                                                        : MU_VOTES_TIE_LIST;
+    votes->tie_ids = ids = mu_arena_new(arena, uint32_t, strlen(text) + 1);
+    while (*text) {
+        size_t length = strspn(text, "0123456789");
+        int64_t id;
+
+        if (length > 0 &&
+            mu_text_parse_int64(mu_arena_strndup(arena, text, length), &id) ==
+                0) {
+            ids[votes->tie_ids_count++] = (uint32_t)id;
+        }
+        text += length > 0 ? length : 1;
+    }
+}
+
+static const struct mu_votes *
+votes_read(const json_t *json, struct mu_arena *arena)
+{
+    const json_t *rows = json_object_get(json, "nodes");
+    const json_t *device = json_object_get(json, "device");
+    const char *algorithm = text_get(device, "algorithm", arena);
+    uint32_t count = (uint32_t)json_array_size(rows);
+    struct mu_votes *votes = mu_arena_new(arena, struct mu_votes, 1);
+    struct mu_votes_node *nodes =
+        mu_arena_new(arena, struct mu_votes_node, (size_t)count + 1);
+
+    for (uint32_t i = 0; i < count; i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *name = text_get(row, "name", arena);
+
+        nodes[i] = (struct mu_votes_node){
+            .name = name ? name : "",
+            .id = number_get(row, "id"),
+            .votes = number_get(row, "votes"),
+            .is_member = json_is_true(json_object_get(row, "member")),
+            .has_device_vote =
+                json_is_true(json_object_get(row, "device_vote"))};
+    }
+    *votes = (struct mu_votes){
+        .nodes = nodes,
+        .nodes_count = count,
+        .expected = number_get(json, "expected"),
+        .is_two_node = json_is_true(json_object_get(json, "two_node")),
+        .device = {.algorithm = !algorithm ? MU_VOTES_NO_DEVICE
+                                : strcmp(algorithm, "lms") == 0
+                                    ? MU_VOTES_LMS
+                                    : MU_VOTES_FFSPLIT,
+                   .host = text_get(device, "host", arena),
+                   .votes = number_get(device, "votes")}};
+    tie_breaker_read(json, votes, arena);
+    return count > 0 ? votes : NULL;
+}
+
+/* Returns the members that the quorum device does not vote for, or null. */
+static const char *
+unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
+{
+    struct mu_text_buffer names;
+
+    mu_text_buffer_init(&names, arena);
+    for (uint32_t i = 0; i < votes->nodes_count; i++) {
+        if (votes->device.algorithm != MU_VOTES_NO_DEVICE &&
+            votes->nodes[i].is_member && !votes->nodes[i].has_device_vote) {
+            mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "",
+                               votes->nodes[i].name);
+        }
+    }
+    return names.data;
+}
+
+/* ---- Answers ------------------------------------------------------------- */
+
+struct mu_hazard_list
+mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
+{
+    const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
+    const char *unvoted = votes ? unvoted_names(votes, arena) : NULL;
+    /* Devices start with the cluster; a lack of any has its own problem. */
+    bool are_devices_due = sight->is_idle && sight->is_quorate && sight->plan &&
+                           !sight->plan->lacks_fence_device;
+    MU_VEC(struct mu_hazard) list = {0};
+
+    if (unvoted) {
+        *mu_vec_add(arena, &list) = (struct mu_hazard){
+            "quorum device", NULL,
+            mu_text_make(arena, "the quorum device%s%s gives no vote to %s",
+                         votes->device.host ? " " : "",
+                         votes->device.host ? votes->device.host : "", unvoted),
+            "check corosync-qnetd on its host and corosync-qdevice on the "
+            "nodes; see: corosync-qdevice-tool -s"};
+    }
+    for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
+        struct mu_audit_fault fault =
+            fault_of(sight, &sight->state->nodes[i], arena);
+
+        if (fault.fencing && are_devices_due) {
+            *mu_vec_add(arena, &list) = (struct mu_hazard){
+                "fencing", fault.node,
+                mu_text_make(arena, "%s could not be fenced now: %s",
+                             fault.node, fault.fencing),
+                "if it is lost, its work is not recovered; see: muster fence "
+                "check"};
+        }
+        if (fault.disk) {
+            *mu_vec_add(arena, &list) = (struct mu_hazard){
+                "state disk", fault.node,
+                mu_text_make(arena, "%s cannot write its state: %s", fault.node,
+                             fault.disk),
+                "configuration changes might be refused; free space on that "
+                "file system, or repair it"};
+        }
+    }
+    return (struct mu_hazard_list){list.items, (uint32_t)list.count};
+}
+
+json_t *
+mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
+{
+    const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
+    json_t *device = NULL;
+    json_t *faults = json_array();
+
+    if (votes && votes->device.algorithm != MU_VOTES_NO_DEVICE) {
+        device =
+            json_deep_copy(json_object_get(sight->readings.votes, "device"));
+        (void)json_object_set_new(device, "voting",
+                                  json_boolean(!unvoted_names(votes, arena)));
+    }
+    for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
+        struct mu_audit_fault fault =
+            fault_of(sight, &sight->state->nodes[i], arena);
+
+        if (fault.fencing || fault.disk) {
+            (void)json_array_append_new(
+                faults,
+                json_pack("{s:s, s:s?, s:s?}", "node", fault.node, "fencing",
+                          fault.fencing, "disk", fault.disk));
+        }
+    }
+    return json_pack("{s:o?, s:o?, s:o}", "votes",
+                     json_deep_copy(sight->readings.votes), "quorum_device",
+                     device, "faults", faults);
+}
+
+struct mu_audit_facts
+mu_hazard_read(const json_t *object, struct mu_arena *arena)
+{
+    const json_t *rows = json_object_get(object, "faults");
+    struct mu_audit_fault *faults =
+        mu_arena_new(arena, struct mu_audit_fault, json_array_size(rows) + 1);
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+
+        faults[count] = (struct mu_audit_fault){text_get(row, "node", arena),
+                                                text_get(row, "fencing", arena),
+                                                text_get(row, "disk", arena)};
+        count += faults[count].node != NULL;
+    }
+    return (struct mu_audit_facts){
+        votes_read(json_object_get(object, "votes"), arena), faults, count};
+}

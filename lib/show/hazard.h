@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SHOW_HAZARD_H
+#define MU_SHOW_HAZARD_H
+
+/* Hazard: what would prevent the next recovery, though all services run?
+ *
+ * Interprets Corosync's votes, the results of fence checks and the state disks.
+ * The daemon and the tools get the facts for an audit from the same JSON, so
+ * they reach the same verdict. muster-api(7) describes that JSON. */
+
+#include "foresee/audit.h"
+#include "show/sight.h"
+
+struct mu_hazard {
+    const char *what; /* "quorum device", "fencing" or "state disk". */
+    const char *node; /* Or null. */
+    const char *text;
+    const char *remedy;
+};
+
+struct mu_hazard_list {
+    const struct mu_hazard *items;
+    uint32_t count;
+};
+
+/* Returns the present hazards, on 'arena'. */
+struct mu_hazard_list mu_hazard_list(const struct mu_sight *sight,
+                                     struct mu_arena *arena);
+
+/* Returns a new object with the fields "votes", "quorum_device" and "faults".
+ * It needs no plan. */
+json_t *mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena);
+
+/* Reads an object with these fields onto 'arena'; any of them may be absent. */
+struct mu_audit_facts mu_hazard_read(const json_t *object,
+                                     struct mu_arena *arena);
+
+#endif /* MU_SHOW_HAZARD_H */
