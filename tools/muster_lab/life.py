@@ -49,7 +49,7 @@ def own_tree(arguments):
     """The staged tree that this program is in, if there is no other musterd."""
     here = os.path.dirname(os.path.realpath(__file__))
     tree = here.removesuffix("/usr/share/muster/muster_lab")
-    has_other = (arguments.no_daemon or arguments.build or arguments.musterd
+    has_other = (arguments.build or arguments.musterd
                  or shutil.which("musterd", path=PATH))
     if has_other or not os.path.exists(f"{tree}/usr/sbin/musterd"):
         return None
