@@ -22,6 +22,7 @@
 #include "daemon/exec.h"
 #include "daemon/fence_check.h"
 #include "daemon/fence_watch.h"
+#include "daemon/identity.h"
 #include "daemon/ipc.h"
 #include "daemon/job_link.h"
 #include "daemon/journal.h"
@@ -31,6 +32,7 @@
 #include "daemon/outlook.h"
 #include "daemon/readings.h"
 #include "daemon/request_queue.h"
+#include "daemon/retire.h"
 #include "daemon/ring.h"
 #include "daemon/ring_facts.h"
 #include "daemon/ring_unblock.h"
@@ -86,6 +88,7 @@ struct mu_driver {
     struct mu_digest map_digest; /* Of the nodelist that the core has. */
     bool is_renamed; /* The cluster has another name than at BOOT. */
     char cluster_name[MU_NAME_SIZE_MAX]; /* Corosync's; empty when none. */
+    struct mu_identity identity; /* Of the cluster, since BOOT. */
     bool is_booted;
     bool is_ring_missed; /* Events came before BOOT: join anew after it. */
     bool is_stepping;
@@ -322,6 +325,16 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     }
 }
 
+/* A key that is replaced while this node is a member is the same cluster's. */
+static void
+identity_refresh(struct mu_driver *driver)
+{
+    if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE) {
+        mu_identity_read_key(&driver->identity);
+        mu_identity_store(driver->config.settings->state_folder, &driver->identity);
+    }
+}
+
 /* Gives the core one event at the present time and does what it wants. */
 static void
 driver_step(struct mu_driver *driver, struct mu_event *event)
@@ -339,6 +352,7 @@ driver_step(struct mu_driver *driver, struct mu_event *event)
     if (mu_instant_is_due(driver->zone_due, driver->now)) {
         mu_zone_here(event->wall_ms, &driver->zone);
         driver->zone_due = mu_instant_after(driver->now, ZONE_MS);
+        identity_refresh(driver);
     }
     event->zone = &driver->zone;
     driver->is_stepping = true;
@@ -883,8 +897,8 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
     free(moved);
 }
 
-/* The core takes the nodes over with the next view, which comes when one joins or
- * leaves. If there is none, a new start brings it: one node after the other. */
+/* The coordinator announces the nodes at once. One of an older version waits for the
+ * next view; if there is none, a new start brings it: one node after the other. */
 static void
 map_change(struct mu_driver *driver, const struct mu_ring_map *map)
 {
@@ -899,11 +913,60 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
     mu_log(MU_TRACE_INFO, "Corosync's nodelist has changed: %u nodes",
            map->nodes_count);
     driver->map_digest = map_digest(map);
+    if (mu_ring_map_find(map, driver->node_id)) {
+        mu_exec_node_set(driver->exec, mu_ring_map_find(map, driver->node_id), driver->node_id);
+    }
     driver_step(driver, &event);
     mu_loop_timer_arm(
         &driver->again,
         mu_instant_after(mu_clock_now(),
                          VIEW_DELAY_MS + (int64_t)before * AGAIN_DELAY_MS));
+}
+
+/* Moves the state aside; the daemon then starts again with an empty directory. */
+static void
+state_retire(struct mu_driver *driver, const char *why)
+{
+    struct mu_errbuf err = {.text = ""};
+    static char path[PATH_MAX]; /* Too large for the stack. */
+
+    if (mu_retire_state(driver->config.settings->state_folder, path, &err) < 0) {
+        mu_log(MU_TRACE_ERROR, "%s, and cannot be moved aside: %s", why, err.text);
+        driver_exit(driver, MU_DRIVER_EXIT_FAILED);
+        return;
+    }
+    mu_log(MU_TRACE_ERROR, "%s; it was moved to %s; to use it again, see musterd(8)", why, path);
+    driver_exit(driver, MU_DRIVER_EXIT_RETIRED);
+}
+
+/* Returns whether the stored state belongs to the cluster of 'map'. */
+static bool
+identity_check(struct mu_driver *driver, const struct mu_ring_map *map)
+{
+    const char *directory = driver->config.settings->state_folder;
+    struct mu_identity identity = map->identity;
+    struct mu_identity stored;
+    char why[2 * MU_NAME_SIZE_MAX];
+
+    if (mu_retire_is_interrupted(directory)) {
+        state_retire(driver, "the stored state is left over from a former cluster");
+        return false;
+    }
+    identity_refresh(driver);
+    mu_identity_read_key(&identity);
+    if (mu_identity_load(directory, &stored) &&
+        !mu_identity_is_same(&stored, &identity, mu_identity_has_mark())) {
+        mu_text_format(why, sizeof(why),
+                       "the stored state belongs to another cluster (\"%s\", with another "
+                       "name, UUID or key)",
+                       stored.name);
+        state_retire(driver, why);
+        return false;
+    }
+    driver->identity = identity;
+    mu_identity_mark();
+    mu_identity_store(directory, &identity);
+    return true;
 }
 
 static void
@@ -912,6 +975,9 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
     struct mu_driver *driver = context;
     const char *name = mu_ring_map_find(map, node_id);
 
+    if (!identity_check(driver, map)) {
+        return;
+    }
     if (driver->is_booted &&
         strcmp(driver->cluster_name, map->cluster_name) != 0) {
         driver->is_renamed = true;
@@ -963,11 +1029,13 @@ on_ring_event(void *context, struct mu_event *event)
 {
     struct mu_driver *driver = context;
 
-    if (!driver->is_booted) {
+    if (!driver->is_booted || driver->exit_code == MU_DRIVER_EXIT_RETIRED) {
         driver->is_ring_missed = true;
         return;
     }
-    if (event->type == MU_EVENT_QUORUM && !event->quorum.is_quorate) {
+    /* Of two nodes, one with quorum has no third that could reach the other. */
+    if (event->type == MU_EVENT_QUORUM &&
+        (!event->quorum.is_quorate || mu_core_get_state(driver->core)->nodes_count > 2)) {
         mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event->quorum);
     }
     driver_step(driver, event);
@@ -1133,6 +1201,7 @@ mu_driver_shutdown(struct mu_driver *driver)
     driver->is_shutting_down = true;
     mu_notify_stopping(&driver->notify);
     mu_exec_stopping(driver->exec);
+    identity_refresh(driver);
     if (!driver->is_booted) {
         driver_exit(driver, MU_DRIVER_EXIT_OK);
         return;

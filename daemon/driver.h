@@ -32,6 +32,7 @@ enum mu_driver_exit {
     MU_DRIVER_EXIT_USAGE = 2,  /* Wrong options or settings. */
     MU_DRIVER_EXIT_BUSY = 3,   /* Another musterd runs here. */
     MU_DRIVER_EXIT_AGAIN = 4,  /* Something changed that needs a new start. */
+    MU_DRIVER_EXIT_RETIRED = 5, /* The state was another cluster's; run a new driver. */
 };
 
 /* Opens the store, listens for clients, prepares agents, and starts to connect

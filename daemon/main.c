@@ -264,15 +264,17 @@ main(int argc, char **argv)
         mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0) {
         mu_log(MU_TRACE_WARNING, "cannot lock memory: %s", strerror(errno));
     }
-    loop = mu_loop_new();
-    if (!loop) {
-        mu_log(MU_TRACE_ERROR, "out of memory");
-        return MU_DRIVER_EXIT_FAILED;
-    }
-    mu_log(MU_TRACE_INFO, "musterd %s starts", PACKAGE_VERSION);
-    exit_code = daemon_run(loop, &settings);
+    do {
+        loop = mu_loop_new();
+        if (!loop) {
+            mu_log(MU_TRACE_ERROR, "out of memory");
+            return MU_DRIVER_EXIT_FAILED;
+        }
+        mu_log(MU_TRACE_INFO, "musterd %s starts", PACKAGE_VERSION);
+        exit_code = daemon_run(loop, &settings);
+        mu_loop_free(loop);
+    } while (exit_code == MU_DRIVER_EXIT_RETIRED);
     mu_log(MU_TRACE_INFO, "musterd ends with exit status %d", exit_code);
-    mu_loop_free(loop);
     mu_log_done();
     return exit_code;
 }

@@ -104,11 +104,21 @@ map_read_nodes(cmap_handle_t handle, struct mu_ring_map *map)
     return 0;
 }
 
+static void
+text_read(cmap_handle_t handle, const char *key, const char *fallback,
+          char value[MU_NAME_SIZE_MAX])
+{
+    char *text = NULL;
+    bool is_set = cmap_get_string(handle, key, &text) == CS_OK;
+
+    mu_text_format(value, MU_NAME_SIZE_MAX, "%s", is_set ? text : fallback);
+    free(text);
+}
+
 int
 mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
 {
     struct mu_ring_map map = {0};
-    char *text = NULL;
     int error;
 
     error = map_read_nodes(handle, &map);
@@ -116,10 +126,10 @@ mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
         mu_ring_map_done(&map);
         return error;
     }
-    if (cmap_get_string(handle, "totem.cluster_name", &text) == CS_OK) {
-        mu_text_format(map.cluster_name, sizeof(map.cluster_name), "%s", text);
-        free(text);
-    }
+    text_read(handle, "totem.cluster_name", "", map.cluster_name);
+    memcpy(map.identity.name, map.cluster_name, sizeof(map.identity.name));
+    text_read(handle, "totem.cluster_uuid", "", map.identity.uuid);
+    text_read(handle, "totem.keyfile", "/etc/corosync/authkey", map.identity.key_file);
     *ret_map = map;
     return 0;
 }
@@ -128,7 +138,8 @@ bool
 mu_ring_map_is_equal(const struct mu_ring_map *a, const struct mu_ring_map *b)
 {
     if (a->nodes_count != b->nodes_count ||
-        strcmp(a->cluster_name, b->cluster_name) != 0) {
+        strcmp(a->cluster_name, b->cluster_name) != 0 ||
+        strcmp(a->identity.uuid, b->identity.uuid) != 0) {
         return false;
     }
     for (uint32_t i = 0; i < a->nodes_count; i++) {

@@ -17,9 +17,11 @@
 #include "base/attr.h"
 #include "base/limits.h"
 #include "core/event.h"
+#include "daemon/identity.h"
 
 struct mu_ring_map {
     char cluster_name[MU_NAME_SIZE_MAX]; /* Empty when not configured. */
+    struct mu_identity identity;
     struct mu_node_id_name *nodes; /* On the heap, with their names. */
     uint32_t nodes_count;
 };

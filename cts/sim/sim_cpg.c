@@ -143,10 +143,8 @@ mu_sim_cpg_quorum(struct mu_sim *sim, uint32_t node,
     }
     event.quorum.ring = totem->id;
     event.quorum.is_quorate = totem->is_quorate[node];
-    if (!event.quorum.is_quorate) {
-        event.quorum.linked_count = linked_count(sim, node);
-        event.quorum.round_ms = sim->ring.options.detect_us_max / 1000;
-    }
+    event.quorum.linked_count = linked_count(sim, node);
+    event.quorum.round_ms = sim->ring.options.detect_us_max / 1000;
     mu_sim_cpg_tell(sim, node, &event, delay_us);
 }
 

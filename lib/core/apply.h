@@ -72,6 +72,12 @@ void mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
 /* Applies an announced view (apply_view.c). */
 void mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view);
 
+/* Tells whether a view gives a node the new name 'name' from its nodelist. */
+bool mu_apply_may_rename(const struct mu_state *state, const char *name);
+/* Tells whether a view with 'nodelist' removes 'node'. */
+bool mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node *nodelist,
+                          uint32_t count);
+
 /* The parts, one file each (apply_config.c, apply_result.c, ...). */
 /* Takes a proposal; the text of 'body' becomes the whole configuration. */
 void mu_apply_config(struct mu_apply *apply, struct mu_body_config *body);

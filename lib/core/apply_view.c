@@ -13,6 +13,25 @@
 #include "core/fence.h"
 #include "core/removed.h"
 
+bool
+mu_apply_may_rename(const struct mu_state *state, const char *name)
+{
+    return *name && !mu_state_find_node_by_name(state, name) &&
+           mu_state_level(state) >= MU_FEATURE_RENAME;
+}
+
+bool
+mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node *nodelist,
+                     uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (nodelist[i].id == node->id) {
+            return false;
+        }
+    }
+    return node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN;
+}
+
 /* Nodes come and go with Corosync's nodelist; one that may still run something
  * stays until it is known to be down. */
 static void
@@ -25,9 +44,12 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
 
     for (uint32_t i = 0; i < view->nodelist_count; i++) {
         const struct mu_body_node *listed = &view->nodelist[i];
+        struct mu_state_node *known = mu_state_get_node(state, listed->id);
 
-        if (listed->id != 0 && *listed->name &&
-            !mu_state_get_node(state, listed->id) &&
+        if (known && mu_apply_may_rename(state, listed->name)) {
+            known->name = mu_state_text(state, listed->name);
+        }
+        if (listed->id != 0 && *listed->name && !known &&
             state->nodes_count < MU_NODES_COUNT_MAX) {
             struct mu_state_node *node =
                 mu_state_add_node(state, listed->id, listed->name);
@@ -38,14 +60,8 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node node = state->nodes[i];
-        bool is_listed = false;
-        bool is_idle = node.state == MU_NODE_STATE_DOWN ||
-                       node.state == MU_NODE_STATE_UNKNOWN;
 
-        for (uint32_t k = 0; k < view->nodelist_count; k++) {
-            is_listed |= view->nodelist[k].id == node.id;
-        }
-        if (is_listed || !is_idle) {
+        if (!mu_apply_is_unlisted(&node, view->nodelist, view->nodelist_count)) {
             state->nodes[kept++] = node;
         } else {
             (void)mu_state_end_locks(state, node.id, NULL);

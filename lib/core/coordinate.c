@@ -157,6 +157,31 @@ is_torn(const struct mu_core *core)
     return lost > (is_contested ? 0 : 1);
 }
 
+/* After a one-way link failure Corosync can keep the deaf node and leave out a healthy
+ * one, which still answers on the links of others. Returns how much longer it has to
+ * rejoin before it is fenced. */
+static int64_t
+rejoin_wait_ms(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_linked = false;
+    int64_t wait_ms = 0;
+
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        is_linked |= core->hellos[i].body.has_linked_peer;
+    }
+    for (uint32_t i = 0; is_linked && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        int64_t left_ms = node->since_ms + mu_view_rounds_ms(core) - state->wall_ms;
+
+        if (node->state == MU_NODE_STATE_UNCLEAN && !mu_view_has_ring_node(core, node->id) &&
+            state->wall_ms >= node->since_ms && left_ms > wait_ms) {
+            wait_ms = left_ms;
+        }
+    }
+    return wait_ms;
+}
+
 /* A node that boots, or whose link comes and goes, reaches some of the others first
  * and takes them into a ring of its own, for a fifth of a second. That must cost them
  * neither their services nor their power: until then neither side plans. Who has quorum
@@ -170,6 +195,9 @@ merge_awaited(const struct mu_core *core)
                                         : options->quorum_policy != MU_QUORUM_IGNORE &&
                                               options->quorum_policy != MU_QUORUM_FREEZE;
 
+    if (state->is_quorate && options->fencing_enabled && rejoin_wait_ms(core) > 0) {
+        return mu_instant_after(core->now, rejoin_wait_ms(core));
+    }
     if (!is_harmful || !options->fencing_enabled) {
         return core->ring_begun;
     }
@@ -409,7 +437,7 @@ mu_coordinate_consider(struct mu_core *core)
         core->decide_sequence = 0; /* Corosync can lose what it accepted, */
         core->plan_version = 0;    /* and that is no plan that comes again. */
     }
-    if (is_plan_due(core)) {
+    if (!mu_rename_consider(core) && is_plan_due(core)) {
         plan_make(core);
     } else if (mu_instant_is_due(core->plan_hold, core->now)) {
         core->plan_hold = MU_INSTANT_NEVER; /* Nothing to be held back. */

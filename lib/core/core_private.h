@@ -367,6 +367,11 @@ struct mu_core {
     struct mu_core_drain drains[MU_NODES_COUNT_MAX];
     uint32_t drains_count;
 
+    /* Renamed nodes (rename.c). */
+    struct mu_instant rename_hold; /* No plan before this time; 0: no rename is due. */
+    struct mu_instant rename_due;  /* The proposal is not repeated before this time, */
+    uint64_t rename_index;         /* unless the configuration is no longer this one. */
+
     /* What is over (ending.c). */
     uint64_t ending_request;   /* Number of our newest proposal; they count
                                   down from the numbers of clients. */
@@ -409,6 +414,8 @@ struct mu_instant mu_view_deadline(const struct mu_core *core);
 uint32_t mu_view_coordinator(const struct mu_core *core);
 /* Tells whether another member could coordinate in our place. */
 bool mu_view_has_successor(const struct mu_core *core);
+/* How long Corosync may need to take a node back that answers on its links. */
+int64_t mu_view_rounds_ms(const struct mu_core *core);
 /* Until when a ring without quorum is taken for one of a moment, which is to cost nothing. */
 struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
 /* Gives the state up and joins the group anew. */
@@ -529,6 +536,10 @@ int64_t mu_coordinate_wall_ms(const struct mu_core *core);
 /* ending.c: overrides that are over. Called after every event while this node
  * coordinates. */
 void mu_ending_consider(struct mu_core *core);
+
+/* rename.c: called after every event while this node coordinates. Returns whether
+ * planning has to wait. */
+bool mu_rename_consider(struct mu_core *core);
 
 /* client.c: requests of tools. */
 void mu_client_request(struct mu_core *core,

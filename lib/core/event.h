@@ -95,7 +95,7 @@ struct mu_event_ring {
 struct mu_event_quorum {
     struct mu_ring_id ring;
     bool is_quorate;
-    /* Without quorum only; 0: not known. */
+    /* 0: not known. */
     uint32_t linked_count; /* Nodes that answer on a link, in the ring or not, and this. */
     int64_t round_ms;      /* What one more attempt at a ring takes. */
 };

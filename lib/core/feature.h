@@ -25,6 +25,10 @@ enum {
     /* After a change of agent the former one stops the resource, and the new one probes
      * before it starts. */
     MU_FEATURE_AGENT_CHANGE = 8,
+    /* A node keeps its configuration when it gets another name. */
+    MU_FEATURE_RENAME = 8,
+    /* A HELLO can report that a lost node still answers on a link. */
+    MU_FEATURE_LINKED_PEER = 8,
 };
 
 #endif /* MU_CORE_FEATURE_H */

@@ -44,6 +44,20 @@ state_index(const struct mu_state *state)
                : mu_state_sequence(state);
 }
 
+/* An older daemon could not decode that, so only members may hear it. */
+static bool
+has_linked_peer(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->ring_nodes_count; i++) {
+        if (!mu_state_find_member(&core->state, core->ring_nodes[i])) {
+            return false;
+        }
+    }
+    return !core->is_decided && core->is_quorate && core->ring_nodes_count > 1 &&
+           core->linked_count > core->ring_nodes_count &&
+           mu_state_level(&core->state) >= MU_FEATURE_LINKED_PEER;
+}
+
 void
 mu_gather_hello(struct mu_core *core)
 {
@@ -57,6 +71,7 @@ mu_gather_hello(struct mu_core *core)
         .nodelist = core->nodelist,
         .nodelist_count = core->nodelist_count,
         .is_forced = !core->is_decided && mu_force_is_pending(core),
+        .has_linked_peer = has_linked_peer(core),
     };
 
     mu_durable_hello(core, &hello);

@@ -551,6 +551,11 @@ const struct mu_state_node *mu_state_find_node(const struct mu_state *state,
 uint32_t mu_state_find_configured(const struct mu_state *state,
                                   const char *name);
 
+/* Returns the entry that has the id of 'node' and a name that no node has any more,
+ * unless 'node' has an entry under its own name. Else null. */
+const struct mu_config_node *mu_state_find_renamed(const struct mu_state *state,
+                                                   const struct mu_state_node *node);
+
 /* Returns the primitive that the history id 'resource' belongs to (with or
  * without an instance number), or MU_CONFIG_NONE. */
 uint32_t mu_state_find_primitive(const struct mu_config *config, const char *resource);

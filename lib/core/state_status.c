@@ -531,8 +531,33 @@ mu_state_find_configured(const struct mu_state *state, const char *name)
 {
     const struct mu_config_node *found =
         state->config ? mu_config_find_node(state->config, name) : NULL;
+    const struct mu_state_node *node =
+        state->config && !found ? mu_state_find_node_by_name(state, name) : NULL;
 
+    found = node ? mu_state_find_renamed(state, node) : found;
     return found ? (uint32_t)(found - state->config->nodes) : MU_CONFIG_NONE;
+}
+
+const struct mu_config_node *
+mu_state_find_renamed(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_config *config = state->config;
+    char id[16];
+
+    if (config->nodes_count == 0 || mu_config_find_node(config, node->name) ||
+        mu_state_level(state) < MU_FEATURE_RENAME) {
+        return NULL;
+    }
+    mu_text_format(id, sizeof(id), "%u", node->id);
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        const struct mu_config_node *entry = &config->nodes[i];
+
+        if (entry->kind == MU_NODE_MEMBER && entry->id && strcmp(entry->id, id) == 0 &&
+            !mu_state_find_node_by_name(state, entry->name)) {
+            return entry;
+        }
+    }
+    return NULL;
 }
 
 const struct mu_status_node *

@@ -191,14 +191,19 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     }
 }
 
+int64_t
+mu_view_rounds_ms(const struct mu_core *core)
+{
+    return ROUNDS_MAX * core->round_ms + MU_VIEW_MERGE_MS;
+}
+
 /* Where those who answer on their links would make a majority, the others either have
  * quorum and fence us, or still try to agree. */
 struct mu_instant
 mu_view_quorum_awaited(const struct mu_core *core)
 {
     struct mu_instant merged = mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS);
-    struct mu_instant agreed =
-        mu_instant_after(core->quorum_lost, ROUNDS_MAX * core->round_ms + MU_VIEW_MERGE_MS);
+    struct mu_instant agreed = mu_instant_after(core->quorum_lost, mu_view_rounds_ms(core));
     bool is_linked = core->linked_count > core->ring_nodes_count &&
                      2 * core->linked_count > core->nodelist_count;
 
@@ -787,6 +792,28 @@ view_next_send(struct mu_core *core)
     mu_view_announce(core, &view);
 }
 
+/* Whether a view would add, remove or rename a node: reloading corosync.conf forms no
+ * new ring. */
+static bool
+is_nodelist_news(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_news = false;
+
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        const struct mu_body_node *listed = &core->nodelist[i];
+        const struct mu_state_node *node = mu_state_find_node(state, listed->id);
+
+        is_news |= node ? strcmp(node->name, listed->name) != 0 &&
+                              mu_apply_may_rename(state, listed->name)
+                        : state->nodes_count < MU_NODES_COUNT_MAX;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        is_news |= mu_apply_is_unlisted(&state->nodes[i], core->nodelist, core->nodelist_count);
+    }
+    return is_news;
+}
+
 static void
 coordinator_consider(struct mu_core *core)
 {
@@ -800,6 +827,7 @@ coordinator_consider(struct mu_core *core)
     if (core->is_view_sent) {
         return;
     }
+    is_due |= is_nodelist_news(core);
     for (uint32_t i = 0; i < state->members_count; i++) {
         is_due |= member_is_lost(core, &state->members[i]);
     }
