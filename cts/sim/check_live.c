@@ -18,6 +18,24 @@ wait_for(struct mu_sim *sim, uint32_t node, const char *what)
     return false;
 }
 
+static uint32_t
+living_count(const struct mu_sim *sim)
+{
+    uint32_t count = 0;
+
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        count += !sim->nodes[node].is_dead;
+    }
+    return count;
+}
+
+/* The node whose view of the cluster is looked at. */
+static uint32_t
+witness(const struct mu_sim *sim)
+{
+    return sim->survivor.node != 0 ? sim->survivor.node : 1;
+}
+
 /* Operators switch on what a fencing has switched off, and start what has
  * stopped in order. */
 static void
@@ -73,18 +91,21 @@ is_node_well(struct mu_sim *sim, uint32_t node)
         return wait_for(sim, node, "an active daemon");
     }
     state = mu_core_get_state(self->core);
-    if (state->members_count != sim->options.nodes_count) {
+    if (state->members_count != living_count(sim)) {
         return wait_for(sim, node, "a view of all nodes");
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].state != MU_NODE_STATE_ACTIVE) {
+        if (state->nodes[i].state != MU_NODE_STATE_ACTIVE &&
+            !sim->nodes[state->nodes[i].id].is_dead) {
             return wait_for(sim, node, "every node to be active");
         }
     }
     if (!state->is_quorate || !mu_core_is_quorate(self->core)) {
         return wait_for(sim, node, "quorum");
     }
-    if (!state->is_complete) {
+    /* A minority that a node has joined is forced again only when a change asks for it. */
+    if (!state->is_complete &&
+        (state->members_count == 1 || 2 * state->members_count >= state->nodes_count)) {
         return wait_for(sim, node, "a complete view");
     }
     if (state->proposal.is_present) {
@@ -108,8 +129,8 @@ wanted_count(const struct mu_sim *sim, const struct mu_sim_version *version,
 {
     const struct mu_sim_primitive *primitive =
         &version->wishes.primitives[index];
-    uint32_t usable =
-        sim->options.nodes_count - (version->wishes.standby ? 1 : 0);
+    uint32_t standby = version->wishes.standby;
+    uint32_t usable = living_count(sim) - (standby && !sim->nodes[standby].is_dead);
 
     if (!(version->wanted_mask >> index & 1)) {
         return 0;
@@ -130,7 +151,7 @@ struct census { /* Of the instances of one primitive. */
 static struct census
 census_take(struct mu_sim *sim, const char *name, int32_t monitor_s)
 {
-    const struct mu_state *state = mu_core_get_state(sim->nodes[1].core);
+    const struct mu_state *state = mu_core_get_state(sim->nodes[witness(sim)].core);
     uint32_t resource = mu_sim_agent_resource(sim, name);
     int64_t due_us = sim->world.now_us - monitor_s * INT64_C(1000000) - OVERDUE_US;
     struct census census = {0};
@@ -192,24 +213,26 @@ is_well(struct mu_sim *sim)
     uint32_t version;
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        if (!is_node_well(sim, node)) {
+        if (!sim->nodes[node].is_dead && !is_node_well(sim, node)) {
             return false;
         }
-        if (mu_core_get_coordinator(sim->nodes[node].core) !=
-            mu_core_get_coordinator(sim->nodes[1].core)) {
+    }
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        if (!sim->nodes[node].is_dead && mu_core_get_coordinator(sim->nodes[node].core) !=
+            mu_core_get_coordinator(sim->nodes[witness(sim)].core)) {
             return wait_for(sim, node, "one coordinator");
         }
     }
-    if (!sim->clients.is_configured) {
+    if (!sim->clients.is_configured || mu_sim_survivor_is_changing(sim)) {
         return wait_for(sim, 0, "an acknowledged configuration");
     }
     if (!sim->clients.has_cleaned) {
         return wait_for(sim, 0, "an acknowledged cleanup");
     }
-    state = mu_core_get_state(sim->nodes[1].core);
+    state = mu_core_get_state(sim->nodes[witness(sim)].core);
     version = mu_sim_config_recognise(sim, state->config_xml);
     if (version == 0) {
-        return wait_for(sim, 1, "a known configuration");
+        return wait_for(sim, witness(sim), "a known configuration");
     }
     return is_truth_well(sim, &sim->configs.versions[version - 1]);
 }
@@ -236,8 +259,9 @@ mu_check_live_begin(struct mu_sim *sim)
 static bool
 is_at_batch_limit(const struct mu_sim *sim)
 {
+    uint32_t node = witness(sim);
     const struct mu_state *state =
-        mu_sim_node_is_active(sim, 1) ? mu_core_get_state(sim->nodes[1].core) : NULL;
+        mu_sim_node_is_active(sim, node) ? mu_core_get_state(sim->nodes[node].core) : NULL;
     int32_t limit = state && state->config ? state->config->options.batch_limit : 0;
 
     return limit > 0 && state->flights_count >= (uint32_t)limit;
@@ -257,6 +281,20 @@ get_deadline(const struct mu_sim *sim)
 }
 
 static void
+stage_end(struct mu_sim *sim)
+{
+    if (sim->options.drill == MU_SIM_DRILL_VERDICT) {
+        mu_check_verdict_begin(sim);
+    } else if (sim->survivor.node != 0 && mu_sim_survivor_advance(sim)) {
+        sim->options.heal_us = sim->world.now_us;
+        sim->checks.well_us = 0;
+        mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_look});
+    } else {
+        sim->is_finished = true;
+    }
+}
+
+static void
 on_look(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     if (is_well(sim)) {
@@ -264,11 +302,7 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         if (sim->checks.well_us == 0) {
             sim->checks.well_us = sim->world.now_us;
         } else if (sim->world.now_us - sim->checks.well_us >= 4 * LOOK_US) {
-            if (sim->options.drill == MU_SIM_DRILL_VERDICT) {
-                mu_check_verdict_begin(sim);
-            } else {
-                sim->is_finished = true;
-            }
+            stage_end(sim);
             return;
         }
     } else {
@@ -278,6 +312,9 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         }
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             tend(sim, node);
+        }
+        if (sim->survivor.node != 0) {
+            mu_sim_survivor_tend(sim);
         }
         if (sim->world.now_us > sim->options.heal_us + LOCKED_US &&
             sim->world.now_us % 10000000 < LOOK_US) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Invariant V1: a failure that the verdict calls tolerated is recovered from.
  *
- * A cluster that is well may first lose its quorum device, its fencing or a state disk.
- * Then nodes crash for good, for as long as the verdict allows it, and nobody helps. */
+ * A cluster that is well may first lose its quorum device, its fencing or a
+ * state disk. Then nodes crash for good, for as long as the verdict allows it,
+ * and nobody helps. */
 
 #include <inttypes.h>
 
@@ -30,15 +31,18 @@ draw_node(struct mu_sim *sim)
 static const struct mu_audit_facts *
 facts_make(struct mu_sim *sim, uint32_t judge, struct mu_arena *arena)
 {
-    struct mu_audit_facts *facts = mu_arena_new(arena, struct mu_audit_facts, 1);
+    struct mu_audit_facts *facts =
+        mu_arena_new(arena, struct mu_audit_facts, 1);
     struct mu_audit_fault *faults =
         mu_arena_new(arena, struct mu_audit_fault, sim->options.nodes_count);
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         faults[node - 1] = (struct mu_audit_fault){
             .node = sim->nodes[node].name,
-            .fencing = sim->checks.verdict.is_fencing_broken ? "its check fails" : NULL,
-            .disk = sim->nodes[node].disk.is_failed ? "its disk has failed" : NULL};
+            .fencing = sim->checks.verdict.is_fencing_broken ? "its check fails"
+                                                             : NULL,
+            .disk =
+                sim->nodes[node].disk.is_failed ? "its disk has failed" : NULL};
     }
     facts->votes = mu_sim_votes_report(sim, judge, arena);
     facts->faults = faults;
@@ -54,7 +58,8 @@ running_mask(const struct mu_sim *sim, bool is_promoted)
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         for (uint32_t i = 0; i < sim->agents.names_count; i++) {
-            const struct mu_sim_instance *instance = &sim->agents.instances[node][i];
+            const struct mu_sim_instance *instance =
+                &sim->agents.instances[node][i];
 
             if (!sim->agents.is_device[i] &&
                 (is_promoted ? instance->is_promoted : instance->is_active)) {
@@ -72,9 +77,10 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
     uint64_t lost = (self->active_mask & ~running_mask(sim, false)) |
                     (self->promoted_mask & ~running_mask(sim, true));
     uint32_t node = draw_node(sim);
-    bool is_settled = mu_sim_node_is_active(sim, node) &&
-                      mu_core_is_at_rest(sim->nodes[node].core) &&
-                      mu_core_get_state(sim->nodes[node].core)->members_count == event->tag;
+    bool is_settled =
+        mu_sim_node_is_active(sim, node) &&
+        mu_core_is_at_rest(sim->nodes[node].core) &&
+        mu_core_get_state(sim->nodes[node].core)->members_count == event->tag;
 
     if (lost != 0 || !is_settled) {
         self->bad_us = sim->world.now_us;
@@ -82,25 +88,29 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
     if (sim->world.now_us - self->bad_us >= CALM_US) {
         on_judge(sim, event);
     } else if (self->bad_us - self->crashed_us > sim->options.bound_us) {
-        mu_sim_fail(sim, "V1: the verdict tolerated the failure, but %s does not recover",
-                    lost ? sim->agents.names[__builtin_ctzll(lost)] : "the cluster");
+        mu_sim_fail(
+            sim,
+            "V1: the verdict tolerated the failure, but %s does not recover",
+            lost ? sim->agents.names[__builtin_ctzll(lost)] : "the cluster");
     } else {
         mu_sim_world_after(&sim->world, LOOK_US, *event);
     }
 }
 
-/* Returns the nodes to crash: a set as large as 'verdict' allows, or one that it names.
- * Nodes of the status are sorted by name, so n1 has index 0. */
+/* Returns the nodes to crash: a set as large as 'verdict' allows, or one that
+ * it names. Nodes of the status are sorted by name, so n1 has index 0. */
 static uint32_t
 draw_victims(struct mu_sim *sim, const struct mu_verdict *verdict)
 {
-    uint32_t count = (uint32_t)mu_sim_world_draw(&sim->prng, 1, verdict->tolerates + 1);
+    uint32_t count =
+        (uint32_t)mu_sim_world_draw(&sim->prng, 1, verdict->tolerates + 1);
     uint32_t mask = 0;
 
     for (uint32_t i = 0; i < count && i < verdict->tolerates; i++) {
         mask |= 1U << draw_node(sim);
     }
-    for (uint32_t node = 1; mask == 0 && node <= sim->options.nodes_count; node++) {
+    for (uint32_t node = 1; mask == 0 && node <= sim->options.nodes_count;
+         node++) {
         if (!sim->nodes[node].is_dead && !verdict->causes[node - 1]) {
             mask = 1U << node;
         }
@@ -128,7 +138,9 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
     snapshot = mu_core_make_snapshot(sim->nodes[judge].core, arena,
                                      mu_sim_node_wall_ms(sim, judge));
     verdict = mu_verdict_make(
-        arena, mu_audit_make_with(arena, snapshot, facts_make(sim, judge, arena)), NULL);
+        arena,
+        mu_audit_make_with(arena, snapshot, facts_make(sim, judge, arena)),
+        NULL);
     mu_sim_story_tell(sim, judge, "verdict: %s", verdict->text);
     victims = draw_victims(sim, verdict);
     self->active_mask = running_mask(sim, false);
@@ -136,14 +148,16 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
     self->crashed_us = self->bad_us = sim->world.now_us;
     sim->ring.votes.before_mask = 0;
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        sim->ring.votes.before_mask |= (uint32_t)!sim->nodes[node].is_dead << node;
+        sim->ring.votes.before_mask |= (uint32_t)!sim->nodes[node].is_dead
+                                       << node;
         if (victims >> node & 1) {
             mu_sim_node_destroy(sim, node);
         }
         left += !sim->nodes[node].is_dead;
     }
     if (left == 0) {
-        mu_sim_fail(sim, "V1: the verdict tolerated the failure of the last node");
+        mu_sim_fail(sim,
+                    "V1: the verdict tolerated the failure of the last node");
     }
     sim->is_finished = victims == 0;
     mu_sim_world_after(&sim->world, LOOK_US,
@@ -161,10 +175,11 @@ mu_check_verdict_begin(struct mu_sim *sim)
     if (mu_sim_world_chance(&sim->prng, 100)) {
         mu_sim_story_tell(sim, 0, "fencing fails for good");
         sim->checks.verdict.is_fencing_broken = true;
-        mu_sim_agent_trouble(sim, &(struct mu_sim_trouble){.until_us = INT64_MAX,
-                                                           .kind = MU_SIM_TROUBLE_FAIL,
-                                                           .resource = UINT32_MAX,
-                                                           .op_name = "fence"});
+        mu_sim_agent_trouble(
+            sim, &(struct mu_sim_trouble){.until_us = INT64_MAX,
+                                          .kind = MU_SIM_TROUBLE_FAIL,
+                                          .resource = UINT32_MAX,
+                                          .op_name = "fence"});
     }
     if (mu_sim_world_chance(&sim->prng, 200)) {
         uint32_t node = draw_node(sim);
@@ -172,5 +187,6 @@ mu_check_verdict_begin(struct mu_sim *sim)
         mu_sim_story_tell(sim, node, "its disk fails for good");
         sim->nodes[node].disk.is_failed = true;
     }
-    mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_judge});
+    mu_sim_world_after(&sim->world, CALM_US,
+                       (struct mu_sim_event){.handler = on_judge});
 }

@@ -37,6 +37,7 @@ class Mutant(NamedTuple):
 MIXED_SEED = 10000001
 AGENTS_SEED = 600000001
 VERDICT_SEED = 700000001
+SURVIVOR_SEED = 800000001
 KEEP_STRAYS = Edit("lib/core/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
 BEGIN_ALONE = [
     Edit("lib/core/view.c", "if (view.members_count > 0) {", "if (false) {"),
@@ -72,6 +73,12 @@ MUTANTS = [
     Mutant("verdict-ignores-device", "V1: ", [
         Edit("lib/model/votes.c", "has_device && votes->nodes[i].has_device_vote", "has_device")],
         VERDICT_SEED),
+    Mutant("survivor-waits", "I6: ", [
+        Edit("lib/core/force.c", "(void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);", "")],
+        SURVIVOR_SEED),
+    Mutant("conflict-lost", "R1: .* is not kept", [
+        Edit("lib/core/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
+        SURVIVOR_SEED),
 ]
 
 

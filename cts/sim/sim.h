@@ -26,6 +26,7 @@
 #include "cts/sim/sim_ring.h"
 #include "cts/sim/sim_scenes.h"
 #include "cts/sim/sim_story.h"
+#include "cts/sim/sim_survivor.h"
 #include "cts/sim/sim_world.h"
 
 /* What a run plays beyond faults and changes. */
@@ -33,6 +34,7 @@ enum mu_sim_drill {
     MU_SIM_DRILL_NONE,
     MU_SIM_DRILL_AGENTS,   /* See sim_partial.h. */
     MU_SIM_DRILL_VERDICT,  /* See check_verdict.c. */
+    MU_SIM_DRILL_SURVIVOR, /* See sim_survivor.h. */
 };
 
 struct mu_sim_options {
@@ -65,6 +67,7 @@ struct mu_sim {
     struct mu_sim_clients clients;
     struct mu_sim_jobs jobs;
     struct mu_sim_faults faults;
+    struct mu_sim_survivor survivor;
     struct mu_check checks;
     bool is_failed;
     bool is_finished;

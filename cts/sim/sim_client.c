@@ -175,7 +175,7 @@ on_change(struct mu_sim *sim, const struct mu_sim_event *event)
     uint32_t version;
 
     (void)event;
-    if (!node || !sim->clients.is_configured) {
+    if (!node || !sim->clients.is_configured || sim->survivor.node != 0) {
         return;
     }
     if (choice < 6) {

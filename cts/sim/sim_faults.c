@@ -363,6 +363,9 @@ on_fault(struct mu_sim *sim, const struct mu_sim_event *event)
     const struct mu_sim_fault *fault = &copy;
     char text[128];
 
+    if (sim->survivor.node != 0) {
+        return; /* The drill has cut the faults short. */
+    }
     mu_sim_faults_describe(fault, text, sizeof(text));
     mu_sim_story_tell(sim, 0, "fault: %s", text);
     mu_check_repeats_news(sim);

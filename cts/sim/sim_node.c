@@ -448,6 +448,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         break;
     case MU_EFFECT_UNBLOCK_QUORUM:
         mu_sim_story_tell(sim, node, "asks Corosync for quorum");
+        mu_sim_votes_unblock(sim, node);
         break;
     case MU_EFFECT_EVICT:
         mu_sim_story_tell(sim, node, "evicts n%" PRIu32, effect->evict_node_id);

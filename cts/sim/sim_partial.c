@@ -39,9 +39,11 @@ draw_mask(struct mu_sim *sim)
 static enum mu_sim_confinement
 draw_confinement(struct mu_sim *sim, const struct mu_sim_partial_site *site)
 {
-    return (enum mu_sim_confinement)draw(
-        sim, site->is_undiscovered ? MU_SIM_CONFINED_BY_NEVER : MU_SIM_CONFINED_BY_AGENT,
-        MU_SIM_CONFINED_BY_EXCLUSIVE);
+    return (enum mu_sim_confinement)draw(sim,
+                                         site->is_undiscovered
+                                             ? MU_SIM_CONFINED_BY_NEVER
+                                             : MU_SIM_CONFINED_BY_AGENT,
+                                         MU_SIM_CONFINED_BY_EXCLUSIVE);
 }
 
 void
@@ -56,14 +58,16 @@ mu_sim_partial_init(struct mu_sim *sim)
         site->home_mask = draw_mask(sim) | anchor_mask;
         site->installed_masks[0] = site->home_mask;
         for (uint32_t agent = 1; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
-            site->installed_masks[agent] = (draw_mask(sim) & site->home_mask) | anchor_mask;
+            site->installed_masks[agent] =
+                (draw_mask(sim) & site->home_mask) | anchor_mask;
         }
         site->is_undiscovered = chance(sim, 400);
         site->changes_agent = chance(sim, 400);
         site->may_migrate = !site->changes_agent && chance(sim, 400);
         site->lacks_program = chance(sim, 500);
         sim->configs.wishes.partials[i].exists = chance(sim, 800);
-        sim->configs.wishes.partials[i].confinement = draw_confinement(sim, site);
+        sim->configs.wishes.partials[i].confinement =
+            draw_confinement(sim, site);
     }
 }
 
@@ -86,7 +90,8 @@ mu_sim_partial_change(struct mu_sim *sim)
 }
 
 void
-mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text)
+mu_sim_partial_write_resources(const struct mu_sim *sim,
+                               struct mu_text_buffer *text)
 {
     for (uint32_t i = 0; i < sim->partials.count; i++) {
         const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
@@ -96,14 +101,16 @@ mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *
             continue;
         }
         mu_text_buffer_add(text, "<primitive id=\"%s\" %s type=\"%s\">", id,
-                           agents[self->agent].standard, agents[self->agent].type);
-        mu_text_buffer_add(text,
-                           "<meta_attributes id=\"%s-meta\">"
-                           "<nvpair id=\"%s-role\" name=\"target-role\" value=\"%s\"/>"
-                           "<nvpair id=\"%s-live\" name=\"allow-migrate\" value=\"%s\"/>"
-                           "</meta_attributes>",
-                           id, id, self->is_stopped ? "Stopped" : "Started", id,
-                           sim->partials.sites[i].may_migrate ? "true" : "false");
+                           agents[self->agent].standard,
+                           agents[self->agent].type);
+        mu_text_buffer_add(
+            text,
+            "<meta_attributes id=\"%s-meta\">"
+            "<nvpair id=\"%s-role\" name=\"target-role\" value=\"%s\"/>"
+            "<nvpair id=\"%s-live\" name=\"allow-migrate\" value=\"%s\"/>"
+            "</meta_attributes>",
+            id, id, self->is_stopped ? "Stopped" : "Started", id,
+            sim->partials.sites[i].may_migrate ? "true" : "false");
         mu_text_buffer_add(text,
                            "<operations><op id=\"%s-monitor\" name=\"monitor\" "
                            "interval=\"10s\"/></operations></primitive>",
@@ -112,12 +119,15 @@ mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *
 }
 
 void
-mu_sim_partial_write_constraints(const struct mu_sim *sim, struct mu_text_buffer *text)
+mu_sim_partial_write_constraints(const struct mu_sim *sim,
+                                 struct mu_text_buffer *text)
 {
     static const char *const terms[] = {
         [MU_SIM_CONFINED_BY_BAN] = "score=\"-INFINITY\"",
-        [MU_SIM_CONFINED_BY_NEVER] = "score=\"-INFINITY\" resource-discovery=\"never\"",
-        [MU_SIM_CONFINED_BY_EXCLUSIVE] = "score=\"0\" resource-discovery=\"exclusive\""};
+        [MU_SIM_CONFINED_BY_NEVER] =
+            "score=\"-INFINITY\" resource-discovery=\"never\"",
+        [MU_SIM_CONFINED_BY_EXCLUSIVE] =
+            "score=\"0\" resource-discovery=\"exclusive\""};
 
     for (uint32_t i = 0; i < sim->partials.count; i++) {
         const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
@@ -126,11 +136,13 @@ mu_sim_partial_write_constraints(const struct mu_sim *sim, struct mu_text_buffer
             bool is_home = sim->partials.sites[i].home_mask >> node & 1;
 
             if (self->exists && terms[self->confinement] &&
-                is_home == (self->confinement == MU_SIM_CONFINED_BY_EXCLUSIVE)) {
+                is_home ==
+                    (self->confinement == MU_SIM_CONFINED_BY_EXCLUSIVE)) {
                 mu_text_buffer_add(
-                    text, "<rsc_location id=\"%s-%s\" rsc=\"%s\" node=\"%s\" %s/>",
-                    names[i], sim->nodes[node].name, names[i], sim->nodes[node].name,
-                    terms[self->confinement]);
+                    text,
+                    "<rsc_location id=\"%s-%s\" rsc=\"%s\" node=\"%s\" %s/>",
+                    names[i], sim->nodes[node].name, names[i],
+                    sim->nodes[node].name, terms[self->confinement]);
             }
         }
     }
@@ -148,7 +160,8 @@ find_site(const struct mu_sim *sim, const char *resource)
 }
 
 enum mu_sim_presence
-mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_effect_exec *effect)
+mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
+                    const struct mu_effect_exec *effect)
 {
     const struct mu_sim_partial_site *site = find_site(sim, effect->resource);
 
@@ -156,8 +169,9 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_effect_ex
         return MU_SIM_AGENT_PRESENT;
     }
     if (site->is_undiscovered && !(site->home_mask >> node & 1)) {
-        mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off", node,
-                    effect->op_name, effect->resource);
+        mu_sim_fail(
+            sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off",
+            node, effect->op_name, effect->resource);
     }
     for (uint32_t agent = 0; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
         if (strcmp(agents[agent].type, effect->type) == 0 &&
@@ -168,20 +182,23 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_effect_ex
     return site->lacks_program ? MU_SIM_AGENT_NO_PROGRAM : MU_SIM_AGENT_NO_FILE;
 }
 
-/* A failed stop is a fencing, or with fencing off a blocked resource. Injected failures
- * of these resources never say "not installed". */
+/* A failed stop is a fencing, or with fencing off a blocked resource. Injected
+ * failures of these resources never say "not installed". */
 void
 mu_sim_partial_check(struct mu_sim *sim, uint32_t node)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
 
-    for (uint32_t i = 0; sim->partials.count > 0 && i < state->histories_count; i++) {
+    for (uint32_t i = 0; sim->partials.count > 0 && i < state->histories_count;
+         i++) {
         const struct mu_state_history *row = &state->histories[i];
 
-        if (row->rc == MU_RC_NOT_INSTALLED && strcmp(row->op_name, "stop") == 0 &&
+        if (row->rc == MU_RC_NOT_INSTALLED &&
+            strcmp(row->op_name, "stop") == 0 &&
             find_site(sim, row->resource)) {
             mu_sim_fail(sim,
-                        "S9: healthy n%" PRIu32 " is to be fenced: it lacks the agent %s "
+                        "S9: healthy n%" PRIu32
+                        " is to be fenced: it lacks the agent %s "
                         "for a stop of %s",
                         row->node_id, row->type, row->resource);
         }
@@ -195,22 +212,26 @@ mu_sim_partial_has(const struct mu_sim *sim, const char *resource)
 }
 
 const char *
-mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes)
+mu_sim_partial_find_wrong(struct mu_sim *sim,
+                          const struct mu_sim_wishes *wishes)
 {
     for (uint32_t i = 0; i < sim->partials.count; i++) {
         const struct mu_sim_partial *self = &wishes->partials[i];
         uint32_t resource = mu_sim_agent_resource(sim, names[i]);
-        uint32_t installed_mask = sim->partials.sites[i].installed_masks[self->agent];
+        uint32_t installed_mask =
+            sim->partials.sites[i].installed_masks[self->agent];
         bool is_wanted = self->exists && !self->is_stopped &&
                          (installed_mask & ~(1U << wishes->standby)) != 0;
         uint32_t active = 0;
 
-        /* No probe finds what a former agent runs where the present one is missing. */
+        /* No probe finds what a former agent runs where the present one is
+         * missing. */
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             active += sim->agents.instances[node][resource].is_active &&
                       installed_mask >> node & 1;
         }
-        if (active != is_wanted && (self->exists || !sim->partials.sites[i].changes_agent)) {
+        if (active != is_wanted &&
+            (self->exists || !sim->partials.sites[i].changes_agent)) {
             return names[i];
         }
     }

@@ -4,11 +4,13 @@
 
 /* Sim partial: resources whose agents are installed on some nodes only.
  *
- * They are named x0, x1, ... Operators add and delete them, and change their agents and
- * their resource-discovery. This module also checks invariant S9: none of that makes a
- * stop fail, or sends an operation to a node where discovery was always off.
+ * They are named x0, x1, ... Operators add and delete them, and change their
+ * agents and their resource-discovery. This module also checks invariant S9:
+ * none of that makes a stop fail, or sends an operation to a node where
+ * discovery was always off.
  *
- * Invariant: every agent of a resource is installed on at least one of its home nodes. */
+ * Invariant: every agent of a resource is installed on at least one of its home
+ * nodes. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,7 +26,8 @@ enum { MU_SIM_PARTIALS_MAX = 3, MU_SIM_PARTIAL_AGENTS = 3 };
 
 /* What keeps a resource on its home nodes. */
 enum mu_sim_confinement {
-    MU_SIM_CONFINED_BY_AGENT, /* No constraint: its agents are missing elsewhere. */
+    MU_SIM_CONFINED_BY_AGENT, /* No constraint: its agents are missing
+                                 elsewhere. */
     MU_SIM_CONFINED_BY_BAN,
     MU_SIM_CONFINED_BY_NEVER, /* A ban with resource-discovery=never. */
     MU_SIM_CONFINED_BY_EXCLUSIVE,
@@ -37,13 +40,16 @@ struct mu_sim_partial { /* In one version of the configuration. */
     enum mu_sim_confinement confinement;
 };
 
-struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each node. */
+struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each
+                                node. */
     uint32_t home_mask;
     uint32_t installed_masks[MU_SIM_PARTIAL_AGENTS];
-    bool is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
+    bool
+        is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
     bool changes_agent;
     bool may_migrate;
-    bool lacks_program; /* The agent is there, and exits with "not installed". */
+    bool
+        lacks_program; /* The agent is there, and exits with "not installed". */
 };
 
 struct mu_sim_partials {
@@ -57,7 +63,8 @@ void mu_sim_partial_init(struct mu_sim *sim);
 void mu_sim_partial_change(struct mu_sim *sim);
 
 /* Append the current wishes to a configuration. */
-void mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text);
+void mu_sim_partial_write_resources(const struct mu_sim *sim,
+                                    struct mu_text_buffer *text);
 void mu_sim_partial_write_constraints(const struct mu_sim *sim,
                                       struct mu_text_buffer *text);
 

@@ -494,6 +494,7 @@ mu_sim_ring_stop(struct mu_sim *sim, uint32_t node, bool is_power)
     struct mu_event event = {.type = MU_EVENT_RING_LOST};
 
     sim->ring.votes.expected[node] = 0;
+    sim->ring.votes.unblocked_mask &= ~(1U << node);
     if (!corosync->is_up) {
         return;
     }

@@ -84,12 +84,15 @@ draw_drill(struct mu_prng *prng, struct mu_sim_options *options)
         options->seed < DRILLS_SEED ? 0 : 1 + (options->seed - DRILLS_SEED) / DRILL_SEEDS;
 
     options->drill =
-        drill <= MU_SIM_DRILL_VERDICT ? (enum mu_sim_drill)drill : MU_SIM_DRILL_NONE;
+        drill <= MU_SIM_DRILL_SURVIVOR ? (enum mu_sim_drill)drill : MU_SIM_DRILL_NONE;
     if (options->drill == MU_SIM_DRILL_NONE || mu_sim_world_chance(prng, 750)) {
         mu_sim_votes_draw(options);
     }
     if (options->drill == MU_SIM_DRILL_AGENTS) {
         options->changes_count += 8;
+    } else if (options->drill == MU_SIM_DRILL_SURVIVOR) {
+        options->changes_count += 3;
+        options->heal_us = mu_sim_world_draw(prng, 5000000, options->heal_us);
     }
 }
 
@@ -194,6 +197,14 @@ upgrades_init(struct mu_sim *sim)
     }
 }
 
+/* A lone survivor may lack jobs that were acknowledged. */
+static bool
+has_jobs(const struct mu_sim_options *options)
+{
+    return options->drill != MU_SIM_DRILL_SURVIVOR &&
+           (is_mixed(options->seed) ? options->seed % 3 == 0 : options->seed >= JOBS_SEED);
+}
+
 static void
 prepare(struct mu_sim *sim)
 {
@@ -220,8 +231,7 @@ prepare(struct mu_sim *sim)
         mu_sim_scenes_init(sim, sim->options.scene, sim->options.scene_us);
     }
     mu_sim_client_init(sim, sim->options.changes_count, sim->options.faults_us);
-    if (is_mixed(sim->options.seed) ? sim->options.seed % 3 == 0
-                                    : sim->options.seed >= JOBS_SEED) {
+    if (has_jobs(&sim->options)) {
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
         mu_sim_job_init(sim, sim->options.faults_us);
     }
@@ -247,6 +257,9 @@ static void
 on_heal(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     (void)event;
+    if (sim->options.drill == MU_SIM_DRILL_SURVIVOR) {
+        mu_sim_survivor_begin(sim);
+    }
     mu_sim_faults_heal(sim);
     mu_check_live_begin(sim);
 }

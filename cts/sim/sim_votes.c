@@ -7,6 +7,8 @@
 enum {
     REVIEW_US = 500000,
     WINDOW_US = 10000000, /* last_man_standing_window */
+    UNBLOCK_US = 20000,
+    ONCE = 1, /* The tag of a review that is not repeated. */
     LOWEST_NODE = 1,
 };
 
@@ -18,8 +20,8 @@ mu_sim_votes_draw(struct mu_sim_options *options)
 
     mu_prng_init(&prng, ~options->seed);
     *votes = (struct mu_sim_votes_options){
-        .kind = (enum mu_sim_quorum)mu_sim_world_draw(&prng, MU_SIM_QUORUM_TWO_NODE,
-                                                      MU_SIM_QUORUM_LAST_MAN_STANDING)};
+        .kind = (enum mu_sim_quorum)mu_sim_world_draw(
+            &prng, MU_SIM_QUORUM_TWO_NODE, MU_SIM_QUORUM_LAST_MAN_STANDING)};
     if (votes->kind == MU_SIM_QUORUM_TWO_NODE) {
         options->nodes_count = 2;
     } else if (votes->kind == MU_SIM_QUORUM_FFSPLIT ||
@@ -31,7 +33,8 @@ mu_sim_votes_draw(struct mu_sim_options *options)
     if (votes->kind == MU_SIM_QUORUM_UNEQUAL) {
         int64_t node = mu_sim_world_draw(&prng, 1, options->nodes_count);
 
-        votes->extra[node] = (uint32_t)mu_sim_world_draw(&prng, 1, options->nodes_count);
+        votes->extra[node] =
+            (uint32_t)mu_sim_world_draw(&prng, 1, options->nodes_count);
     }
     if (mu_sim_world_chance(&prng, 500)) {
         votes->outage_us = mu_sim_world_draw(&prng, 0, options->faults_us);
@@ -84,8 +87,9 @@ is_device_up(const struct mu_sim *sim)
                                      sim->world.now_us >= votes->outage_end_us);
 }
 
-/* The ring that has the votes keeps them while it lasts. Then the largest gets them, of
- * equal ones that with the lowest node id. ffsplit gives none to less than half. */
+/* The ring that has the votes keeps them while it lasts. Then the largest gets
+ * them, of equal ones that with the lowest node id. ffsplit gives none to less
+ * than half. */
 static void
 device_decide(struct mu_sim *sim)
 {
@@ -97,23 +101,26 @@ device_decide(struct mu_sim *sim)
         const struct mu_sim_totem *ring = corosync->ring;
 
         if (!corosync->is_up || corosync->is_paused || !ring ||
-            (is_ffsplit && 2 * node_votes(sim, ring->mask) < sim->options.nodes_count)) {
+            (is_ffsplit &&
+             2 * node_votes(sim, ring->mask) < sim->options.nodes_count)) {
             continue;
         }
         if (ring == sim->ring.votes.holder) {
             return;
         }
-        if (!best || node_votes(sim, ring->mask) > node_votes(sim, best->mask)) {
+        if (!best ||
+            node_votes(sim, ring->mask) > node_votes(sim, best->mask)) {
             best = ring;
         }
     }
     sim->ring.votes.holder = best;
 }
 
-/* Corosync gives a tie to the lowest node of the last quorate membership, and takes half
- * of an odd number, rounded down, for a tie unless those who left could be quorate. That
- * is played where nodes only crash. Among random faults the tie goes to the first node:
- * sides that remember different memberships could both be quorate. */
+/* Corosync gives a tie to the lowest node of the last quorate membership, and
+ * takes half of an odd number, rounded down, for a tie unless those who left
+ * could be quorate. That is played where nodes only crash. Among random faults
+ * the tie goes to the first node: sides that remember different memberships
+ * could both be quorate. */
 static bool
 wins_tie(const struct mu_sim *sim, uint32_t mask, uint32_t expected)
 {
@@ -128,13 +135,17 @@ wins_tie(const struct mu_sim *sim, uint32_t mask, uint32_t expected)
 }
 
 static bool
-is_quorate(const struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
+is_quorate(const struct mu_sim *sim, uint32_t node,
+           const struct mu_sim_totem *totem)
 {
     enum mu_sim_quorum kind = sim->ring.options.votes.kind;
     bool is_shrinking = kind == MU_SIM_QUORUM_LAST_MAN_STANDING;
     uint32_t votes = node_votes(sim, totem->mask);
     uint32_t expected = node_votes(sim, UINT32_MAX) + device_votes(sim);
 
+    if (totem->mask & sim->ring.votes.unblocked_mask) {
+        return true;
+    }
     if (kind == MU_SIM_QUORUM_TWO_NODE) {
         return sim->ring.nodes[node].has_seen_all;
     }
@@ -146,11 +157,13 @@ is_quorate(const struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *t
     if (totem == sim->ring.votes.holder && is_device_up(sim)) {
         votes += device_votes(sim);
     }
-    return 2 * votes > expected || ((is_shrinking || kind == MU_SIM_QUORUM_TIE_BREAKER) &&
-                                    wins_tie(sim, totem->mask, expected));
+    return 2 * votes > expected ||
+           ((is_shrinking || kind == MU_SIM_QUORUM_TIE_BREAKER) &&
+            wins_tie(sim, totem->mask, expected));
 }
 
-/* A node that joins takes over the lowered expected votes; they cover all members. */
+/* A node that joins takes over the lowered expected votes; they cover all
+ * members. */
 static void
 expected_adopt(struct mu_sim *sim, const struct mu_sim_totem *totem)
 {
@@ -159,12 +172,13 @@ expected_adopt(struct mu_sim *sim, const struct mu_sim_totem *totem)
     uint32_t lowest = UINT32_MAX;
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        if (totem->mask >> node & 1 && expected[node] > 0 && expected[node] < lowest) {
+        if (totem->mask >> node & 1 && expected[node] > 0 &&
+            expected[node] < lowest) {
             lowest = expected[node];
         }
     }
-    for (uint32_t node = 1; lowest != UINT32_MAX && node <= sim->options.nodes_count;
-         node++) {
+    for (uint32_t node = 1;
+         lowest != UINT32_MAX && node <= sim->options.nodes_count; node++) {
         if (totem->mask >> node & 1) {
             expected[node] = lowest > present ? lowest : present;
         }
@@ -172,7 +186,8 @@ expected_adopt(struct mu_sim *sim, const struct mu_sim_totem *totem)
 }
 
 bool
-mu_sim_votes_activate(struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
+mu_sim_votes_activate(struct mu_sim *sim, uint32_t node,
+                      const struct mu_sim_totem *totem)
 {
     if (node_votes(sim, totem->mask) == node_votes(sim, UINT32_MAX)) {
         sim->ring.nodes[node].has_seen_all = true;
@@ -193,7 +208,8 @@ on_review(struct mu_sim *sim, const struct mu_sim_event *event)
         struct mu_sim_corosync *corosync = &sim->ring.nodes[node];
         struct mu_sim_totem *totem = corosync->ring;
 
-        if (!corosync->is_up || corosync->is_paused || !mu_sim_cpg_is_active(corosync)) {
+        if (!corosync->is_up || corosync->is_paused ||
+            !mu_sim_cpg_is_active(corosync)) {
             continue;
         }
         if (sim->ring.options.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING &&
@@ -208,7 +224,18 @@ on_review(struct mu_sim *sim, const struct mu_sim_event *event)
             }
         }
     }
-    mu_sim_world_after(&sim->world, REVIEW_US, *event);
+    if (event->tag != ONCE) {
+        mu_sim_world_after(&sim->world, REVIEW_US, *event);
+    }
+}
+
+void
+mu_sim_votes_unblock(struct mu_sim *sim, uint32_t node)
+{
+    sim->ring.votes.unblocked_mask |= 1U << node;
+    mu_sim_world_after(
+        &sim->world, UNBLOCK_US,
+        (struct mu_sim_event){.handler = on_review, .tag = ONCE});
 }
 
 void
@@ -222,7 +249,8 @@ mu_sim_votes_init(struct mu_sim *sim)
 }
 
 const struct mu_votes *
-mu_sim_votes_report(const struct mu_sim *sim, uint32_t node, struct mu_arena *arena)
+mu_sim_votes_report(const struct mu_sim *sim, uint32_t node,
+                    struct mu_arena *arena)
 {
     enum mu_sim_quorum kind = sim->ring.options.votes.kind;
     const struct mu_sim_totem *ring = sim->ring.nodes[node].ring;
@@ -239,18 +267,21 @@ mu_sim_votes_report(const struct mu_sim *sim, uint32_t node, struct mu_arena *ar
             .id = id,
             .votes = node_votes(sim, 1U << id),
             .is_member = is_member,
-            .has_device_vote =
-                is_member && ring == sim->ring.votes.holder && is_device_up(sim)};
+            .has_device_vote = is_member && ring == sim->ring.votes.holder &&
+                               is_device_up(sim)};
     }
     votes->nodes = nodes;
     votes->nodes_count = sim->options.nodes_count;
-    votes->expected = lowered ? lowered : node_votes(sim, UINT32_MAX) + device_votes(sim);
+    votes->expected =
+        lowered ? lowered : node_votes(sim, UINT32_MAX) + device_votes(sim);
     votes->is_two_node = kind == MU_SIM_QUORUM_TWO_NODE;
-    if (kind == MU_SIM_QUORUM_TIE_BREAKER || kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
+    if (kind == MU_SIM_QUORUM_TIE_BREAKER ||
+        kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
         votes->tie_breaker = MU_VOTES_TIE_LOWEST;
     }
     if (device_votes(sim) > 0) {
-        votes->device.algorithm = kind == MU_SIM_QUORUM_LMS ? MU_VOTES_LMS : MU_VOTES_FFSPLIT;
+        votes->device.algorithm =
+            kind == MU_SIM_QUORUM_LMS ? MU_VOTES_LMS : MU_VOTES_FFSPLIT;
         votes->device.votes = device_votes(sim);
     }
     return votes;

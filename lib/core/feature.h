@@ -16,12 +16,9 @@ enum {
     MU_FEATURE_FORCE = 8,
     /* A change that has timed out is withdrawn. */
     MU_FEATURE_WITHDRAW = 8,
-
-
     /* A removed resource is presumed active only where it would have been probed, and a
      * missing agent refutes the presumption. */
     MU_FEATURE_PRESUMED_STOP = 8,
-
     /* After a change of agent the former one stops the resource, and the new one probes
      * before it starts. */
     MU_FEATURE_AGENT_CHANGE = 8,
