@@ -11,10 +11,13 @@ import unittest
 import xml.etree.ElementTree
 
 AGENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../agents/ocf/controld")
+ADDRESSES = "config/dlm/cluster/comms/1/addr_list"
 PROGRAMS = {
     "dlm_controld": 'sleep 1000 >/dev/null 2>&1 & echo $! >"$TOP/pid"; echo "$*" >"$TOP/args"',
     "pidof": 'kill -0 "$(cat "$TOP/pid" 2>/dev/null)" 2>/dev/null && cat "$TOP/pid"',
-    "dlm_tool": 'test ! -e "$TOP/mute"',
+    # Like the real one, it exits with 0 and prints nothing without a daemon.
+    "dlm_tool": 'test -e "$TOP/mute" || printf "our_nodeid 1\\nquorate=1\\n'
+                'stateful_merge_wait=%s\\n" "$(grep -cs . "$TOP/merged")"',
     "crm_attribute": 'cat "$TOP/fencing" 2>/dev/null || echo true',
     "modprobe": "true",
     "mountpoint": "true",
@@ -31,6 +34,9 @@ class Controld(unittest.TestCase):
                 file.write(f"#!/bin/sh\n{text}\n")
             os.chmod(f"{self.top}/{name}", 0o755)
         os.makedirs(f"{self.top}/dlm")
+        os.makedirs(os.path.dirname(f"{self.top}/{ADDRESSES}"))
+        self.touch(ADDRESSES, "192.0.2.1\n")
+        self.touch("merged")
         self.addCleanup(self.run_agent, "stop")
 
     def run_agent(self, action, **parameters):
@@ -62,6 +68,23 @@ class Controld(unittest.TestCase):
         self.assertEqual(self.run_agent("stop")[0], 0)
         self.assertEqual(self.run_agent("stop")[0], 0)
         self.assertEqual(self.run_agent("monitor")[0], 7)
+
+    def test_start_waits_for_the_addresses(self):
+        """They appear only when the agent has paused once."""
+        self.touch(ADDRESSES)
+        self.touch("sleep", '#!/bin/sh\n[ "$1" != 0.2 ] || '
+                   f'echo 192.0.2.1 >"$TOP/{ADDRESSES}"\nexec /bin/sleep "$1"\n')
+        os.chmod(f"{self.top}/sleep", 0o755)
+        self.assertEqual(self.run_agent("start")[0], 0)
+        self.assertGreater(os.path.getsize(f"{self.top}/{ADDRESSES}"), 0)
+
+    def test_a_stateful_merge_is_a_failure(self):
+        self.assertEqual(self.run_agent("start")[0], 0)
+        self.touch("merged", "yes\n")
+        for action in ("monitor", "start"):
+            code, said = self.run_agent(action)
+            self.assertEqual(code, 1)
+            self.assertIn("stateful_merge_wait=1", said)
 
     def test_no_start_without_fencing(self):
         self.touch("fencing", "false\n")
