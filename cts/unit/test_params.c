@@ -293,6 +293,12 @@ START_TEST(what_was_removed_gets_the_time_of_the_defaults)
     configure("", "");
     ck_assert_int_eq(
         mu_params_timeout_default_ms(snapshot->config, &input, NULL), 20000);
+    input.agent_class = "systemd";
+    ck_assert_int_eq(
+        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 20000);
+    input.op_name = "stop";
+    ck_assert_int_eq(
+        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 100000);
 }
 END_TEST
 

@@ -13,6 +13,11 @@
 
 #define TIMEOUT_DEFAULT_MS INT64_C(20000)
 
+/* DefaultTimeoutStartSec and DefaultTimeoutStopSec as systemd ships them, and
+ * the time that systemd gets after that to kill the unit and report it. */
+#define UNIT_TIMEOUT_MS INT64_C(90000)
+#define UNIT_MARGIN_MS  INT64_C(10000)
+
 enum { FEW_PAIRS = 24 }; /* So many are faster searched than indexed. */
 
 /* Pairs of blocks while they are picked: the first of a name counts. */
@@ -220,7 +225,18 @@ probe_timeout(const struct mu_config_resource *resource)
 }
 
 static int64_t
-timeout_read(const struct mu_config *config, const char *text)
+timeout_builtin_ms(const char *class_name, const char *op_name)
+{
+    return class_name && op_name &&
+                   mu_names_is_among(class_name, "systemd service") &&
+                   mu_names_is_among(op_name, "start stop")
+               ? UNIT_TIMEOUT_MS + UNIT_MARGIN_MS
+               : TIMEOUT_DEFAULT_MS;
+}
+
+static int64_t
+timeout_read(const struct mu_config *config, const char *text,
+             int64_t builtin_ms)
 {
     int64_t timeout_ms;
 
@@ -231,7 +247,7 @@ timeout_read(const struct mu_config *config, const char *text)
     return text && mu_text_parse_duration(text, &timeout_ms) == 0 &&
                    timeout_ms > 0
                ? timeout_ms
-               : TIMEOUT_DEFAULT_MS;
+               : builtin_ms;
 }
 
 static const char *
@@ -283,8 +299,9 @@ op_values_read(struct resolver *resolver, const struct picks *picks)
     const char *delay = picks_find(picks, "start-delay");
     const char *origin = picks_find(picks, "interval-origin");
 
-    params->timeout_ms = timeout_read(resolver->context->config,
-                                      timeout_find(resolver, picks));
+    params->timeout_ms = timeout_read(
+        resolver->context->config, timeout_find(resolver, picks),
+        timeout_builtin_ms(resolver->resource->class_name, resolver->op_name));
     if (on_fail) {
         (void)mu_names_parse_on_fail(on_fail, &params->on_fail);
     }
@@ -479,7 +496,44 @@ mu_params_timeout_default_ms(const struct mu_config *config,
                              struct mu_instant *next)
 {
     return timeout_read(
-        config, mu_config_lookup(&config->op_defaults, "timeout", input, next));
+        config, mu_config_lookup(&config->op_defaults, "timeout", input, next),
+        timeout_builtin_ms(input->agent_class, input->op_name));
+}
+
+const char *
+mu_params_check_unit_stop(struct mu_arena *arena,
+                          const struct mu_params_context *context,
+                          int64_t unit_ms, const char **ret_remedy)
+{
+    const struct mu_config_resource *resource =
+        &context->config->resources[context->resource];
+    int64_t needed_ms = unit_ms > 0 ? unit_ms : UNIT_TIMEOUT_MS;
+    const char *limit = "infinity";
+    struct mu_params params;
+
+    if (resource->kind != MU_RESOURCE_PRIMITIVE ||
+        (unit_ms <= 0 && resource->agent_class != MU_AGENT_SYSTEMD)) {
+        return NULL;
+    }
+    mu_params_resolve_values(arena, context, "stop", 0, &params);
+    if (params.timeout_ms >= needed_ms) {
+        return NULL;
+    }
+    *ret_remedy = "set a finite TimeoutStopSec in the unit, and a longer stop "
+                  "timeout";
+    if (needed_ms < INT64_MAX - UNIT_MARGIN_MS) {
+        limit = mu_text_make(arena, "%lld s", (long long)(needed_ms / 1000));
+        *ret_remedy = mu_text_make(
+            arena, "set \"op stop timeout=%llds\", or lower TimeoutStopSec",
+            (long long)((needed_ms + UNIT_MARGIN_MS) / 1000));
+    }
+    return mu_text_make(
+        arena,
+        "resource \"%s\": its stop timeout of %lld s is below %s "
+        "TimeoutStopSec (%s): a slow stop counts as failed, which by default "
+        "fences the node",
+        resource->id, (long long)(params.timeout_ms / 1000),
+        unit_ms > 0 ? "the unit's" : "systemd's default", limit);
 }
 
 /* These have no older names and no defaults. */

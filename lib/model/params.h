@@ -73,6 +73,13 @@ int64_t mu_params_timeout_default_ms(const struct mu_config *config,
                                      const struct mu_rule_input *input,
                                      struct mu_instant *next);
 
+/* Returns a warning if the stop timeout of the resource is below 'unit_ms', the
+ * TimeoutStopSec of its systemd unit, and sets '*ret_remedy'; otherwise null.
+ * INT64_MAX is infinity; 0 is unknown, and systemd's default is assumed. */
+const char *mu_params_check_unit_stop(struct mu_arena *arena,
+                                      const struct mu_params_context *context,
+                                      int64_t unit_ms, const char **ret_remedy);
+
 /* Returns a meta attribute of any resource (own, inherited from parents,
  * rsc_defaults), or null when nothing sets it. Old names of promoted-max,
  * promoted-node-max and of the defaults in crm_config are understood. '*next'
