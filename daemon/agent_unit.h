@@ -2,15 +2,31 @@
 #ifndef MU_DAEMON_AGENT_UNIT_H
 #define MU_DAEMON_AGENT_UNIT_H
 
-/* Agent unit: what lies on disk about a unit of systemd?
+/* Agent unit: how is a unit of systemd set up on this machine?
  *
  * Its name with the suffix, whether there is a file of it, and the drop-in by
- * which the cluster takes charge of it. Nothing here talks to systemd. */
+ * which the cluster takes charge of it. Only mu_agent_unit_query() talks to
+ * systemd; operations on units are in agent_systemd.h. */
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
+#include "base/arena.h"
 #include "base/attr.h"
+
+/* The settings of a unit that the cluster depends on. */
+struct mu_agent_unit_facts {
+    const char *name;            /* With its suffix; set by the caller. */
+    bool has_answered;           /* systemd answered in time. */
+    int64_t stop_ms;             /* TimeoutStopSec; INT64_MAX: infinity. */
+    const char *missing_program; /* An ExecStart that cannot be run, or null. */
+};
+
+/* Asks systemd for the facts of 'count' services; strings are on 'arena'. Blocks
+ * for at most 300 ms in all. */
+void mu_agent_unit_query(struct mu_arena *arena,
+                         struct mu_agent_unit_facts *units, size_t count);
 
 /* Writes the full name of a unit: "x" means x.service. -EINVAL when 'name'
  * cannot be one. */

@@ -5,6 +5,7 @@
 
 #include <arpa/inet.h>
 #include <corosync/cmap.h>
+#include <corosync/votequorum.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -21,12 +22,14 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/vec.h"
 #include "daemon/agent.h"
 #include "daemon/agent_unit.h"
 #include "daemon/nodelist.h"
 #include "model/twin.h"
 
 enum { ARENA_SIZE_MAX = 1 << 17, PATH_SIZE = 512, LINKS_COUNT_MAX = 8 };
+enum { SERVICES_SIZE_MAX = 64 << 20 };
 
 /* Names that no agent can have were refused with the configuration. */
 static bool
@@ -232,6 +235,65 @@ units_build(const struct mu_survey_context *context)
     return units;
 }
 
+/* Returns the name of the service that 'primitive' runs, if it is installed. */
+static const char *
+service_name(struct mu_arena *arena, const struct mu_config_resource *primitive)
+{
+    static const char suffix[] = ".service";
+    char unit[PATH_SIZE];
+    char *dot;
+
+    if (primitive->kind != MU_RESOURCE_PRIMITIVE ||
+        (primitive->agent_class != MU_AGENT_SYSTEMD &&
+         primitive->agent_class != MU_AGENT_SERVICE) ||
+        mu_agent_unit_name(primitive->type, unit, sizeof(unit)) < 0) {
+        return NULL;
+    }
+    dot = strrchr(unit, '.');
+    if (strcmp(dot, suffix) != 0) {
+        return NULL;
+    }
+    *dot = '\0';
+    return mu_agent_unit_exists(unit)
+               ? mu_text_make(arena, "%s%s", unit, suffix)
+               : NULL;
+}
+
+/* What systemd reports of the services that the cluster manages. */
+static json_t *
+services_build(const struct mu_config *config)
+{
+    MU_VEC(struct mu_agent_unit_facts) units = {0};
+    MU_VEC(const char *) ids = {0};
+    json_t *rows = json_array();
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, SERVICES_SIZE_MAX);
+    for (uint32_t i = 0; config && i < config->resources_count; i++) {
+        const char *name = service_name(&arena, &config->resources[i]);
+
+        if (name) {
+            *mu_vec_add(&arena, &units) =
+                (struct mu_agent_unit_facts){.name = name};
+            *mu_vec_add(&arena, &ids) = config->resources[i].id;
+        }
+    }
+    mu_agent_unit_query(&arena, units.items, units.count);
+    for (size_t i = 0; i < units.count; i++) {
+        const struct mu_agent_unit_facts *unit = &units.items[i];
+        /* Above 2^53 a number does not survive every JSON reader. */
+        json_int_t stop_ms = unit->stop_ms == INT64_MAX ? -1 : unit->stop_ms;
+
+        (void)json_array_append_new(
+            rows, json_pack("{s:s, s:o*, s:s*}", "resource", ids.items[i],
+                            "stop_ms",
+                            unit->has_answered ? json_integer(stop_ms) : NULL,
+                            "missing_program", unit->missing_program));
+    }
+    mu_arena_done(&arena);
+    return rows;
+}
+
 /* The round trip to the farthest node, without what machines do beside; 0: not
  * known. */
 static uint32_t
@@ -353,6 +415,38 @@ links_build(cmap_handle_t handle, uint32_t node_id)
     return links;
 }
 
+/* How Corosync decides quorum; null if it does not answer. */
+static json_t *
+quorum_build(cmap_handle_t map, uint32_t node_id)
+{
+    struct votequorum_info info;
+    votequorum_handle_t handle;
+    json_t *quorum = NULL;
+    char *algorithm = NULL;
+    char *model = NULL;
+
+    if (votequorum_initialize(&handle, NULL) != CS_OK) {
+        return json_null();
+    }
+    (void)cmap_get_string(map, "quorum.device.model", &model);
+    (void)cmap_get_string(map, "quorum.device.net.algorithm", &algorithm);
+    if (votequorum_getinfo(handle, node_id, &info) == CS_OK) {
+        const char *device = algorithm ? algorithm : "ffsplit"; /* Default. */
+
+        quorum = json_pack(
+            "{s:b, s:s?, s:b}", "two_node",
+            (info.flags & VOTEQUORUM_INFO_TWONODE) != 0, "device",
+            model ? device : NULL, "device_vote",
+            (info.flags & VOTEQUORUM_INFO_QDEVICE_ALIVE) &&
+                (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) &&
+                info.qdevice_votes > 0);
+    }
+    (void)votequorum_finalize(handle);
+    free(algorithm);
+    free(model);
+    return quorum ? quorum : json_null();
+}
+
 /* What Corosync says; nothing when it does not answer. */
 static void
 ring_add(json_t *facts, uint32_t node_id)
@@ -377,6 +471,7 @@ ring_add(json_t *facts, uint32_t node_id)
     (void)json_object_set_new(facts, "round_trip_us",
                               json_integer((json_int_t)round_trip_find()));
     (void)json_object_set_new(facts, "links", links_build(handle, node_id));
+    (void)json_object_set_new(facts, "quorum", quorum_build(handle, node_id));
     (void)cmap_finalize(handle);
 }
 
@@ -402,6 +497,8 @@ mu_survey_make(const struct mu_survey_context *context)
         (void)json_object_set_new(facts, "kernel",
                                   json_string(system.release));
     }
+    (void)json_object_set_new(facts, "services",
+                              services_build(context->config));
     ring_add(facts, context->node_id);
     text = json_dumps(facts, JSON_COMPACT);
     json_decref(facts);

@@ -35,7 +35,7 @@ UNITS = {
     "test-slow": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh "
                  "-c 'sleep 1; systemd-notify --ready; exec sleep 100000'\n",
     "test-fails": "[Service]\nType=oneshot\nExecStart=/bin/false\n",
-    "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\n",
+    "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\nTimeoutStopSec=150\n",
 }
 
 COROSYNC = """totem {
@@ -293,6 +293,19 @@ class Systemd(unittest.TestCase):
             process.stdout.close()
         self.assertIn("test-good monitor end 0 rc 7", rest)
 
+    def check_unit_settings(self):
+        """configure, verify and check read the unit's own settings."""
+        run = self.machine.run
+        short = "of 100 s is below the unit's TimeoutStopSec (150 s)"
+        create = "configure primitive lost systemd:test-lost " \
+            "op monitor interval=600s meta target-role=Stopped"
+        for command in (f"--dry-run {create}", create, "configure verify", "check"):
+            said = run(f"muster {command} 2>&1", check=False)
+            self.assertEqual(said.count("TimeoutStopSec ("), 1, said)
+            self.assertIn(short, said)
+        self.assertIn("/nowhere, is missing", said)
+        self.assertEqual(said.count("is missing or not executable"), 1, said)
+
     def test_musterd_under_its_unit(self):
         """Services outlive the daemon, are taken over again, and are stopped
         before Corosync when the daemon is stopped."""
@@ -313,6 +326,8 @@ class Systemd(unittest.TestCase):
         wait("muster wait --timeout 1 && systemctl is-active test-good && "
              "pgrep -fx '/bin/sleep 54321'", "both run")
         first = run("systemctl show -p MainPID --value test-good")
+
+        self.check_unit_settings()
 
         # Long before the next monitor is due:
         run("systemctl kill -s KILL test-good")

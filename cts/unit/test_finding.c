@@ -30,8 +30,12 @@ static const char cib[] =
     "name=\"pcmk_reboot_timeout\" value=\"90\"/></instance_attributes>"
     "</primitive><primitive id=\"app\" class=\"systemd\" type=\"app\"/>"
     "<primitive id=\"slow\" class=\"systemd\" type=\"slow\"><operations>"
-    "<op id=\"slow-op\" name=\"stop\" interval=\"0\" timeout=\"100s\"/>"
-    "</operations></primitive></resources><constraints>"
+    "<op id=\"slow-op\" name=\"stop\" interval=\"0\" timeout=\"300s\"/>"
+    "</operations></primitive>"
+    "<primitive id=\"fs\" class=\"ocf\" provider=\"heartbeat\" "
+    "type=\"Filesystem\"><instance_attributes id=\"fs-i\"><nvpair id=\"fs-d\" "
+    "name=\"directory\" value=\"/srv/a\"/></instance_attributes></primitive>"
+    "</resources><constraints>"
     "<rsc_location id=\"l\" rsc=\"ip\" node=\"b\" score=\"-INFINITY\"/>"
     "</constraints></configuration><status>"
     "<node_state id=\"1\" uname=\"a\" in_ccm=\"true\" crmd=\"online\" "
@@ -268,6 +272,72 @@ START_TEST(two_nodes_without_a_delay_are_warned_of_a_fence_race)
 }
 END_TEST
 
+START_TEST(a_stop_timeout_is_compared_with_the_unit_of_each_node)
+{
+    const struct mu_machine_service services[2][2] = {
+        {{"app", 90000, NULL}, {"slow", 300000, NULL}},
+        {{"app", 180000, NULL}, {"slow", INT64_MAX, NULL}}};
+
+    for (int i = 0; i < 2; i++) {
+        machines[i].services = services[i];
+        machines[i].services_count = 2;
+    }
+    judge();
+    ck_assert_int_eq(told("b", "100 s is below the unit's TimeoutStopSec (180"), 1);
+    ck_assert_int_eq(told("b", "300 s is below the unit's TimeoutStopSec (inf"), 1);
+    ck_assert_uint_eq(findings.list.count, 2);
+}
+END_TEST
+
+START_TEST(a_missing_program_is_found_unless_the_cluster_mounts_it)
+{
+    const struct mu_machine_service services[] = {{"app", 1000, "/srv/a/run"},
+                                                  {"slow", 1000, "/srv/ab/run"},
+                                                  {"app", 0, NULL}};
+
+    machines[0].services = services;
+    machines[0].services_count = 2;
+    machines[1].services = services + 2;
+    machines[1].services_count = 1;
+    judge();
+    ck_assert_int_eq(told("a", "/srv/ab/run, is missing"), 1);
+    ck_assert_int_eq(told("b", "was not checked"), 1);
+    ck_assert_uint_eq(findings.list.count, 2);
+}
+END_TEST
+
+START_TEST(a_quorum_device_needs_a_vote_and_ffsplit_an_even_number)
+{
+    struct mu_machine_quorum quorum = {.device = "ffsplit",
+                                       .has_device_vote = true};
+    struct mu_machine three[] = {machines[0], machines[1], machines[1]};
+
+    machines[0].quorum = three[0].quorum = &quorum;
+    judge();
+    ck_assert_uint_eq(findings.list.count, 0);
+    mu_finding_judge_machines(&view, three, 3, &findings);
+    ck_assert_int_eq(told("a", "odd number of nodes (3)"), 1);
+    quorum = (struct mu_machine_quorum){.device = "lms"};
+    findings.list.count = 0;
+    mu_finding_judge_machines(&view, three, 3, &findings);
+    ck_assert_int_eq(told("a", "casts no vote"), 1);
+    ck_assert_uint_eq(findings.list.count, 1);
+}
+END_TEST
+
+START_TEST(there_is_no_fence_race_if_only_one_side_keeps_quorum)
+{
+    struct mu_machine_quorum quorum = {0};
+
+    view.quorum = &quorum;
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 0);
+    quorum.is_two_node = true;
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 1);
+}
+END_TEST
+
 /* A host list is words: "ab" is not "a", and "b" is in neither. */
 START_TEST(the_configuration_is_judged_without_any_machine)
 {
@@ -278,8 +348,6 @@ START_TEST(the_configuration_is_judged_without_any_machine)
     ck_assert_int_eq(told("f", "may take 90 s"), 1);
     ck_assert_int_eq(told("f", "runs nowhere"), 1);
     ck_assert_int_eq(told("ip", "failure-timeout (20 s)"), 1);
-    ck_assert_int_eq(told("app", "stop timeout of 20 s"), 1);
-    ck_assert_int_eq(told("slow", "stop timeout"), 0);
 }
 END_TEST
 
@@ -330,6 +398,10 @@ main(void)
     tcase_add_test(tcase, a_finding_that_nodes_share_is_reported_once);
     tcase_add_test(tcase, a_full_disk_is_a_high_risk);
     tcase_add_test(tcase, two_nodes_without_a_delay_are_warned_of_a_fence_race);
+    tcase_add_test(tcase, a_stop_timeout_is_compared_with_the_unit_of_each_node);
+    tcase_add_test(tcase, a_missing_program_is_found_unless_the_cluster_mounts_it);
+    tcase_add_test(tcase, a_quorum_device_needs_a_vote_and_ffsplit_an_even_number);
+    tcase_add_test(tcase, there_is_no_fence_race_if_only_one_side_keeps_quorum);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -177,6 +177,34 @@ unfencing_check(struct verify *verify, const struct mu_config *config)
     }
 }
 
+static void
+unit_stops_check(struct verify *verify, const struct mu_config *config)
+{
+    const struct mu_verify_options *options = verify->options;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+        const struct mu_params_context context = {
+            .config = config, .resource = i, .now_ms = options->now_ms};
+        const char *remedy = NULL;
+        const char *problem;
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE ||
+            (resource->agent_class != MU_AGENT_SYSTEMD &&
+             resource->agent_class != MU_AGENT_SERVICE) ||
+            (options->names && !is_name_wanted(verify, resource->id))) {
+            continue;
+        }
+        problem = mu_params_check_unit_stop(
+            &verify->arena, &context,
+            options->unit_stop(&verify->arena, resource->type), &remedy);
+        if (problem) {
+            mu_report_warning(verify->report, NULL, resource->id, "%s; %s",
+                              problem, remedy);
+        }
+    }
+}
+
 /* What shows only when the configuration is read as a cluster reads it. */
 static void
 meaning_check(struct verify *verify, const struct mu_doc *cib)
@@ -197,6 +225,9 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     }
     findings_check(verify, config);
     unfencing_check(verify, config);
+    if (verify->options->unit_stop) {
+        unit_stops_check(verify, config);
+    }
     if (!verify->options->names) {
         ended_check(verify, config);
         coverage_check(verify, config);

@@ -49,10 +49,15 @@ typedef const struct mu_verify_agent *mu_verify_agent_fn(void *context,
  * 'arena'; null: nothing. */
 typedef const char *mu_verify_program_fn(struct mu_arena *arena, const char *path);
 
+/* Returns the TimeoutStopSec of the systemd unit 'type' on this machine, as
+ * mu_params_check_unit_stop() takes it. */
+typedef int64_t mu_verify_unit_stop_fn(struct mu_arena *arena, const char *type);
+
 struct mu_verify_options {
     mu_verify_agent_fn *agent; /* Null: agents are not checked. */
     void *context;             /* Handed to 'agent'. */
     mu_verify_program_fn *program; /* Null: programs are not looked for. */
+    mu_verify_unit_stop_fn *unit_stop; /* Null: stop timeouts are not checked. */
     const char *const *names;  /* Objects to look at; null: all. */
     size_t names_count;
     bool may_lack_agents; /* One that is not here is a warning only. */

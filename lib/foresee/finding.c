@@ -142,6 +142,10 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
     bool has_device = false;
     uint32_t count = 0;
 
+    if (view->quorum && !view->quorum->is_two_node &&
+        config->options.quorum_policy != MU_QUORUM_IGNORE) {
+        return; /* At most one side keeps quorum. */
+    }
     for (uint32_t n = 0; n < status->nodes_count; n++) {
         if (status->nodes[n].is_remote) {
             continue;
@@ -300,35 +304,6 @@ judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
     }
 }
 
-/* DefaultTimeoutStopSec as systemd ships it. */
-static const int64_t UNIT_STOP_MS = 90000;
-
-static void
-judge_unit_stop(const struct mu_finding_view *view, uint32_t primitive,
-                struct mu_findings *findings)
-{
-    const struct mu_config *config = view->snapshot->config;
-    const struct mu_params_context context = {.config = config,
-                                              .resource = primitive,
-                                              .now_ms = view->snapshot->now_ms};
-    struct mu_params params;
-
-    if (config->resources[primitive].agent_class != MU_AGENT_SYSTEMD) {
-        return;
-    }
-    mu_params_resolve_values(findings->arena, &context, "stop", 0, &params);
-    if (params.timeout_ms < UNIT_STOP_MS) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, config->resources[primitive].id,
-                       "set \"op stop timeout=100s\", or more than the unit's "
-                       "TimeoutStopSec if that is longer",
-                       "its stop timeout of %lld s is below systemd's default "
-                       "TimeoutStopSec of %lld s: a slow stop counts as "
-                       "failed, which by default fences the node",
-                       (long long)(params.timeout_ms / 1000),
-                       (long long)(UNIT_STOP_MS / 1000));
-    }
-}
-
 void
 mu_finding_judge_config(const struct mu_finding_view *view,
                         struct mu_findings *findings)
@@ -347,7 +322,6 @@ mu_finding_judge_config(const struct mu_finding_view *view,
             judge_device(view, i, findings);
         } else {
             judge_primitive(view, i, findings);
-            judge_unit_stop(view, i, findings);
         }
     }
     for (uint32_t i = view->plan->known_warnings_count;
@@ -478,6 +452,116 @@ judge_agents(const struct mu_config *config, const struct mu_machine *machine,
                          agent->resource, machine->node),
             "%s may be moved here and cannot run: %s", agent->resource,
             agent->problem);
+    }
+}
+
+/* Whether 'path' is on a file system that the cluster mounts: it is then
+ * missing on every node but one. */
+static bool
+is_on_managed_mount(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    const char *path)
+{
+    for (uint32_t i = 0; i < snapshot->config->resources_count; i++) {
+        const char *type = snapshot->config->resources[i].type;
+        const char *directory =
+            type && strcmp(type, "Filesystem") == 0
+                ? param_of(params_of(arena, snapshot, i), "directory")
+                : NULL;
+        size_t length = directory ? strlen(directory) : 0;
+
+        if (length > 0 && strncmp(path, directory, length) == 0 &&
+            (path[length] == '/' || directory[length - 1] == '/')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+judge_service(const struct mu_finding_view *view,
+              const struct mu_machine *machine, uint32_t primitive,
+              struct mu_findings *findings)
+{
+    const struct mu_params_context context = {.config = view->snapshot->config,
+                                              .resource = primitive,
+                                              .now_ms = view->snapshot->now_ms};
+    const char *id = context.config->resources[primitive].id;
+    struct mu_machine_service service = {0};
+    const char *remedy = NULL;
+    const char *problem;
+
+    for (uint32_t i = 0; i < machine->services_count; i++) {
+        if (strcmp(machine->services[i].resource, id) == 0) {
+            service = machine->services[i];
+        }
+    }
+    if (service.resource && service.stop_ms == 0) {
+        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                       "run \"muster check\" again",
+                       "the unit of resource \"%s\" was not checked: systemd "
+                       "did not answer in time",
+                       id);
+    }
+    problem = mu_params_check_unit_stop(findings->arena, &context,
+                                        service.stop_ms, &remedy);
+    if (problem) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, remedy, "%s",
+                       problem);
+    }
+    if (service.missing_program &&
+        !is_on_managed_mount(findings->arena, view->snapshot,
+                             service.missing_program)) {
+        mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                       "install the program, or correct ExecStart in the unit",
+                       "resource \"%s\" cannot start: the ExecStart of its "
+                       "unit, %s, is missing or not executable",
+                       id, service.missing_program);
+    }
+}
+
+static void
+judge_services(const struct mu_finding_view *view,
+               const struct mu_machine *machine, struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        enum mu_agent_class class = config->resources[i].agent_class;
+
+        if ((class == MU_AGENT_SYSTEMD || class == MU_AGENT_SERVICE) &&
+            may_run_on(config, i, machine->node)) {
+            judge_service(view, machine, i, findings);
+        }
+    }
+}
+
+static void
+judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
+                    struct mu_findings *findings)
+{
+    const struct mu_machine_quorum *quorum = machine->quorum;
+
+    if (!quorum || !quorum->device) {
+        return;
+    }
+    if (!quorum->has_device_vote) {
+        mu_finding_add(
+            findings, MU_RISK_HIGH, machine->node,
+            quorum->is_two_node
+                ? "remove two_node from corosync.conf: it disables the device"
+                : "run \"corosync-qdevice-tool -s\"; check that "
+                  "corosync-qdevice runs and reaches corosync-qnetd",
+            "the quorum device casts no vote: it does not help to keep quorum "
+            "if a node is lost");
+    }
+    if (strcmp(quorum->device, "ffsplit") == 0 && nodes_count % 2 == 1) {
+        mu_finding_add(
+            findings, MU_RISK_MEDIUM, machine->node,
+            "remove the quorum device, use its algorithm lms, or add a node",
+            "the quorum device uses ffsplit with an odd number of nodes (%u): "
+            "it adds no tolerance, and while it is unreachable the cluster "
+            "survives the loss of one node fewer",
+            nodes_count);
     }
 }
 
@@ -756,6 +840,8 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
             continue;
         }
         judge_agents(view->snapshot->config, machine, findings);
+        judge_services(view, machine, findings);
+        judge_quorum_device(machine, count, findings);
         judge_alerts(machine, findings);
         judge_clock(machine, findings);
         judge_disks(machine, findings);

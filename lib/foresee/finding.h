@@ -43,6 +43,20 @@ struct mu_machine_link {
     bool is_up;
 };
 
+/* A systemd service of the configuration, as one machine has it. */
+struct mu_machine_service {
+    const char *resource; /* Id of the primitive. */
+    int64_t stop_ms;      /* TimeoutStopSec; INT64_MAX: infinity; 0: unknown. */
+    const char *missing_program; /* An ExecStart that cannot be run, or null. */
+};
+
+/* How Corosync decides quorum on one machine. */
+struct mu_machine_quorum {
+    bool is_two_node;     /* Both sides of a split keep quorum. */
+    const char *device;   /* Algorithm of the quorum device; null: no device. */
+    bool has_device_vote; /* The device votes for this machine now. */
+};
+
 /* What one machine says of itself. */
 struct mu_machine {
     const char *node;    /* Name in the cluster. */
@@ -68,6 +82,9 @@ struct mu_machine {
     uint32_t addresses_count;
     const char *const *units; /* Managed by the cluster, yet started at boot. */
     uint32_t units_count;
+    const struct mu_machine_service *services;
+    uint32_t services_count;
+    const struct mu_machine_quorum *quorum; /* Null: unknown. */
 };
 
 struct mu_finding {
@@ -89,6 +106,7 @@ struct mu_finding_view {
     const struct mu_plan *plan;
     const char *const *addresses; /* Which IP address a resource brings; as
                                      many as resources, null for most. */
+    const struct mu_machine_quorum *quorum; /* Of any machine; null: unknown. */
 };
 
 /* Looks at 'snapshot' with 'plan', the plan for it. Both are borrowed, the rest

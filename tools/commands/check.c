@@ -71,6 +71,44 @@ agents_read(struct check *check, const json_t *array, const char *key,
 }
 
 static void
+services_read(struct mu_arena *arena, const json_t *array,
+              struct mu_machine *machine)
+{
+    struct mu_machine_service *services = mu_arena_new(
+        arena, struct mu_machine_service, json_array_size(array) + 1);
+    const json_t *one;
+    size_t i;
+
+    machine->services = services;
+    json_array_foreach(array, i, one)
+    {
+        int64_t stop_ms = mu_field_number(one, "stop_ms");
+
+        if (mu_field_text(one, "resource")) {
+            services[machine->services_count++] = (struct mu_machine_service){
+                .resource = mu_field_text(one, "resource"),
+                .stop_ms = stop_ms < 0 ? INT64_MAX : stop_ms,
+                .missing_program = mu_field_text(one, "missing_program")};
+        }
+    }
+}
+
+static const struct mu_machine_quorum *
+quorum_read(struct mu_arena *arena, const json_t *object)
+{
+    struct mu_machine_quorum *quorum;
+
+    if (!json_is_object(object)) {
+        return NULL;
+    }
+    quorum = mu_arena_new(arena, struct mu_machine_quorum, 1);
+    quorum->is_two_node = mu_field_is_true(object, "two_node");
+    quorum->device = mu_field_text(object, "device");
+    quorum->has_device_vote = mu_field_is_true(object, "device_vote");
+    return quorum;
+}
+
+static void
 machine_read(struct check *check, struct mu_machine *machine,
              const json_t *answer)
 {
@@ -105,6 +143,8 @@ machine_read(struct check *check, struct mu_machine *machine,
                                   "resource", &machine->agents_count);
     machine->alerts = agents_read(check, json_object_get(facts, "alerts"),
                                   "alert", &machine->alerts_count);
+    services_read(arena, json_object_get(facts, "services"), machine);
+    machine->quorum = quorum_read(arena, json_object_get(facts, "quorum"));
     machine->disks = disk;
     json_array_foreach(disks, i, one)
     {
@@ -156,7 +196,7 @@ static void
 judge_language(struct check *check, const struct mu_doc *doc)
 {
     struct mu_agent_rules rules = {.arena = &check->tool->arena};
-    struct mu_judge_options options = {0};
+    struct mu_judge_options options = {.skips_unit_stops = !check->tool->file};
     struct mu_report report;
 
     (void)(mu_judge(&rules, doc, &options, &report) != 0);
@@ -281,6 +321,9 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
                            mu_sched_plan(&tool->arena, snapshot, 0));
     if (!tool->file) {
         code = survey(check);
+    }
+    for (uint32_t i = 0; i < check->machines_count && !view.quorum; i++) {
+        view.quorum = check->machines[i].quorum;
     }
     if (!code) {
         mu_finding_judge_machines(&view, check->machines,

@@ -24,6 +24,7 @@ static const char *const unit_dirs[] = {
 };
 
 enum { METADATA_MS_MAX = 20000, METADATA_SIZE_MAX = 4 << 20 };
+enum { SYSTEMCTL_MS_MAX = 3000 };
 enum { UNIT_DIRS_COUNT = sizeof(unit_dirs) / sizeof(unit_dirs[0]) };
 
 struct names {
@@ -214,6 +215,49 @@ mu_agents_is_service_here(const char *class_name, const char *type)
            ((strcmp(class_name, "lsb") != 0 && is_unit_here(type)) ||
             (strcmp(class_name, "systemd") != 0 &&
              take_program(LSB_DIR, type)));
+}
+
+/* Parses a time span as systemctl prints it: "1min 30s". 0: it is none. */
+static int64_t
+timespan_parse_ms(char *text)
+{
+    int64_t sum_ms = 0;
+    char *rest = NULL;
+
+    for (char *token = strtok_r(text, " \n", &rest); token;
+         token = strtok_r(NULL, " \n", &rest)) {
+        int64_t part_ms;
+
+        /* Days and longer units are as good as no limit. */
+        if (strcmp(token, "infinity") == 0 || strpbrk(token, "dwoy")) {
+            return INT64_MAX;
+        }
+        if (mu_text_parse_duration(token, &part_ms) < 0) {
+            return 0;
+        }
+        sum_ms += part_ms;
+    }
+    return sum_ms;
+}
+
+int64_t
+mu_agents_unit_stop_ms(struct mu_arena *arena, const char *type)
+{
+    const struct mu_capture capture = {.timeout_ms = SYSTEMCTL_MS_MAX,
+                                       .size_max = METADATA_SIZE_MAX,
+                                       .with_errors = true};
+    const char *const command[] = {
+        "systemctl", "show", "--value", "--property=TimeoutStopUSec",
+        "--",        type,   NULL};
+    size_t size = 0;
+    char *text = NULL;
+
+    if (!is_plain(type) || !is_unit_here(type) ||
+        access("/run/systemd/system", F_OK) != 0 ||
+        mu_capture_run(arena, &capture, command, &text, &size) < 0) {
+        return 0;
+    }
+    return timespan_parse_ms(text);
 }
 
 struct mu_agents_list

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/arena.h"
 #include "base/attr.h"
@@ -40,6 +41,10 @@ struct mu_agents_list mu_agents_types(struct mu_arena *arena,
  * instance of, or of a script of init is here. 'class_name' is systemd, lsb, or
  * service for either. */
 bool mu_agents_is_service_here(const char *class_name, const char *type);
+
+/* Returns the TimeoutStopSec of the unit 'type' as the local systemd reports it:
+ * INT64_MAX for infinity, 0 if it is unknown. */
+int64_t mu_agents_unit_stop_ms(struct mu_arena *arena, const char *type);
 
 /* Returns the OCF providers that have an agent called 'type'. */
 struct mu_agents_list mu_agents_providers_of(struct mu_arena *arena,

@@ -5,6 +5,7 @@
 
 #include "base/index.h"
 #include "crm/verify.h"
+#include "tools/lib/agents.h"
 
 enum { WARNINGS_COUNT_MAX = 20 };
 
@@ -16,6 +17,7 @@ mu_judge(struct mu_agent_rules *rules, const struct mu_doc *doc,
         .agent = mu_agent_rules_find,
         .context = rules,
         .program = mu_agent_rules_program,
+        .unit_stop = options->skips_unit_stops ? NULL : mu_agents_unit_stop_ms,
         .names = options->name ? &options->name : NULL,
         .names_count = options->name ? 1 : 0,
         .may_lack_agents = options->may_lack_agents,

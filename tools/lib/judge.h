@@ -17,6 +17,7 @@
 struct mu_judge_options {
     const char *name;     /* The only object to look at; null: all. */
     bool may_lack_agents; /* Those of other nodes need not be on this one. */
+    bool skips_unit_stops; /* The caller checks them for each node. */
 };
 
 /* Fills 'report' with what there is to say about 'doc'; 'rules' keeps what
