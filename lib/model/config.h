@@ -37,6 +37,7 @@ struct mu_config_block {
     const struct mu_rule *rule; /* Null: always. */
     const struct mu_pair *pairs;
     uint32_t pairs_count;
+    bool is_of_template; /* The resource inherits it from its template. */
 };
 
 /* The blocks of one kind of one owner, already in order of precedence (score,

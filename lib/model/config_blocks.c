@@ -117,6 +117,8 @@ mu_config_blocks_read(struct mu_config_reader *reader,
             }
             row = mu_vec_add(reader->scratch, &ranked);
             row->block = block_read(reader, real);
+            row->block.is_of_template =
+                mu_doc_is(source->owners[i], "template");
             row->position = (uint32_t)ranked.count;
             row->is_first = source->first_id && row->block.id &&
                             strcmp(row->block.id, source->first_id) == 0;

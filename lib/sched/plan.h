@@ -231,6 +231,8 @@ struct mu_plan_instance {
     int32_t promotion;       /* Promotable clones: the score for it. */
     const char *blocked;     /* A sentence: why it cannot be started or
                                 promoted now; or null. */
+    uint32_t blocker;        /* The instance at the end of the chain that
+                                'blocked' describes, or NONE. */
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
     bool is_in_maintenance; /* It, its node or the cluster. */
 };

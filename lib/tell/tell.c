@@ -31,6 +31,7 @@ instances_make(struct mu_sched *sched, struct mu_plan *plan)
             .role_before = resource->role,
             .role_after = resource->next_role,
             .promotion = resource->promotion,
+            .blocker = MU_PLAN_NONE,
             .is_failed = resource->is_failed,
             .is_blocked = resource->is_blocked,
             .is_managed = resource->is_managed,
@@ -155,17 +156,24 @@ link_text(struct mu_sched *sched, const struct mu_sched_action *action,
     return NULL;
 }
 
-/* Why the last of the chain cannot be done; or null. */
-static const char *
-end_text(const struct mu_why *why, struct mu_sched *sched,
-         const struct mu_sched_action *action)
+static const struct mu_sched_action *
+last_blocker(const struct mu_sched_action *action)
 {
-    const struct mu_sched_resource *resource;
-
     for (unsigned i = 0; action->blocker && i < CHAIN_LENGTH_MAX; i++) {
         action = action->blocker;
     }
-    resource = action->resource;
+    return action;
+}
+
+/* Why the last of the chain cannot be done; or null. */
+static const char *
+end_text(const struct mu_why *why, struct mu_sched *sched,
+         const struct mu_sched_action *first)
+{
+    const struct mu_sched_action *action = last_blocker(first);
+    const struct mu_sched_resource *resource = action->resource;
+    const char *root;
+
     if (!resource) {
         return NULL;
     }
@@ -175,8 +183,12 @@ end_text(const struct mu_why *why, struct mu_sched *sched,
     if (!resource->is_managed && resource->kind == MU_RESOURCE_PRIMITIVE) {
         return mu_why_kept(why, resource->index);
     }
-    if (mu_why_root(why, resource->index)) {
-        return mu_why_root(why, resource->index);
+    root = mu_why_root(why, resource->index,
+                       action->verb == MU_VERB_PROMOTE ||
+                           action->verb == MU_VERB_PROMOTED,
+                       first->resource ? first->resource->index : MU_PLAN_NONE);
+    if (root) {
+        return root;
     }
     return !sched->is_quorate && sched->quorum_policy != MU_QUORUM_IGNORE &&
                    mu_action_requires(action) != MU_REQUIRES_NOTHING
@@ -207,10 +219,9 @@ tell_block(const struct mu_why *why, struct mu_sched *sched,
     return end_text(why, sched, at);
 }
 
-/* What a start or promote that shall be and cannot be waits for. */
-static const char *
-blocked_text(const struct mu_why *why, struct mu_sched *sched,
-             const struct mu_sched_resource *resource)
+/* Returns the start or promote that is wanted and cannot run, or null. */
+static const struct mu_sched_action *
+blocked_find(const struct mu_sched_resource *resource)
 {
     static const enum mu_verb verbs[] = {MU_VERB_START, MU_VERB_PROMOTE};
 
@@ -223,7 +234,7 @@ blocked_text(const struct mu_why *why, struct mu_sched *sched,
             mu_action_find(resource, mu_key(verbs[i]), resource->assigned);
 
         if (action && !mu_action_has(action, MU_FLAG_RUNNABLE)) {
-            return tell_block(why, sched, action);
+            return action;
         }
     }
     return NULL;
@@ -465,8 +476,15 @@ mu_tell_finish(struct mu_sched *sched, struct mu_sched_action *const *ordered,
     plan->reasons_count = (uint32_t)sched->reasons.count;
     instances = instances_make(sched, plan);
     for (size_t i = 0; i < sched->resources.count; i++) {
-        instances[i].blocked =
-            blocked_text(&why, sched, sched->resources.items[i]);
+        const struct mu_sched_action *action =
+            blocked_find(sched->resources.items[i]);
+
+        if (action) {
+            const struct mu_sched_resource *last = last_blocker(action)->resource;
+
+            instances[i].blocked = tell_block(&why, sched, action);
+            instances[i].blocker = last ? last->index : MU_PLAN_NONE;
+        }
     }
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];

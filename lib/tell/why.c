@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/names.h"
-#include "model/params.h"
 #include "sched/score.h"
 #include "sched/state.h"
 
@@ -332,6 +331,25 @@ why_score_text(const struct mu_why *why, int32_t score)
     return mu_text_make(why->arena, "%d", (int)score);
 }
 
+/* In an opt-in cluster the cause is often a rule that does not hold. */
+static const char *
+not_allowed_text(const struct mu_why *why, uint32_t instance, uint32_t node)
+{
+    static const char text[] =
+        "no constraint allows it there (symmetric-cluster is false)";
+    struct mu_why_reasons reasons;
+
+    mu_why_list(why, instance, node, &reasons);
+    for (uint32_t i = 0; i < reasons.count; i++) {
+        if (reasons.items[i]->kind == MU_REASON_RULE &&
+            !reasons.items[i]->is_promotion) {
+            return mu_text_make(why->arena, "%s: %s", text,
+                                mu_why_reason(why, reasons.items[i], node));
+        }
+    }
+    return text;
+}
+
 const char *
 mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
@@ -346,7 +364,7 @@ mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
         return state;
     }
     if (about->scores && about->scores[node] == MU_SCORE_ABSENT) {
-        return "no constraint allows it there (symmetric-cluster is false)";
+        return not_allowed_text(why, instance, node);
     }
     mu_text_buffer_init(&text, why->arena);
     for (int pass = 0; pass < 2; pass++) {
@@ -412,31 +430,6 @@ everywhere_find(const struct mu_why *why, uint32_t instance)
     return NULL;
 }
 
-/* Names the outermost group or clone that is disabled: its members inherit the
- * target-role, and starting one of them is not the remedy. */
-static const char *
-disabled_text(const struct mu_why *why, uint32_t instance)
-{
-    const struct mu_config *config = why->snapshot->config;
-    uint32_t own = why->plan->instances[instance].config;
-    const char *owner = NULL;
-
-    for (uint32_t at = own == MU_PLAN_NONE ? MU_CONFIG_NONE
-                                           : config->resources[own].parent;
-         at != MU_CONFIG_NONE; at = config->resources[at].parent) {
-        const struct mu_params_context context = {
-            .config = config, .resource = at, .now_ms = why->snapshot->now_ms};
-        const char *role = mu_params_meta(&context, "target-role", NULL);
-
-        if (role && mu_text_casecmp(role, "Stopped") == 0) {
-            owner = config->resources[at].id;
-        }
-    }
-    return owner ? mu_text_make(why->arena, "the target-role of %s is Stopped",
-                                owner)
-                 : "its target-role is Stopped";
-}
-
 static const char NO_QUORUM[] = "this partition does not have quorum";
 
 const char *
@@ -447,7 +440,7 @@ mu_why_everywhere(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_reason *reason;
 
     if (about->is_disabled) {
-        return disabled_text(why, instance);
+        return mu_why_target_role(why, instance, MU_ROLE_STOPPED).text;
     }
     if (why->plan->lacks_fence_device) {
         return "fencing is enabled and no fence device is configured";
@@ -560,6 +553,10 @@ mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
         return NULL;
     }
     text = mu_why_everywhere(why, instance);
+    if (!text && about->blocked && about->blocker != MU_PLAN_NONE &&
+        about->blocker != instance) {
+        return mu_why_root_remedy(why, about->blocker);
+    }
     if (!text) {
         return about->node == MU_PLAN_NONE ? remedies_text(why, instance)
                                            : NULL;
@@ -1157,35 +1154,147 @@ mu_why_part(const struct mu_why *why, uint32_t instance)
     return found;
 }
 
-const char *
-mu_why_root(const struct mu_why *why, uint32_t instance)
+/* Follows the colocations that keep 'instance' from all nodes to their end.
+ * '*is_promotion' becomes true where one asks for the promoted role. */
+static uint32_t
+root_find(const struct mu_why *why, uint32_t instance, bool *is_promotion)
 {
     const struct mu_plan_instance *all = why->plan->instances;
-    uint32_t root = instance;
 
     for (unsigned i = 0; i < CHAIN_LENGTH_MAX; i++) {
+        uint32_t part = mu_why_part(why, instance);
         const struct mu_plan_reason *reason = NULL;
+
+        if (part == MU_PLAN_NONE) {
+            break;
+        }
+        /* An instance that runs tells more than one that found no node. */
+        for (uint32_t k = 0; k < why->plan->instances_count &&
+                             all[part].parent != MU_PLAN_NONE &&
+                             part != instance;
+             k++) {
+            if (all[k].config == all[part].config &&
+                all[k].node != MU_PLAN_NONE) {
+                return k;
+            }
+        }
+        if (all[part].node == MU_PLAN_NONE && !all[part].is_disabled &&
+            all[part].is_managed) {
+            reason = everywhere_find(why, part);
+        }
+        if (!reason || (reason->kind != MU_REASON_COLOCATION &&
+                        reason->kind != MU_REASON_UNPAIRED)) {
+            return part;
+        }
+        instance = reason->other;
+        *is_promotion = reason->kind == MU_REASON_COLOCATION &&
+                        reason->numbers[0] == MU_ROLE_PROMOTED;
+    }
+    return MU_PLAN_NONE;
+}
+
+/* The sentence of such a reason explains another resource, perhaps in a cycle. */
+static bool
+is_about_other(const struct mu_plan_reason *reason)
+{
+    return reason->kind == MU_REASON_COLOCATION ||
+           reason->kind == MU_REASON_DEPENDENT ||
+           reason->kind == MU_REASON_UNPAIRED || reason->kind == MU_REASON_CLONE;
+}
+
+/* The strongest reason of its own against 'instance' on 'node', or null. */
+static const char *
+own_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node,
+             bool is_promotion)
+{
+    const int32_t *scores = why->plan->instances[instance].scores;
+    const struct mu_plan_reason *worst = NULL;
+    struct mu_why_reasons reasons;
+
+    if (!is_promotion && scores && scores[node] == MU_SCORE_ABSENT) {
+        return not_allowed_text(why, instance, node);
+    }
+    for (int pass = 0; pass < 2; pass++) {
+        mu_why_list(why, instance, pass == 0 ? node : MU_PLAN_NONE, &reasons);
+        for (uint32_t i = 0; i < reasons.count; i++) {
+            const struct mu_plan_reason *one = reasons.items[i];
+
+            if (one->is_promotion == is_promotion && !is_about_other(one) &&
+                mu_why_score(one, node) < (worst ? mu_why_score(worst, node) : 0)) {
+                worst = one;
+            }
+        }
+    }
+    return worst ? mu_why_reason(why, worst, node) : NULL;
+}
+
+/* The obstacle on the first usable node, with its name unless all have it. */
+static const char *
+nodes_obstacle(const struct mu_why *why, uint32_t instance)
+{
+    const char *first = NULL;
+    uint32_t first_node = 0;
+    bool is_shared = true;
+
+    for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
         const char *text;
 
-        root = mu_why_part(why, root);
-        if (root == MU_PLAN_NONE || all[root].node != MU_PLAN_NONE) {
-            return NULL;
-        }
-        if (!all[root].is_disabled && all[root].is_managed) {
-            reason = everywhere_find(why, root);
-        }
-        if (reason && (reason->kind == MU_REASON_COLOCATION ||
-                       reason->kind == MU_REASON_UNPAIRED)) {
-            root = reason->other;
+        if (mu_why_node(why, node)) {
             continue;
         }
-        text = mu_why_everywhere(why, root);
-        if (!text) {
-            return NULL;
+        text = own_obstacle(why, instance, node, false);
+        is_shared = is_shared && text && (!first || strcmp(first, text) == 0);
+        if (text && !first) {
+            first = text;
+            first_node = node;
         }
-        return all[root].id == all[mu_why_part(why, instance)].id
-                   ? text
-                   : mu_text_make(why->arena, "%s: %s", all[root].id, text);
     }
-    return NULL;
+    return !first || is_shared ? first
+                               : mu_text_make(why->arena, "on %s %s",
+                                              node_name(why, first_node), first);
+}
+
+const char *
+mu_why_root(const struct mu_why *why, uint32_t instance, bool is_promotion,
+            uint32_t subject)
+{
+    uint32_t root = root_find(why, instance, &is_promotion);
+    const struct mu_plan_instance *about;
+    const char *text;
+
+    if (root == MU_PLAN_NONE) {
+        return NULL;
+    }
+    about = &why->plan->instances[root];
+    if (about->node != MU_PLAN_NONE) {
+        text = is_promotion &&
+                       why->plan->instances[whole_of(why, root)].promotion < 0
+                   ? own_obstacle(why, root, about->node, true)
+                   : NULL;
+    } else {
+        text = mu_why_everywhere(why, root);
+        text = text ? text : nodes_obstacle(why, root);
+    }
+    if (!text || root == subject || text == NO_QUORUM ||
+        (about->is_disabled &&
+         mu_why_target_role(why, root, MU_ROLE_STOPPED).is_inherited)) {
+        return text;
+    }
+    return mu_text_make(why->arena, "%s: %s", about->id, text);
+}
+
+const char *
+mu_why_root_remedy(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    bool is_promotion = false;
+    uint32_t root = root_find(why, instance, &is_promotion);
+
+    if (root != MU_PLAN_NONE && all[root].is_disabled) {
+        return mu_text_make(
+            why->arena, "muster resource start %s",
+            mu_why_target_role(why, root, MU_ROLE_STOPPED).resource);
+    }
+    return mu_text_make(why->arena, "see: muster why %s",
+                        all[root == MU_PLAN_NONE ? instance : root].id);
 }

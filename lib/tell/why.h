@@ -47,10 +47,26 @@ const char *mu_why_promotion(const struct mu_why *why, uint32_t instance);
 /* Returns what keeps 'instance' from all nodes alike, or null. */
 const char *mu_why_everywhere(const struct mu_why *why, uint32_t instance);
 
-/* Returns what keeps 'instance', or part of it, from running anywhere, at the
- * end of all colocations that lead there: "its target-role is Stopped". Null
- * when it runs, or when no one thing is to blame. */
-const char *mu_why_root(const struct mu_why *why, uint32_t instance);
+/* Returns what keeps 'instance', or part of it, from running anywhere, or with
+ * 'is_promotion' from being promoted, at the end of all colocations that lead
+ * there: "db: its target-role is Stopped". The resource is named unless it is
+ * 'subject'. Null when it runs, or when no one thing is to blame. */
+const char *mu_why_root(const struct mu_why *why, uint32_t instance,
+                        bool is_promotion, uint32_t subject);
+
+/* Returns the command that lifts that root cause or explains it. */
+const char *mu_why_root_remedy(const struct mu_why *why, uint32_t instance);
+
+/* Where the target-role of an instance is set. */
+struct mu_why_role {
+    const char *text;     /* "the target-role of g is Stopped". */
+    const char *resource; /* The resource to start. */
+    bool is_inherited;    /* 'text' names a group, a clone or rsc_defaults. */
+};
+
+/* Finds where 'instance' has the target-role 'role' from. */
+struct mu_why_role mu_why_target_role(const struct mu_why *why,
+                                      uint32_t instance, enum mu_role role);
 
 /* Returns the primitive inside 'instance', or itself, that is in question: the
  * first that runs nowhere, or else the last. */

@@ -309,9 +309,9 @@ node_name(const struct mu_why *why, uint32_t node)
 /* " (its target-role is Stopped)": why 'instance' runs nowhere, if that can be
  * said shortly. */
 static const char *
-root_text(const struct mu_why *why, uint32_t instance)
+root_text(const struct mu_why *why, uint32_t instance, bool is_promotion)
 {
-    const char *text = mu_why_root(why, instance);
+    const char *text = mu_why_root(why, instance, is_promotion, instance);
 
     return text ? mu_text_make(why->arena, " (%s)", text) : "";
 }
@@ -353,7 +353,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     }
     if (count == 0) {
         return mu_text_make(why->arena, "%s nowhere%s", verb,
-                            root_text(why, reason->other));
+                            root_text(why, reason->other, is_promoted));
     }
     if (count == 1 && is_kept) {
         return "which is not managed and stays stopped";
@@ -368,13 +368,40 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     return mu_text_make(why->arena, "%s on %s", verb, nodes.data);
 }
 
+/* A colocation by node-attribute compares that attribute instead of nodes. */
+static const char *
+attribute_text(const struct mu_why *why, const struct mu_plan_reason *reason,
+               uint32_t node)
+{
+    const struct mu_config *config = why->snapshot->config;
+    const struct about about = {.snapshot = why->snapshot, .node = node};
+
+    for (uint32_t i = 0; i < config->colocations_count && node != MU_PLAN_NONE;
+         i++) {
+        const char *name = config->colocations[i].node_attribute;
+        const char *value;
+
+        if (!name || strcmp(name, "#uname") == 0 ||
+            strcmp(config->colocations[i].id, reason->source) != 0) {
+            continue;
+        }
+        value = rule_lookup(&about, name);
+        return mu_text_make(why->arena, " (its node-attribute %s is %s on %s)",
+                            name, value ? value : "not set",
+                            node_name(why, node));
+    }
+    return "";
+}
+
 static const char *
 colocation_text(const struct mu_why *why, const struct mu_plan_reason *reason,
-                int32_t score)
+                uint32_t node)
 {
+    int32_t score = mu_why_score(reason, node);
     const char *of = is_group_of(why, reason) ? "group" : "colocation";
     const char *other = instance_name(why, reason->other);
-    const char *where = where_text(why, reason);
+    const char *where = mu_text_make(why->arena, "%s%s", where_text(why, reason),
+                                     attribute_text(why, reason, node));
 
     if (reason->is_apart) {
         return mu_text_make(why->arena, "%s %s keeps it away from %s, %s", of,
@@ -484,10 +511,119 @@ promotion_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                int32_t score)
 {
     if (!reason->detail) {
-        return "its agent gave it no score for promotion";
+        return mu_text_make(why->arena,
+                            "its agent gave it no score for promotion (the "
+                            "attribute master-%s is not set)",
+                            part_name(why, mu_why_part(why, reason->instance)));
     }
     return mu_text_make(why->arena, "its score for promotion, %s, is %d",
                         reason->detail, (int)score);
+}
+
+/* Whether the node has no such capacity at all, rather than too little. */
+static bool
+lacks_utilization(const struct mu_why *why, const char *name, uint32_t node)
+{
+    const struct mu_rule_input input = {.now_ms = why->snapshot->now_ms};
+    const struct mu_config_node *config =
+        mu_config_find_node(why->snapshot->config, node_name(why, node));
+
+    return !config ||
+           !mu_config_lookup(&config->utilization, name, &input, NULL);
+}
+
+static const char *
+utilization_text(const struct mu_why *why, const struct mu_plan_reason *reason)
+{
+    if (reason->numbers[1] == 0 &&
+        lacks_utilization(why, reason->detail, reason->node)) {
+        return mu_text_make(why->arena,
+                            "it needs %s %d and the node's utilization "
+                            "attribute %s is not set",
+                            reason->detail, (int)reason->numbers[0],
+                            reason->detail);
+    }
+    return mu_text_make(why->arena, "it needs %s %d and %d is left",
+                        reason->detail, (int)reason->numbers[0],
+                        (int)reason->numbers[1]);
+}
+
+/* Returns the block that decides the target-role of 'resource' among its own
+ * and its template's, if that is 'role'. */
+static const struct mu_config_block *
+role_block(const struct mu_why *why, const struct mu_config_resource *resource,
+           enum mu_role role)
+{
+    const struct mu_rule_input input = {.now_ms = why->snapshot->now_ms,
+                                        .agent_class = resource->class_name,
+                                        .agent_provider = resource->provider,
+                                        .agent_type = resource->type};
+
+    for (uint32_t i = 0; i < resource->meta.count; i++) {
+        const struct mu_config_blocks one = {&resource->meta.blocks[i], 1};
+        const char *value = mu_config_lookup(&one, "target-role", &input, NULL);
+        enum mu_role found;
+
+        if (value) {
+            return mu_names_parse_role(value, &found) && found == role
+                       ? one.blocks
+                       : NULL;
+        }
+    }
+    return NULL;
+}
+
+/* The outermost one counts: starting a member of a disabled group is not the
+ * remedy. */
+struct mu_why_role
+mu_why_target_role(const struct mu_why *why, uint32_t instance,
+                   enum mu_role role)
+{
+    const struct mu_config *config = why->snapshot->config;
+    const struct mu_config_resource defaults = {.meta = config->resource_defaults};
+    uint32_t own = why->plan->instances[instance].config;
+    const char *name = mu_names_role(role);
+    struct mu_why_role found = {
+        .text = mu_text_make(why->arena, "its target-role is %s", name),
+        .resource = part_name(why, instance)};
+
+    if (own == MU_PLAN_NONE) {
+        return found;
+    }
+    if (role_block(why, &defaults, role)) {
+        found = (struct mu_why_role){
+            mu_text_make(why->arena, "the target-role in rsc_defaults is %s", name),
+            config->resources[mu_config_outermost(config, own)].id, true};
+    }
+    for (uint32_t at = own; at != MU_CONFIG_NONE;
+         at = config->resources[at].parent) {
+        const struct mu_config_resource *resource = &config->resources[at];
+        const struct mu_config_block *block = role_block(why, resource, role);
+        const char *owner;
+
+        if (!block) {
+            continue;
+        }
+        owner = at != own ? mu_text_make(why->arena, "the target-role of %s",
+                                         resource->id)
+                : block->is_of_template
+                    ? mu_text_make(why->arena, "the target-role of its template %s",
+                                   resource->template_id)
+                    : "its target-role";
+        found = (struct mu_why_role){
+            mu_text_make(why->arena, "%s is %s", owner, name), resource->id,
+            at != own};
+    }
+    return found;
+}
+
+static struct mu_why_role
+stopped_role(const struct mu_why *why, const struct mu_plan_reason *reason)
+{
+    enum mu_role role = (enum mu_role)reason->numbers[0];
+
+    return mu_why_target_role(why, reason->instance,
+                              role == MU_ROLE_UNKNOWN ? MU_ROLE_STOPPED : role);
 }
 
 /* What holds for the resource wherever it is. */
@@ -517,11 +653,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
                             node_name(why, reason->other_node));
     }
     if (reason->kind == MU_REASON_STOPPED) {
-        enum mu_role role = (enum mu_role)reason->numbers[0];
-
-        return mu_text_make(why->arena, "its target-role is %s",
-                            role == MU_ROLE_UNKNOWN ? "Stopped"
-                                                    : mu_names_role(role));
+        return stopped_role(why, reason).text;
     }
     return fixed[reason->kind];
 }
@@ -558,7 +690,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_ON_FAIL_STOP:
         return failure_text(why, reason);
     case MU_REASON_COLOCATION:
-        return colocation_text(why, reason, score);
+        return colocation_text(why, reason, node);
     case MU_REASON_DEPENDENT:
         return dependent_text(why, reason, score);
     case MU_REASON_UNPAIRED:
@@ -566,15 +698,13 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
                             "order %s: no instance of %s is to run on its "
                             "node%s",
                             reason->source, instance_name(why, reason->other),
-                            root_text(why, reason->other));
+                            root_text(why, reason->other, false));
     case MU_REASON_TICKET:
         return mu_text_make(arena, "ticket %s is %s (%s)", reason->detail,
                             reason->numbers[0] ? "in standby" : "not granted",
                             reason->source);
     case MU_REASON_UTILIZATION:
-        return mu_text_make(arena, "it needs %s %d and %d is left",
-                            reason->detail, (int)reason->numbers[0],
-                            (int)reason->numbers[1]);
+        return utilization_text(why, reason);
     case MU_REASON_CLONE_MAX:
     case MU_REASON_CLONE_NODE_MAX:
         return enough_text(why, reason);
@@ -626,14 +756,18 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
         return mu_text_make(why->arena, "start node %s",
                             node_name(why, reason->other_node));
     case MU_REASON_STOPPED:
-        return mu_text_make(why->arena, "muster resource start %s", id);
+        return mu_text_make(why->arena, "muster resource start %s",
+                            stopped_role(why, reason).resource);
     case MU_REASON_UTILIZATION:
-        return mu_text_make(why->arena, "make room for %s %d on %s",
-                            reason->detail, (int)reason->numbers[0], where);
+        return lacks_utilization(why, reason->detail, reason->node)
+                   ? mu_text_make(why->arena,
+                                  "muster node utilization %s set %s CAPACITY",
+                                  where, reason->detail)
+                   : mu_text_make(why->arena, "make room for %s %d on %s",
+                                  reason->detail, (int)reason->numbers[0], where);
     case MU_REASON_COLOCATION:
         return node == MU_PLAN_NONE && reason->score < 0
-                   ? mu_text_make(why->arena, "see: muster why %s",
-                                  instance_name(why, reason->other))
+                   ? mu_why_root_remedy(why, reason->other)
                    : NULL;
     case MU_REASON_NONE:
     case MU_REASON_RULE:
