@@ -102,6 +102,25 @@ can_be_fenced(const json_t *ways)
     return false;
 }
 
+/* Returns what any machine suspects about a node without a device, or null. */
+static const char *
+hint_of(const json_t *machines, const char *node)
+{
+    const json_t *machine;
+    size_t i;
+
+    json_array_foreach(machines, i, machine)
+    {
+        const json_t *facts = json_object_get(machine, "facts");
+        const char *hint = text_of(json_object_get(facts, "hints"), node);
+
+        if (hint) {
+            return hint;
+        }
+    }
+    return NULL;
+}
+
 json_t *
 mu_fence_answers_judge(const json_t *machines)
 {
@@ -117,8 +136,9 @@ mu_fence_answers_judge(const json_t *machines)
                     json_is_true(json_object_get(machine, "member")));
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s?, s:b, s:o}", "node", name, "can_be_fenced",
-                             can_be_fenced(ways), "devices", ways));
+            nodes, json_pack("{s:s?, s:b, s:o, s:s*}", "node", name,
+                             "can_be_fenced", can_be_fenced(ways), "devices", ways,
+                             "hint", hint_of(machines, name ? name : "")));
     }
     return nodes;
 }

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "core/fence.h"
+#include "model/device.h"
 #include "model/params.h"
 
 enum {
@@ -37,6 +38,7 @@ struct check {
     char *asker;
     uint64_t request;
     json_t *ways;
+    json_t *hints; /* By node: a near miss in the parameters of a device. */
     struct question *questions;
     uint32_t waiting; /* For so many answers. */
 };
@@ -70,6 +72,7 @@ check_free(struct check *check)
         free(question);
     }
     json_decref(check->ways);
+    json_decref(check->hints);
     free(check->asker);
     free(check);
 }
@@ -104,7 +107,7 @@ check_settle(struct check *check)
         at = &(*at)->next;
     }
     *at = check->next;
-    facts = json_pack("{s:O}", "fencing", check->ways);
+    facts = json_pack("{s:O, s:O}", "fencing", check->ways, "hints", check->hints);
     text = json_dumps(facts, JSON_COMPACT);
     if (text) {
         checks->function(checks->user, &survey, text);
@@ -180,6 +183,18 @@ way_ask(struct check *check, const struct sight *sight,
                 on_answer, question);
 }
 
+static void
+hint_add(struct check *check, const struct sight *sight, const char *target)
+{
+    const struct mu_params_context context = {.config = sight->state->config,
+                                              .now_ms = sight->state->wall_ms};
+    const char *hint = mu_device_near_miss(sight->arena, &context, target);
+
+    if (hint) {
+        (void)json_object_set_new(check->hints, target, json_string(hint));
+    }
+}
+
 void
 mu_fence_checks_begin(struct mu_fence_checks *checks,
                       const struct mu_state *state, uint32_t node_id,
@@ -194,7 +209,8 @@ mu_fence_checks_begin(struct mu_fence_checks *checks,
     check->asker = strdup(survey->node);
     check->request = survey->request;
     check->ways = json_array();
-    mu_assert(check->asker && check->ways);
+    check->hints = json_object();
+    mu_assert(check->asker && check->ways && check->hints);
     check->next = checks->first;
     checks->first = check;
     mu_arena_init(&arena, arena_size_max);
@@ -203,6 +219,9 @@ mu_fence_checks_begin(struct mu_fence_checks *checks,
         uint32_t count =
             mu_fence_ways(state, state->nodes[i].id, &arena, &ways);
 
+        if (count == 0) {
+            hint_add(check, &sight, state->nodes[i].name);
+        }
         for (uint32_t k = 0; k < count; k++) {
             if (ways[k].executor_id == node_id ||
                 (ways[k].executor_id == 0 && state->members_count > 0 &&

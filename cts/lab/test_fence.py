@@ -194,7 +194,7 @@ property stonith-enabled=true fence-reaction={reaction}
         self.assertEqual(told.count("can be fenced"), 3, told)
         self.good("configure", "load", "update", "-", text="""\
 primitive fabric stonith:fence_fabric \\
-  params pcmk_host_map="node1:broken node2:dark" meta provides=unfencing
+  params pcmk_host_map="node1:broken node2:dark node3.example.test:p3" meta provides=unfencing
 """)
         self.lab.wait(lambda: any(
             problem["node"] == "node1" and "no light" in problem["text"]
@@ -208,6 +208,7 @@ primitive fabric stonith:fence_fabric \\
         self.assertIn("no light", nodes["node1"]["devices"][0]["text"])
         self.assertIn("it is here", nodes["node2"]["devices"][0]["text"])
         self.assertEqual(nodes["node3"]["devices"], [])
+        self.assertIn('"node3.example.test:p3" in pcmk_host_map', nodes["node3"]["hint"])
 
 
 if __name__ == "__main__":

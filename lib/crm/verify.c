@@ -119,11 +119,15 @@ coverage_check(struct verify *verify, const struct mu_config *config)
             config->nodes[i].kind == MU_NODE_MEMBER &&
             mu_device_cover(&verify->arena, &context, config->nodes[i].name) ==
                 MU_DEVICE_MISSES) {
+            const char *hint = mu_device_near_miss(&verify->arena, &context,
+                                                   config->nodes[i].name);
+
             mu_report_warning(verify->report, NULL, NULL,
                               "no fence device can switch node \"%.80s\": when "
                               "it is lost, what ran there starts nowhere else; "
-                              "see pcmk_host_list",
-                              config->nodes[i].name);
+                              "%s",
+                              config->nodes[i].name,
+                              hint ? hint : "see pcmk_host_list");
         }
     }
 }

@@ -196,6 +196,67 @@ list_has(struct mu_arena *arena, const char *list, const char *name)
     return false;
 }
 
+/* Whether two names have the same first label; addresses have none. */
+static bool
+is_same_host(struct mu_arena *arena, const char *a, const char *b)
+{
+    return a[strspn(a, "0123456789.")] != '\0' &&
+           mu_text_casecmp(word_take(arena, &a, "."),
+                           word_take(arena, &b, ".")) == 0;
+}
+
+/* Returns the entry of 'device' that is probably meant as 'target', with the name
+ * of its parameter; or null. */
+static const char *
+near_entry(struct mu_arena *arena, const struct mu_params_context *device,
+           const char *target)
+{
+    static const char separators[] = ",; \t\n";
+    const char *list = mu_device_param(device, "pcmk_host_list");
+    const char *map = mu_device_param(device, "pcmk_host_map");
+    struct mu_pair pair;
+
+    while (list && *(list += strspn(list, separators))) {
+        const char *name = word_take(arena, &list, separators);
+
+        if (is_same_host(arena, name, target)) {
+            return mu_text_make(arena, "\"%s\" in pcmk_host_list", name);
+        }
+    }
+    while (map && pair_take(arena, &map, &pair)) {
+        if (is_same_host(arena, pair.name, target) ||
+            is_same_host(arena, pair.value, target)) {
+            return mu_text_make(arena, "\"%s:%s\" in pcmk_host_map (NODE:PORT)",
+                                pair.name, pair.value);
+        }
+    }
+    return NULL;
+}
+
+const char *
+mu_device_near_miss(struct mu_arena *arena,
+                    const struct mu_params_context *context, const char *target)
+{
+    struct mu_params_context device = *context;
+
+    for (uint32_t i = 0; i < context->config->resources_count; i++) {
+        const char *entry;
+
+        device.resource = i;
+        entry = mu_device_is_enabled(context->config, i) &&
+                        !mu_device_knows(arena, &device, target, NULL)
+                    ? near_entry(arena, &device, target)
+                    : NULL;
+        if (entry) {
+            return mu_text_make(arena,
+                                "device \"%s\" has %s, but the node's name is "
+                                "\"%s\": use that name",
+                                context->config->resources[i].id, entry, target);
+        }
+    }
+    return NULL;
+}
+
 bool
 mu_device_knows(struct mu_arena *arena, const struct mu_params_context *device,
                 const char *target, const char **ret_port)

@@ -60,6 +60,14 @@ bool mu_device_knows(struct mu_arena *arena,
                      const struct mu_params_context *device,
                      const char *target, const char **ret_port);
 
+/* Returns a hint if the pcmk_host_list or pcmk_host_map of a device has an entry
+ * that differs from 'target' only in its domain, or a pair of the map is the
+ * wrong way round; otherwise null. Case never matters. Of 'context' the resource
+ * does not count. */
+const char *mu_device_near_miss(struct mu_arena *arena,
+                                const struct mu_params_context *context,
+                                const char *target);
+
 enum mu_device_cover {
     MU_DEVICE_NONE,   /* No fence device is there, or all were stopped. */
     MU_DEVICE_MISSES, /* None that is there knows the node. */
