@@ -9,10 +9,10 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import LabTest, run_tests  # noqa: E402
+from lab import Lab, LabTest, run_tests  # noqa: E402
 
 
-class Check(LabTest):
+class CheckTest(LabTest):
     def configure(self, text):
         done = self.tool("configure", "load", "replace", "-", text=text)
         self.assertIn(done.returncode, (0, 4), done.stderr)
@@ -31,6 +31,8 @@ class Check(LabTest):
         return [one for one in report["findings"]
                 if word in one["text"] or word in one["what"]]
 
+
+class Check(CheckTest):
     def test_every_node_answers_whoever_asks(self):
         for node in self.lab.nodes:
             report = self.findings(node)
@@ -81,6 +83,35 @@ class Check(LabTest):
         self.lab.wait(lambda: not self.told(self.findings(),
                                             "not in the cluster"),
                       "node3 answers again")
+
+
+class QuorumDevice(CheckTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, "--quorum-device")
+
+    def test_a_fencing_keeps_its_cause_and_a_lost_vote_is_found(self):
+        self.configure("primitive power stonith:fence_lab\n"
+                       "primitive app ocf:heartbeat:Delay params startdelay=0 "
+                       "mondelay=0 stopdelay=600 op stop timeout=1s\n"
+                       "location home app 100: node2\n")
+        self.settle()
+        report = self.findings()
+        self.assertEqual(self.told(report, "fence race"), [])
+        self.assertEqual(self.told(report, "the quorum device"), [])
+
+        self.tool("resource", "stop", "app")
+        self.lab.wait(lambda: any(one["state"] == "done"
+                                  for one in self.status()["fencing"]), "node2 is fenced")
+        self.lab.wait_online(when="again")
+        self.settle()
+        for command in ("why app", "why node2", "why fence node2", "timeline last"):
+            self.assertRegex(self.good(*command.split()), "cause.*: app failed.*stop")
+        self.assertIn("no fencing is on record", self.good("why", "node1"))
+
+        self.lab.cut("qnetd")
+        self.lab.wait(lambda: self.told(self.findings(), "casts no vote"),
+                      "the vote is missed")
 
 
 if __name__ == "__main__":

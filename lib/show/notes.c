@@ -334,10 +334,11 @@ compare_fences(struct pass *pass)
         }
         link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
                          one->attempt, (int)one->state);
-        mu_text_format(text, sizeof(text), "fencing of %s (%s)%s%s: %s%s%s",
+        mu_text_format(text, sizeof(text), "fencing of %s (%s)%s%s: %s%s%s%s%s",
                        target, one->action, *one->device ? " by " : "",
                        one->device, words[one->state], has_failed ? ": " : "",
-                       has_failed ? one->reason : "");
+                       has_failed ? one->reason : "",
+                       *one->cause ? "; cause: " : "", one->cause);
         if (one->state == MU_FENCE_DONE) {
             operation =
                 json_pack("{s:s, s:i, s:b, s:I, s:s}", "task", one->action,

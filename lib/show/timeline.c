@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "show/show.h"
 
 enum {
     TIMELINES_COUNT_MAX = 100,
     STEPS_COUNT_MAX = 400,
+    CAUSE_SIZE = 512,
     QUIET_MS = 1000, /* Without a step it takes this long to call it over. */
 };
 
@@ -142,8 +144,17 @@ mu_timeline_fence(struct mu_timeline *timeline, const char *target,
     {
         const char *node = json_string_value(json_object_get(one, "node"));
 
-        if (!node || strcmp(node, target) != 0 || !is_open(one) ||
-            json_is_string(json_object_get(one, "resource"))) {
+        if (!node || strcmp(node, target) != 0 || !is_open(one)) {
+            continue;
+        }
+        if (*fence->cause) {
+            char cause[CAUSE_SIZE];
+
+            (void)mu_text_format(cause, sizeof(cause), "%s", fence->cause);
+            (void)json_object_set_new(one, "fence_cause",
+                                      json_string(mu_show_clean(cause)));
+        }
+        if (json_is_string(json_object_get(one, "resource"))) {
             continue;
         }
         set(one, "fence_asked_after_ms", wall_ms);

@@ -56,6 +56,16 @@ write_note(const struct mu_tool *tool, const json_t *note)
 }
 
 static void
+write_fence_cause(const json_t *timeline)
+{
+    const char *cause = mu_field_text(timeline, "fence_cause");
+
+    if (cause) {
+        mu_outlet_format("    cause of the fencing: %s\n", cause);
+    }
+}
+
+static void
 write_timelines(const struct mu_tool *tool, const json_t *list)
 {
     static const struct {
@@ -93,6 +103,7 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
             }
         }
         (void)putchar('\n');
+        write_fence_cause(one);
     }
 }
 
@@ -199,6 +210,7 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
                      resource ? resource : "", resource ? " on " : "",
                      node ? node : "?", resource ? "failed" : "lost",
                      mu_field_text(one, "lost"));
+    write_fence_cause(one);
     json_array_foreach(json_object_get(one, "steps"), i, step)
     {
         mu_outlet_format("  %8lld ms  %-10s %s\n",

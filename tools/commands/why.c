@@ -12,6 +12,8 @@
 #include "model/names.h"
 #include "tell/why.h"
 #include "tools/commands/commands.h"
+#include "tools/lib/client.h"
+#include "tools/lib/field.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/snapshot.h"
 #include "tools/lib/table.h"
@@ -32,7 +34,8 @@ struct answer {
     uint32_t node; /* Asked for, or MU_PLAN_NONE. */
     bool is_about_one;
     struct mu_text_buffer text;
-    json_t *json; /* Array of instances or actions. */
+    json_t *json;    /* Array of instances, actions or nodes. */
+    json_t *fencing; /* The cluster's fencings, oldest first; null: not read. */
 };
 
 /* An action that is asked for. */
@@ -374,6 +377,103 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
     (void)json_object_set_new(object, "actions", actions);
 }
 
+/* Reads them when they are first needed; a file has none. */
+static const json_t *
+fencing_get(struct answer *answer)
+{
+    json_t *status = NULL;
+
+    if (!answer->fencing && !answer->tool->file &&
+        !mu_client_ask(answer->tool, json_pack("{s:s}", "request", "status"),
+                       &status)) {
+        answer->fencing = json_incref(json_object_get(status, "fencing"));
+    }
+    json_decref(status);
+    if (!answer->fencing) {
+        answer->fencing = json_array();
+    }
+    return answer->fencing;
+}
+
+/* The scheduler begins a cause with the instance that is to blame, if one is. */
+static bool
+is_caused_by(const json_t *fencing, const char *id)
+{
+    static const char failed[] = " failed ";
+    const char *cause = mu_field_text(fencing, "cause");
+
+    return id && cause && strncmp(cause, id, strlen(id)) == 0 &&
+           strncmp(cause + strlen(id), failed, strlen(failed)) == 0;
+}
+
+/* Writes the fencings of 'node' and those that the instance 'id' caused, either
+ * of which may be null, and returns them as a new array. */
+static json_t *
+write_fencings(struct answer *answer, const char *node, const char *id)
+{
+    const json_t *all = fencing_get(answer);
+    json_t *found = json_array();
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(all, i, one)
+    {
+        const char *target = mu_field_text(one, "target");
+        const char *cause = mu_field_text(one, "cause");
+        const char *action = mu_field_text(one, "action");
+
+        if (!target || !action || strcmp(action, "on") == 0 ||
+            !((node && strcmp(target, node) == 0) || is_caused_by(one, id))) {
+            continue;
+        }
+        mu_text_buffer_add(&answer->text,
+                           "  fencing of %s (%s) at %s: %s\n    cause: %s\n",
+                           target, action, mu_field_text(one, "asked"),
+                           mu_field_text(one, "state"),
+                           cause ? cause : "not recorded");
+        (void)json_array_append(found, one);
+    }
+    return found;
+}
+
+/* Returns whether a fencing of the node is on record. */
+static bool
+answer_node(struct answer *answer, uint32_t node)
+{
+    const char *name = node_name(answer, node);
+    const char *state = mu_why_node(&answer->why, node);
+    const char *cause = answer->plan->nodes_before[node].unclean_cause;
+    json_t *fencings;
+    size_t count;
+
+    mu_text_buffer_add(&answer->text, "%s: %s%s%s\n", name,
+                       state ? state : "the node is online",
+                       cause ? ", because " : "", cause ? cause : "");
+    fencings = write_fencings(answer, name, NULL);
+    count = json_array_size(fencings);
+    if (count == 0) {
+        mu_text_buffer_add(&answer->text, "  no fencing is on record\n");
+    } else if (!cause) {
+        cause = mu_field_text(json_array_get(fencings, count - 1), "cause");
+    }
+    (void)json_array_append_new(
+        answer->json, json_pack("{s:s, s:s?, s:s?, s:o}", "node", name, "state",
+                                state, "cause", cause, "fencing", fencings));
+    return count > 0;
+}
+
+/* Returns MU_PLAN_NONE if there is none. */
+static uint32_t
+node_find(const struct answer *answer, const char *name)
+{
+    for (uint32_t i = 0; i < answer->snapshot->status->nodes_count; i++) {
+        if (strcmp(node_name(answer, i), name) == 0) {
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
 static void
 answer_instance(struct answer *answer, uint32_t instance)
 {
@@ -399,6 +499,9 @@ answer_instance(struct answer *answer, uint32_t instance)
         (void)json_object_set_new(object, "remedy", json_string(remedy));
     }
     write_actions(answer, instance, object);
+    (void)json_object_set_new(
+        object, "fencing",
+        write_fencings(answer, node_name(answer, answer->node), about->id));
     (void)json_array_append_new(answer->json, object);
 }
 
@@ -579,6 +682,7 @@ static int
 answer_actions(struct answer *answer, const struct asked *asked)
 {
     const struct mu_plan *plan = answer->plan;
+    uint32_t node = node_find(answer, asked->node);
     const char *others = "";
     uint32_t count = 0;
 
@@ -596,7 +700,9 @@ answer_actions(struct answer *answer, const struct asked *asked)
                                   mu_why_action(&answer->why, i));
         }
     }
-    if (count > 0) {
+    if (count > 0 ||
+        (strcmp(asked->task, "fence") == 0 && !*asked->resource &&
+         node != MU_PLAN_NONE && answer_node(answer, node))) {
         return MU_TOOL_OK;
     }
     return mu_tool_fail(
@@ -623,7 +729,6 @@ check_words(struct answer *answer, int argc, char **argv,
 {
     struct mu_tool *tool = answer->tool;
     const struct mu_config *config = answer->config;
-    const struct mu_status *status = answer->snapshot->status;
     char *id = mu_arena_strdup(&tool->arena, argv[0]);
     char *colon = strchr(id, ':');
     const char **names;
@@ -649,11 +754,7 @@ check_words(struct answer *answer, int argc, char **argv,
                             nearest ? nearest : "with: muster status",
                             nearest ? "?" : "");
     }
-    for (uint32_t i = 0; argc > 1 && i < status->nodes_count; i++) {
-        if (strcmp(status->nodes[i].name, argv[1]) == 0) {
-            answer->node = i;
-        }
-    }
+    answer->node = argc > 1 ? node_find(answer, argv[1]) : MU_PLAN_NONE;
     if (argc > 1 && answer->node == MU_PLAN_NONE) {
         return mu_tool_fail(tool,
                             "%s: there is no such node; list them with: "
@@ -721,6 +822,11 @@ answer_words(struct answer *answer, int argc, char **argv)
         answer_instance(answer, mu_why_find(answer->plan, argv[0]));
         return MU_TOOL_OK;
     }
+    if (argc == 1 && node_find(answer, argv[0]) != MU_PLAN_NONE &&
+        mu_config_find_resource(answer->config, argv[0]) == MU_CONFIG_NONE) {
+        (void)answer_node(answer, node_find(answer, argv[0]));
+        return MU_TOOL_OK;
+    }
     if (argc > 2) {
         return mu_tool_usage(answer->tool,
                              "%s: this is no action; name start, stop, "
@@ -759,5 +865,6 @@ mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
         mu_outlet_print(answer.text.data ? answer.text.data : "");
     }
     json_decref(answer.json);
+    json_decref(answer.fencing);
     return code;
 }
