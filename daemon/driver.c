@@ -593,9 +593,11 @@ api_outlook(void *context)
 static void
 api_outlook_refresh(void *context)
 {
-    const struct mu_driver *driver = context;
+    struct mu_driver *driver = context;
 
-    mu_outlook_refresh(driver->outlook);
+    if (mu_outlook_refresh(driver->outlook)) {
+        arm_once(&driver->changed, 0);
+    }
 }
 
 static struct mu_readings

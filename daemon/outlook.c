@@ -259,7 +259,7 @@ mu_outlook_changed(struct mu_outlook *outlook)
     }
 }
 
-void
+bool
 mu_outlook_refresh(struct mu_outlook *outlook)
 {
     const struct mu_snapshot *snapshot;
@@ -267,7 +267,7 @@ mu_outlook_refresh(struct mu_outlook *outlook)
     struct mu_arena arena;
 
     if (outlook->answer.is_current) {
-        return;
+        return false;
     }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     snapshot = outlook->config.snapshot(outlook->config.user, &arena, &facts);
@@ -281,6 +281,7 @@ mu_outlook_refresh(struct mu_outlook *outlook)
         }
     }
     mu_arena_done(&arena);
+    return outlook->answer.is_current;
 }
 
 const struct mu_outlook_answer *

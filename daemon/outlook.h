@@ -49,8 +49,8 @@ void mu_outlook_free(struct mu_outlook *outlook);
 void mu_outlook_changed(struct mu_outlook *outlook);
 
 /* Brings the answer up to date at once if the cluster is small enough for the
- * daemon to spend the time. */
-void mu_outlook_refresh(struct mu_outlook *outlook);
+ * daemon to spend the time. Returns whether there is a new answer. */
+bool mu_outlook_refresh(struct mu_outlook *outlook);
 
 /* Returns the newest answer, or null while there is none. */
 const struct mu_outlook_answer *

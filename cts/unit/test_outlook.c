@@ -163,7 +163,7 @@ END_TEST
 
 START_TEST(a_change_outdates_the_answer_until_it_is_refreshed)
 {
-    mu_outlook_refresh(outlook);
+    ck_assert(mu_outlook_refresh(outlook));
     ck_assert(mu_outlook_get(outlook)->is_current);
     ck_assert_uint_eq(mu_outlook_get(outlook)->tolerates, 1);
     constraints = "<rsc_location id='a' rsc='web' node='n1' "
@@ -171,7 +171,7 @@ START_TEST(a_change_outdates_the_answer_until_it_is_refreshed)
                   "node='n2' score='-INFINITY'/>";
     mu_outlook_changed(outlook);
     ck_assert(!mu_outlook_get(outlook)->is_current);
-    mu_outlook_refresh(outlook);
+    ck_assert(mu_outlook_refresh(outlook));
     ck_assert(mu_outlook_get(outlook)->is_current);
     ck_assert_uint_eq(mu_outlook_get(outlook)->tolerates, 0);
 }
