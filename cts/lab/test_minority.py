@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A cluster without a majority has a way on, and loses nothing by taking it."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+
+PCMK = "/usr/libexec/muster/pcmk"
+CONFIGURATION = f"""\
+primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
+primitive web {DUMMY}
+property stonith-enabled=true stonith-action=off
+"""
+
+
+class Minority(LabTest):
+    shares_lab = False
+
+    def prepare_lab(self):
+        self.good("configure", "load", "update", "-", text=CONFIGURATION)
+        self.settle()
+
+    def wait_running(self, node):
+        self.lab.wait(lambda: self.lab.files(node, "/run/resource-agents/Dummy-web.state"),
+                      f"web runs on {node}")
+
+    def wait_fenced(self, node):
+        self.lab.wait(lambda: any(one["target"] == node and one["state"] == "done"
+                                  for one in self.status()["fencing"]), f"{node} is fenced")
+
+    def boot_alone(self, node, awaited):
+        for other in self.lab.nodes:
+            if self.lab.is_on(other):
+                self.lab.cut(other)
+        self.lab.boot(node)
+        self.asked = None
+        self.lab.wait(lambda: self.lab.cluster(node).get("waiting_for") == awaited,
+                      f"{node} waits for {awaited}")
+
+
+class ThreeNodes(Minority):
+    def test_a_forced_start_keeps_the_newer_configuration_of_a_returning_node(self):
+        self.good("site", "ticket", "grant", "lasting")
+        self.lab.run("node1", f"{PCMK}/crm_ticket", "-t", "leased", "-g", "--force",
+                     "-S", "expires", "-v", "1000")
+        self.lab.cut("node3")
+        self.wait_fenced("node3")
+        self.assertTrue(self.status()["fencing"][0]["cause"])
+        self.good("configure", "primitive", "newer", DUMMY)
+
+        self.boot_alone("node3", "node1, node2")
+        self.assertEqual(self.tool("status", node="node3").returncode, 2)
+        self.assertIn("force-start", self.tool("status", node="node3").stdout)
+        self.assertEqual(self.resource("web", "node3")["nodes"], [])
+        self.assertNotEqual(self.tool("cluster", "force-start", node="node3").returncode, 0)
+        self.good("cluster", "force-start", "--yes", node="node3")
+        self.wait_running("node3")
+        self.good("configure", "primitive", "forced", DUMMY, node="node3")
+        self.assertEqual(self.status("node3")["fencing"], [])
+        self.assertIn("granted", self.good("site", "ticket", "show", "lasting", node="node3"))
+        self.assertIn("revoked", self.good("site", "ticket", "show", "leased", node="node3"))
+
+        self.lab.boot("node1")
+        notice = self.lab.wait(lambda: [one for one in self.status("node3")["problems"]
+                                        if one["what"] == "configuration"], "it is reported")
+        kept = notice[0]["next"].split()[-1]
+        shown = self.good("configure", "show")
+        self.assertIn("forced", shown)
+        self.assertNotIn("newer", shown)
+        self.assertIn("newer", self.lab.shell("node1", "cat /var/lib/muster/conflict/*.xml"))
+        self.good("rollback", kept, "--yes", "--force")
+        self.assertIn("newer", self.good("configure", "show"))
+
+
+class LastManStanding(Minority):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--quorum-device=lms")
+
+    def test_the_last_node_can_be_operated(self):
+        for node in ("node3", "node2"):
+            self.lab.cut(node)
+            self.wait_fenced(node)
+        self.wait_running("node1")
+        self.good("job", "run", "--", "true")
+        self.good("--wait", "resource", "stop", "web")
+        self.assertEqual(self.resource("web")["nodes"], [])
+
+
+class TwoNodes(Minority):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_a_lost_peer_leaves_only_fencing_open_and_pcs_can_unblock(self):
+        self.good("resource", "param", "power", "set", "pcmk_host_map", "node2:wrong")
+        self.lab.cut("node2")
+        self.lab.wait(lambda: any(one["reason"] for one in self.status()["fencing"]),
+                      "fencing fails")
+        self.assertNotEqual(self.tool("resource", "stop", "web").returncode, 0)
+        self.good("resource", "param", "power", "set", "pcmk_delay_base", "1s")
+        self.assertNotEqual(self.tool("resource", "stop", "web").returncode, 0)
+        self.good("resource", "param", "power", "delete", "pcmk_host_map")
+        self.wait_fenced("node2")
+        self.wait_running("node1")
+
+        # The steps of "pcs quorum unblock".
+        self.boot_alone("node2", "node1")
+        self.lab.run("node2", f"{PCMK}/stonith_admin", "--confirm", "node1")
+        self.lab.run("node2", "corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1")
+        self.lab.run("node2", f"{PCMK}/crm_attribute", "-n", "startup-fencing", "-v", "true")
+        self.wait_running("node2")
+        self.assertEqual(self.status("node2")["fencing"], [])
+
+    def test_a_change_that_timed_out_does_not_take_effect_later(self):
+        self.lab.fence_mode("fail")
+        self.lab.freeze("node2", "musterd")
+        self.assertNotEqual(self.tool("resource", "stop", "web").returncode, 0)
+        self.assertIn("configuration", [one["what"] for one in self.status()["problems"]])
+        self.lab.cut("node2")
+        self.lab.wait(lambda: self.lab.members("node1") == ["node1"], "node2 leaves the ring")
+        self.good("node", "clearstate", "node2", "--yes")
+        self.good("node", "attribute", "node1", "set", "site", "north")
+        self.assertNotIn("Stopped", self.good("configure", "show", "web"))
+
+    def restart_with(self, edit):
+        for node in self.lab.nodes:
+            self.lab.stop_daemon(node)
+        for node in self.lab.nodes:
+            self.lab.wait(lambda node=node: not self.lab.processes(node, "musterd"), "it exits")
+        for node in self.lab.nodes:
+            self.lab.shell(node, "pkill -x corosync; while pgrep -x corosync; do sleep 0.05; done")
+        for node in self.lab.nodes:
+            self.lab.shell(node, f"cd /etc/corosync; {edit}; corosync </dev/null >/dev/null 2>&1")
+            self.lab.start_daemon(node)
+        self.lab.wait(lambda: len(self.lab.online("node1")) == 2, "both are back")
+
+    def test_state_follows_a_renamed_node_but_not_into_a_new_cluster(self):
+        self.good("node", "attribute", "node2", "set", "site", "north")
+        self.good("configure", "location", "away", "web", "-inf:", "node2")
+        self.restart_with("sed -i 's/ name: node2/ name: beta/' corosync.conf")
+        self.lab.wait(lambda: "node2" not in self.good("configure", "show", "away"), "the rename")
+        self.assertIn("north", self.good("node", "attribute", "beta", "show", "site"))
+
+        self.restart_with("rm /var/lib/pacemaker/cib/cib*; "
+                          "sed -i 's/cluster_name:.*/cluster_name: another/' corosync.conf")
+        self.assertEqual(self.status()["resources"], [])
+        self.assertTrue(self.lab.files("node1", "/var/lib/muster/retired/*/config/*"))
+
+
+del Minority
+
+if __name__ == "__main__":
+    run_tests()
