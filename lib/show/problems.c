@@ -94,18 +94,20 @@ add_changes(struct report *report)
     const struct mu_revisions *log = &state->revisions;
     const struct mu_revision *kept = log->count > 1 ? &log->items[log->count - 2] : NULL;
 
-    if (proposal->is_present && !proposal->is_jobs && !proposal->is_refused &&
+    if (proposal->is_present && !proposal->is_jobs &&
         state->wall_ms - proposal->author.wall_ms >= CHANGE_SLOW_MS) {
         add(report,
             &(struct problem){
                 .severity = WARNING,
                 .what = "configuration",
                 .text = mu_text_make(report->arena,
-                                     "a change by %s is pending and blocks others: %s",
+                                     "a change by %s %s, and blocks other changes: %s",
                                      proposal->author.user,
+                                     proposal->is_refused ? "is being undone" : "is pending",
                                      *proposal->refusal ? proposal->refusal
                                                         : "too few nodes have stored it"),
-                .next = "is decided when enough nodes can store it",
+                .next = "ends when enough nodes can write to their state disks; see the log "
+                        "of musterd on each node",
                 .since_ms = proposal->author.wall_ms});
     }
     if (kept && strcmp(kept->author.program, MU_REVISION_KEPT) == 0) {
