@@ -18,7 +18,7 @@
 /* So much of a key tells it from any other. */
 enum { KEY_SIZE_MAX = 256, LINE_SIZE = MU_NAME_SIZE_MAX + 16 };
 
-#define MARK_TOP "/var/lib/pacemaker"
+#define MARK_TOP  "/var/lib/pacemaker"
 #define MARK_FILE MARK_TOP "/cib/cib.muster"
 
 static const char file_name[] = "identity";
@@ -79,7 +79,8 @@ line_read(FILE *file, const char *prefix, char *value, size_t size)
 {
     char line[LINE_SIZE];
 
-    if (!fgets(line, sizeof(line), file) || strncmp(line, prefix, strlen(prefix)) != 0) {
+    if (!fgets(line, sizeof(line), file) ||
+        strncmp(line, prefix, strlen(prefix)) != 0) {
         return false;
     }
     line[strcspn(line, "\r\n")] = '\0';
@@ -101,9 +102,12 @@ mu_identity_load(const char *directory, struct mu_identity *ret_identity)
         return false;
     }
     *ret_identity = (struct mu_identity){0};
-    is_read = line_read(file, "uuid=", ret_identity->uuid, sizeof(ret_identity->uuid)) &&
-              line_read(file, "name=", ret_identity->name, sizeof(ret_identity->name)) &&
-              line_read(file, "key=", ret_identity->key, sizeof(ret_identity->key));
+    is_read =
+        line_read(file, "uuid=", ret_identity->uuid,
+                  sizeof(ret_identity->uuid)) &&
+        line_read(file, "name=", ret_identity->name,
+                  sizeof(ret_identity->name)) &&
+        line_read(file, "key=", ret_identity->key, sizeof(ret_identity->key));
     (void)fclose(file);
     return is_read;
 }
@@ -116,21 +120,26 @@ mu_identity_store(const char *directory, const struct mu_identity *identity)
     int error;
     int fd;
 
-    if (mu_identity_load(directory, &stored) && strcmp(stored.uuid, identity->uuid) == 0 &&
-        strcmp(stored.name, identity->name) == 0 && strcmp(stored.key, identity->key) == 0) {
+    if (mu_identity_load(directory, &stored) &&
+        strcmp(stored.uuid, identity->uuid) == 0 &&
+        strcmp(stored.name, identity->name) == 0 &&
+        strcmp(stored.key, identity->key) == 0) {
         return;
     }
-    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\n", identity->uuid,
-                   identity->name, identity->key);
+    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\n",
+                   identity->uuid, identity->name, identity->key);
     fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    error = fd < 0 ? -errno
-                   : mu_store_file_write(
-                         fd, file_name,
-                         (struct mu_span){(const unsigned char *)text, strlen(text)});
+    error =
+        fd < 0
+            ? -errno
+            : mu_store_file_write(
+                  fd, file_name,
+                  (struct mu_span){(const unsigned char *)text, strlen(text)});
     if (fd >= 0) {
         (void)close(fd);
     }
     if (error) {
-        mu_log(MU_TRACE_WARNING, "cannot write %s/%s: %s", directory, file_name, strerror(-error));
+        mu_log(MU_TRACE_WARNING, "cannot write %s/%s: %s", directory, file_name,
+               strerror(-error));
     }
 }

@@ -33,7 +33,8 @@ expected_votes_lower(uint32_t node_id)
     }
     error = votequorum_getinfo(handle, node_id, &info);
     if (error == CS_OK && info.total_votes < info.quorum) {
-        mu_log(MU_TRACE_WARNING, "lowering Corosync's expected votes from %u to %u",
+        mu_log(MU_TRACE_WARNING,
+               "lowering Corosync's expected votes from %u to %u",
                info.highest_expected, info.total_votes);
         error = votequorum_setexpected(handle, info.total_votes);
     }
@@ -50,7 +51,9 @@ mu_ring_unblock(uint32_t node_id)
         error = expected_votes_lower(node_id);
     }
     if (error != CS_OK) {
-        mu_log(MU_TRACE_ERROR, "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
-               cs_strerror(error));
+        mu_log(
+            MU_TRACE_ERROR,
+            "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
+            cs_strerror(error));
     }
 }

@@ -4,13 +4,13 @@
 
 /* Ring unblock: makes Corosync quorate with the votes that are present.
  *
- * Only the running Corosync is changed, never corosync.conf. It raises the expected
- * votes again as nodes return. */
+ * Only the running Corosync is changed, never corosync.conf. It raises the
+ * expected votes again as nodes return. */
 
 #include <stdint.h>
 
-/* Cancels wait_for_all and, if that is not enough, lowers the expected votes. A failure
- * is logged. 'node_id' is this node's. */
+/* Cancels wait_for_all and, if that is not enough, lowers the expected votes. A
+ * failure is logged. 'node_id' is this node's. */
 void mu_ring_unblock(uint32_t node_id);
 
 #endif /* MU_DAEMON_RING_UNBLOCK_H */

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Conflicts: a configuration on this disk that the cluster's history does not contain.
+/* Conflicts: a configuration on this disk that the cluster's history does not
+ * contain.
  *
- * After forced operation two disks can hold different acknowledged histories. The one
- * that loses is written to a file before it is replaced (durable.c), and proposed as a
- * revision that never comes into force. Invariant: it is neither lost nor applied. */
+ * After forced operation two disks can hold different acknowledged histories.
+ * The one that loses is written to a file before it is replaced (durable.c),
+ * and proposed as a revision that never comes into force. Invariant: it is
+ * neither lost nor applied. */
 
 #include <string.h>
 
@@ -15,7 +17,8 @@ static const int64_t RETRY_MS = 10000;
 static bool
 is_equal(struct mu_span a, struct mu_span b)
 {
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
+    return a.size == b.size &&
+           (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
 static bool
@@ -28,7 +31,8 @@ is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
         struct mu_span content;
 
         if (revision->index == index &&
-            mu_revision_content(state, revision, &core->scratch, &content) == 0 &&
+            mu_revision_content(state, revision, &core->scratch, &content) ==
+                0 &&
             is_equal(content, xml)) {
             return true;
         }
@@ -47,7 +51,8 @@ mu_conflict_reset(struct mu_core *core)
 }
 
 bool
-mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revision *newest)
+mu_conflict_check(struct mu_core *core, struct mu_span xml,
+                  const struct mu_revision *newest)
 {
     struct mu_arena *arena = &core->boot_arena; /* Conflicts are rare. */
 
@@ -57,16 +62,19 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revi
     if (!is_equal(xml, core->conflict.xml)) {
         core->conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
-            .message = mu_text_make(arena, "kept, never in force here: this node's former "
-                                           "revision %lld.%lld",
-                                    (long long)newest->admin_epoch,
-                                    (long long)newest->config_epoch),
+            .message =
+                mu_text_make(arena,
+                             "kept, never in force here: this node's former "
+                             "revision %lld.%lld",
+                             (long long)newest->admin_epoch,
+                             (long long)newest->config_epoch),
             .request = --core->own_request};
-        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
-                      "revision %lld.%lld on this node conflicts with the cluster's "
-                      "configuration; it is kept as a revision and in conflict/ of the "
-                      "state directory, and is not applied",
-                      (long long)newest->admin_epoch, (long long)newest->config_epoch);
+        mu_core_trace(
+            core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
+            "revision %lld.%lld on this node conflicts with the cluster's "
+            "configuration; it is kept as a revision and in conflict/ of the "
+            "state directory, and is not applied",
+            (long long)newest->admin_epoch, (long long)newest->config_epoch);
     }
     return true;
 }
@@ -97,7 +105,8 @@ mu_conflict_consider(struct mu_core *core)
         mu_state_level(state) >= MU_FEATURE_FORCE &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
-        (void)mu_transfer_send(core, MU_MSG_CONFIG, MU_LANE_CONFIG,
-                               mu_body_encode(&core->scratch, mu_body_config, &config));
+        (void)mu_transfer_send(
+            core, MU_MSG_CONFIG, MU_LANE_CONFIG,
+            mu_body_encode(&core->scratch, mu_body_config, &config));
     }
 }

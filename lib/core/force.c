@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Forced operation, the local part: when this node asks to go on without a majority.
+/* Forced operation, the local part: when this node asks to go on without a
+ * majority.
  *
- * An administrator's confirmation is about the membership in which it was given: it is
- * discarded when a node joins or leaves Corosync's ring. The replicated part is in
- * apply_force.c; see muster-protocol(7), FORCED OPERATION. */
+ * An administrator's confirmation is about the membership in which it was
+ * given: it is discarded when a node joins or leaves Corosync's ring. The
+ * replicated part is in apply_force.c; see muster-protocol(7), FORCED
+ * OPERATION. */
 
 #include <errno.h>
 #include <string.h>
@@ -11,13 +13,15 @@
 #include "base/text.h"
 #include "core/core_private.h"
 
-/* How long a confirmation waits for quorum: "pcs quorum unblock" confirms first. */
+/* How long a confirmation waits for quorum: "pcs quorum unblock" confirms
+ * first. */
 static const int64_t CONFIRMED_MS = 600000;
 
 static bool
 is_alive(const struct mu_core *core, const struct mu_core_owed *owed)
 {
-    return owed->is_force && !owed->is_done && !mu_instant_is_due(owed->deadline, core->now);
+    return owed->is_force && !owed->is_done &&
+           !mu_instant_is_due(owed->deadline, core->now);
 }
 
 bool
@@ -40,8 +44,9 @@ mu_force_cancel(struct mu_core *core)
 
         if (is_alive(core, owed)) {
             owed->deadline = core->now;
-            owed->obstacle = "request cancelled: the membership has changed; check "
-                             "\"muster status\" before you retry";
+            owed->obstacle =
+                "request cancelled: the membership has changed; check "
+                "\"muster status\" before you retry";
         }
     }
 }
@@ -78,30 +83,36 @@ static const char *
 obstacle_find(struct mu_core *core)
 {
     if (!core->has_ring || !core->is_in_group) {
-        return "this node is not connected to Corosync; run \"muster cluster start\" first";
+        return "this node is not connected to Corosync; run \"muster cluster "
+               "start\" first";
     }
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         const struct mu_body_node *node = &core->nodelist[i];
         const struct mu_core_hello *hello = mu_view_find_hello(core, node->id);
 
         if (hello && hello->body.feature_level < MU_FEATURE_FORCE) {
-            return mu_text_make(&core->scratch,
-                                "node \"%s\" runs an older version of musterd; upgrade it",
-                                node->name);
+            return mu_text_make(
+                &core->scratch,
+                "node \"%s\" runs an older version of musterd; upgrade it",
+                node->name);
         }
-        if (!hello && node->id != core->node_id && mu_view_has_ring_node(core, node->id)) {
-            return mu_text_make(&core->scratch,
-                                "node \"%s\" is running, but its musterd is not; run "
-                                "\"muster cluster start\" there, or power it off",
-                                node->name);
+        if (!hello && node->id != core->node_id &&
+            mu_view_has_ring_node(core, node->id)) {
+            return mu_text_make(
+                &core->scratch,
+                "node \"%s\" is running, but its musterd is not; run "
+                "\"muster cluster start\" there, or power it off",
+                node->name);
         }
     }
     return NULL;
 }
 
-/* Asks the members to go on alone; 'ids' are the nodes that are confirmed to be off. */
+/* Asks the members to go on alone; 'ids' are the nodes that are confirmed to be
+ * off. */
 static struct mu_core_owed *
-force_enqueue(struct mu_core *core, struct mu_event_request request, const char *ids)
+force_enqueue(struct mu_core *core, struct mu_event_request request,
+              const char *ids)
 {
     struct mu_core_owed *owed;
 
@@ -122,34 +133,37 @@ mu_force_start(struct mu_core *core, const struct mu_event_request *event)
     const char *obstacle = obstacle_find(core);
 
     if (obstacle) {
-        mu_client_reply(core, event, -EPROTO,
-                        mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
+        mu_client_reply(
+            core, event, -EPROTO,
+            mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
         return;
     }
     if (!core->is_quorate) {
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
     }
     force_enqueue(core, *event, absent_list(core))->obstacle =
-        "cannot force a start: Corosync did not grant quorum; see the log of musterd and "
+        "cannot force a start: Corosync did not grant quorum; see the log of "
+        "musterd and "
         "\"corosync-quorumtool -s\"";
 }
 
 void
 mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
 {
-    const struct mu_state_node *node =
-        mu_state_find_node_by_name(&core->state, event->node ? event->node : "");
+    const struct mu_state_node *node = mu_state_find_node_by_name(
+        &core->state, event->node ? event->node : "");
     const char *obstacle = obstacle_find(core);
     bool is_complete = true;
 
     if (!node || mu_view_has_ring_node(core, node->id) || obstacle) {
-        mu_client_reply(core, event, node ? -EPROTO : -ENOENT,
-                        mu_text_make(&core->scratch,
-                                     "cannot confirm that node \"%s\" is off: %s",
-                                     event->node ? event->node : "",
-                                     !node      ? "node not found; see \"muster status\""
-                                     : obstacle ? obstacle
-                                                : "it is a member of the ring"));
+        mu_client_reply(
+            core, event, node ? -EPROTO : -ENOENT,
+            mu_text_make(&core->scratch,
+                         "cannot confirm that node \"%s\" is off: %s",
+                         event->node ? event->node : "",
+                         !node      ? "node not found; see \"muster status\""
+                         : obstacle ? obstacle
+                                    : "it is a member of the ring"));
         return;
     }
     if (!is_confirmed(core, node->id)) {
@@ -158,15 +172,18 @@ mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         uint32_t id = core->nodelist[i].id;
 
-        is_complete &= mu_view_has_ring_node(core, id) || is_confirmed(core, id);
+        is_complete &=
+            mu_view_has_ring_node(core, id) || is_confirmed(core, id);
     }
     if (is_complete && !mu_force_is_pending(core)) {
-        force_enqueue(core, (struct mu_event_request){.user = event->user}, absent_list(core))
+        force_enqueue(core, (struct mu_event_request){.user = event->user},
+                      absent_list(core))
             ->deadline = mu_instant_after(core->now, CONFIRMED_MS);
     }
-    mu_client_reply(core, event, 0,
-                    is_complete ? "confirmed; the cluster starts once Corosync has quorum"
-                                : "confirmed; the cluster still waits for other nodes");
+    mu_client_reply(
+        core, event, 0,
+        is_complete ? "confirmed; the cluster starts once Corosync has quorum"
+                    : "confirmed; the cluster still waits for other nodes");
 }
 
 static bool
@@ -188,17 +205,19 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
     bool is_wanted;
 
     if (core->phase != MU_CORE_ACTIVE || !state->is_quorate ||
-        mu_apply_may_complete(state) || mu_state_level(state) < MU_FEATURE_FORCE ||
-        mu_force_is_pending(core)) {
+        mu_apply_may_complete(state) ||
+        mu_state_level(state) < MU_FEATURE_FORCE || mu_force_is_pending(core)) {
         return;
     }
-    /* Quorum that rests on nodes without a daemon is no mandate for the few with one. */
+    /* Quorum that rests on nodes without a daemon is no mandate for the few
+     * with one. */
     is_wanted = mu_apply_are_others_down(state)
                     ? 2 * core->ring_nodes_count < core->nodelist_count
                     : xml.size > 0 && is_fencing_pending(state) &&
                           mu_apply_is_fencing_change(state, xml);
     if (is_wanted) {
-        (void)force_enqueue(core, (struct mu_event_request){.user = "musterd"}, "");
+        (void)force_enqueue(core, (struct mu_event_request){.user = "musterd"},
+                            "");
     }
 }
 
@@ -207,7 +226,8 @@ mu_force_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (!state->is_complete && (state->proposal.is_present || state->jobs.jobs_count > 0) &&
+    if (!state->is_complete &&
+        (state->proposal.is_present || state->jobs.jobs_count > 0) &&
         mu_view_coordinator(core) == core->node_id) {
         mu_force_prepare(core, (struct mu_span){0});
     }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Renamed nodes: the configuration follows when Corosync has another name for a node id.
+/* Renamed nodes: the configuration follows when Corosync has another name for a
+ * node id.
  *
- * The coordinator renames the node's entry, with its attributes, and the location
- * constraints and fencing levels that name it. Parameters of agents are left alone: a
- * fence device may still know the machine by its old name. */
+ * The coordinator renames the node's entry, with its attributes, and the
+ * location constraints and fencing levels that name it. Parameters of agents
+ * are left alone: a fence device may still know the machine by its old name. */
 
 #include <string.h>
 
@@ -11,13 +12,14 @@
 #include "core/core_private.h"
 #include "doc/doc.h"
 
-/* Plans wait for so long: without its constraints the node would get the wrong work. */
+/* Plans wait for so long: without its constraints the node would get the wrong
+ * work. */
 static const int64_t HOLD_MS = 3000;
 static const int64_t RETRY_MS = 10000;
 
 static void
-reference_rename(struct mu_doc *doc, const struct mu_doc_element *element, const char *from,
-                 const char *to)
+reference_rename(struct mu_doc *doc, const struct mu_doc_element *element,
+                 const char *from, const char *to)
 {
     const char *attribute = mu_doc_is(element, "node")            ? "uname"
                             : mu_doc_is(element, "rsc_location")  ? "node"
@@ -39,8 +41,10 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
         .request = --core->own_request,
         .user = "musterd",
         .program = "musterd",
-        .message = mu_text_make(&core->scratch, "node %s was renamed to %s", from, to),
-        .base_revision = mu_text_make(&core->scratch, "%lld.%lld", (long long)state->admin_epoch,
+        .message =
+            mu_text_make(&core->scratch, "node %s was renamed to %s", from, to),
+        .base_revision = mu_text_make(&core->scratch, "%lld.%lld",
+                                      (long long)state->admin_epoch,
                                       (long long)state->config_epoch),
         .objects_count = 1};
     struct mu_text_buffer text;
@@ -56,7 +60,8 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
     mu_text_buffer_init(&text, &core->scratch);
     mu_doc_write_pretty(mu_doc_root(doc), 1, &text);
     mu_doc_free(doc);
-    request.xml = (struct mu_span){(const unsigned char *)text.data, text.length};
+    request.xml =
+        (struct mu_span){(const unsigned char *)text.data, text.length};
     (void)mu_client_enqueue(core, &request);
 }
 
@@ -66,7 +71,8 @@ mu_rename_consider(struct mu_core *core)
     const struct mu_state *state = &core->state;
 
     for (uint32_t i = 0; state->config && i < state->nodes_count; i++) {
-        const struct mu_config_node *former = mu_state_find_renamed(state, &state->nodes[i]);
+        const struct mu_config_node *former =
+            mu_state_find_renamed(state, &state->nodes[i]);
 
         if (!former) {
             continue;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* muster cluster force-start: run the cluster without the nodes that are missing. */
+/* muster cluster force-start: run the cluster without the nodes that are
+ * missing. */
 
 #include "tools/commands/commands.h"
 #include "tools/lib/field.h"
@@ -47,10 +48,11 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     }
     missing = missing_list(tool, status);
     json_decref(status);
-    effect = mu_text_make(&tool->arena,
-                          "the cluster would run with the configuration that is here%s%s%s",
-                          *missing ? ", and treat " : "", missing,
-                          *missing ? " as powered off" : "");
+    effect = mu_text_make(
+        &tool->arena,
+        "the cluster would run with the configuration that is here%s%s%s",
+        *missing ? ", and treat " : "", missing,
+        *missing ? " as powered off" : "");
     if (tool->is_dry_run) {
         if (!mu_tool_answer(tool, json_pack("{s:s}", "text", effect))) {
             mu_outlet_format("%s\n", effect);
@@ -58,13 +60,17 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         return MU_TOOL_OK;
     }
     if (!tool->is_forced &&
-        !mu_tool_ask(tool, mu_text_make(&tool->arena,
-                                        "%s. If a missing node is running, resources will "
-                                        "run twice. Continue?",
-                                        effect))) {
-        return mu_tool_fail(tool, "confirmation required: %s; make sure of that, then use "
-                                  "--yes",
-                            effect);
+        !mu_tool_ask(
+            tool,
+            mu_text_make(&tool->arena,
+                         "%s. If a missing node is running, resources will "
+                         "run twice. Continue?",
+                         effect))) {
+        return mu_tool_fail(
+            tool,
+            "confirmation required: %s; make sure of that, then use "
+            "--yes",
+            effect);
     }
     return mu_wish_send(tool, "force-start", (const char *[]){NULL});
 }
