@@ -738,7 +738,7 @@ compare_flights(struct pass *pass)
 }
 
 /* A change that makes the cluster weaker is told at once, not when the next
- * node is lost. */
+ * node is lost; so is every change of the failure tolerance. */
 static void
 compare_outlook(struct pass *pass)
 {
@@ -751,7 +751,8 @@ compare_outlook(struct pass *pass)
     struct link link;
     char text[3 * MU_OUTLOOK_TEXT_SIZE];
 
-    if (is_worse) {
+    if (is_worse ||
+        (now && before->nodes > 0 && now->tolerates != before->tolerates)) {
         mu_text_format(text, sizeof(text), "now the cluster %s (before: %s)",
                        now->text, before->text);
         link = link_make(&pass->history->trigger, "o%" PRIu64,
