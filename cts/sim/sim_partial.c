@@ -50,8 +50,8 @@ void
 mu_sim_partial_init(struct mu_sim *sim)
 {
     mu_prng_init(&sim->partials.prng, sim->options.seed ^ 0x70617274);
-    sim->partials.count = MU_SIM_PARTIALS_MAX;
-    for (uint32_t i = 0; i < sim->partials.count; i++) {
+    sim->partials.is_played = true;
+    for (uint32_t i = 0; i < MU_SIM_PARTIALS_MAX; i++) {
         struct mu_sim_partial_site *site = &sim->partials.sites[i];
         uint32_t anchor_mask = 1U << draw(sim, 1, sim->options.nodes_count);
 
@@ -74,7 +74,8 @@ mu_sim_partial_init(struct mu_sim *sim)
 void
 mu_sim_partial_change(struct mu_sim *sim)
 {
-    for (uint32_t i = 0; i < sim->partials.count; i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
+         i++) {
         const struct mu_sim_partial_site *site = &sim->partials.sites[i];
         struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
 
@@ -93,7 +94,8 @@ void
 mu_sim_partial_write_resources(const struct mu_sim *sim,
                                struct mu_text_buffer *text)
 {
-    for (uint32_t i = 0; i < sim->partials.count; i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
+         i++) {
         const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
         const char *id = names[i];
 
@@ -129,7 +131,8 @@ mu_sim_partial_write_constraints(const struct mu_sim *sim,
         [MU_SIM_CONFINED_BY_EXCLUSIVE] =
             "score=\"0\" resource-discovery=\"exclusive\""};
 
-    for (uint32_t i = 0; i < sim->partials.count; i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
+         i++) {
         const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
 
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
@@ -151,7 +154,8 @@ mu_sim_partial_write_constraints(const struct mu_sim *sim,
 static const struct mu_sim_partial_site *
 find_site(const struct mu_sim *sim, const char *resource)
 {
-    for (uint32_t i = 0; i < sim->partials.count; i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
+         i++) {
         if (strcmp(names[i], resource) == 0) {
             return &sim->partials.sites[i];
         }
@@ -189,7 +193,7 @@ mu_sim_partial_check(struct mu_sim *sim, uint32_t node)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
 
-    for (uint32_t i = 0; sim->partials.count > 0 && i < state->histories_count;
+    for (uint32_t i = 0; sim->partials.is_played && i < state->histories_count;
          i++) {
         const struct mu_state_history *row = &state->histories[i];
 
@@ -215,7 +219,8 @@ const char *
 mu_sim_partial_find_wrong(struct mu_sim *sim,
                           const struct mu_sim_wishes *wishes)
 {
-    for (uint32_t i = 0; i < sim->partials.count; i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
+         i++) {
         const struct mu_sim_partial *self = &wishes->partials[i];
         uint32_t resource = mu_sim_agent_resource(sim, names[i]);
         uint32_t installed_mask =

@@ -55,7 +55,7 @@ struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each
 struct mu_sim_partials {
     struct mu_prng prng;
     struct mu_sim_partial_site sites[MU_SIM_PARTIALS_MAX];
-    uint32_t count; /* 0: this run has none. */
+    bool is_played; /* This run has such resources. */
 };
 
 /* Draws the resources into the current wishes; changes some of them. */
