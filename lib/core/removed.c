@@ -77,6 +77,41 @@ is_known(const struct mu_state *state, const struct mu_state_node *node,
                    mu_state_find_member(state, node->id));
 }
 
+static bool
+was_in_force(const struct mu_revision *revision)
+{
+    return strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
+}
+
+static const struct mu_config *
+config_find(struct mu_arena *arena, const struct mu_state *state, const char *resource,
+            size_t *budget)
+{
+    const struct mu_revisions *log = &state->revisions;
+
+    for (uint32_t i = log->count; i > 1; i--) {
+        const struct mu_config *config;
+
+        if (!was_in_force(&log->items[i - 2])) {
+            continue;
+        }
+        config = mu_earlier_read(arena, state, &log->items[i - 2], budget);
+        if (!config || mu_state_find_primitive(config, resource) != MU_CONFIG_NONE) {
+            return config;
+        }
+    }
+    return NULL;
+}
+
+const struct mu_config *
+mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state,
+                       const char *resource)
+{
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+
+    return config_find(arena, state, resource, &budget);
+}
+
 /* The last configuration that had a removed resource. It is read only on demand, and
  * serves all resources that were removed with it. */
 struct origin {
@@ -100,20 +135,12 @@ origin_init(struct origin *origin, const struct mu_state *state)
 static uint32_t
 origin_find(struct origin *origin, const struct mu_state *state, const char *resource)
 {
-    const struct mu_revisions *log = &state->revisions;
-    uint32_t primitive = mu_state_find_primitive(origin->config, resource);
-
-    for (uint32_t i = log->count; primitive == MU_CONFIG_NONE && i > 1; i--) {
+    if (mu_state_find_primitive(origin->config, resource) == MU_CONFIG_NONE) {
         mu_arena_reset(&origin->arena);
         origin->probes = NULL;
-        origin->config =
-            mu_earlier_read(&origin->arena, state, &log->items[i - 2], &origin->budget);
-        if (!origin->config) {
-            break;
-        }
-        primitive = mu_state_find_primitive(origin->config, resource);
+        origin->config = config_find(&origin->arena, state, resource, &origin->budget);
     }
-    return primitive;
+    return mu_state_find_primitive(origin->config, resource);
 }
 
 /* Asks the scheduler what it would probe if all nodes had just joined. */
@@ -399,6 +426,9 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
 
         if (newer->index <= state->removed_index) {
             break;
+        }
+        if (!was_in_force(newer - 1)) {
+            continue;
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
         former = mu_removed_list(scratch, config);

@@ -48,6 +48,11 @@ void mu_removed_expect(struct mu_state *state);
 void mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
                         const struct mu_state_history *like);
 
+/* Reads on 'arena' the last configuration that had 'resource', or returns null. */
+const struct mu_config *mu_removed_read_config(struct mu_arena *arena,
+                                               const struct mu_state *state,
+                                               const char *resource);
+
 /* Forgets the failures of a removed resource on a node. Nobody would look for it again:
  * it counts as running, so that it is stopped. False when nothing is recorded of it. */
 bool mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource);
