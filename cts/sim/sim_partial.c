@@ -105,6 +105,11 @@ mu_sim_partial_write_resources(const struct mu_sim *sim,
         mu_text_buffer_add(text, "<primitive id=\"%s\" %s type=\"%s\">", id,
                            agents[self->agent].standard,
                            agents[self->agent].type);
+        mu_text_buffer_add(text,
+                           "<instance_attributes id=\"%s-params\"><nvpair "
+                           "id=\"%s-for\" name=\"for\" value=\"%s\"/>"
+                           "</instance_attributes>",
+                           id, id, agents[self->agent].type);
         mu_text_buffer_add(
             text,
             "<meta_attributes id=\"%s-meta\">"
@@ -176,6 +181,10 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
         mu_sim_fail(
             sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off",
             node, effect->op_name, effect->resource);
+    }
+    if (effect->params_count == 0) {
+        mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s without its parameters",
+                    node, effect->op_name, effect->resource);
     }
     for (uint32_t agent = 0; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
         if (strcmp(agents[agent].type, effect->type) == 0 &&

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "core/core_private.h"
 #include "core/fence.h"
+#include "core/evidence.h"
 #include "core/kernel.h"
+#include "core/removed.h"
 #include "core/runner.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -330,6 +332,43 @@ params_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive,
     effect->timeout_ms = params.timeout_ms;
 }
 
+/* This daemon has never run the removed resource. Without its parameters most agents
+ * fail to stop, and the node would be fenced. */
+static void
+params_recover(struct mu_core *core, struct mu_effect_exec *effect)
+{
+    const struct mu_config *config =
+        mu_removed_read_config(&core->scratch, &core->state, effect->resource);
+    struct mu_state former = core->state;
+    struct mu_params params;
+
+    if (!config) {
+        return;
+    }
+    former.config = config;
+    mu_params_resolve(
+        &core->scratch,
+        &(struct mu_params_context){
+            .config = config,
+            .resource = mu_state_find_primitive(config, effect->resource),
+            .node = mu_state_node_status(&former, core->node_id, &core->scratch),
+            .now_ms = core->wall_ms},
+        effect->op_name, 0, &params);
+    effect->params = params.params;
+    effect->params_count = params.params_count;
+}
+
+/* The agent that a change has replaced stops the resource with what it was told. */
+static bool
+is_by_former_agent(const struct mu_core *core, const struct mu_state_flight *flight)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(&core->state, flight->node_id, flight->resource);
+
+    return (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE) && last &&
+           mu_evidence_has_former_agent(&core->state, last);
+}
+
 static struct mu_effect_exec *
 effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
 {
@@ -361,6 +400,8 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
             effect->exec.params =
                 pairs_copy(&core->scratch, memory->pairs, memory->pairs_count);
             effect->exec.params_count = memory->pairs_count;
+        } else {
+            params_recover(core, &effect->exec);
         }
     }
     return &effect->exec;
@@ -398,7 +439,9 @@ launch(struct mu_core *core, uint64_t op_id)
                                                   .rc = MU_RESULT_NOT_BEGUN});
         return;
     }
-    primitive = mu_state_find_primitive(core->state.config, flight->resource);
+    primitive = is_by_former_agent(core, flight)
+                    ? MU_CONFIG_NONE
+                    : mu_state_find_primitive(core->state.config, flight->resource);
     exec = exec_add(core, MU_CORE_EXEC_FLIGHT);
     exec->op_id = op_id;
     text_copy(exec->resource, sizeof(exec->resource), flight->resource);
