@@ -298,6 +298,17 @@ mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
     return text.data;
 }
 
+uint32_t
+mu_core_find_outdated(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (!mu_view_can_read(core, &core->hellos[i])) {
+            return core->hellos[i].node_id;
+        }
+    }
+    return 0;
+}
+
 bool
 mu_core_is_idle(const struct mu_core *core)
 {

@@ -60,6 +60,8 @@ bool mu_core_is_deaf(const struct mu_core *core, struct mu_instant now);
 /* While this node cannot start the cluster: the names of the nodes that it waits for,
  * separated by commas. The state then holds the stored configuration. Else null. */
 const char *mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena);
+/* Id of a node whose daemon runs, but is too old to join; 0: there is none. */
+uint32_t mu_core_find_outdated(const struct mu_core *core);
 /* True when nothing is in flight and the newest plan for the current state is
  * empty. */
 bool mu_core_is_idle(const struct mu_core *core);

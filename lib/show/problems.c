@@ -254,6 +254,10 @@ add_nodes(struct report *report)
         case MU_NODE_STATE_ACTIVE:
             continue;
         }
+        if (node->id == report->sight->outdated_id) {
+            problem.text = "cannot join: its musterd is too old for this cluster's jobs";
+            problem.next = "upgrade Muster on that node";
+        }
         add(report, &problem);
     }
 }

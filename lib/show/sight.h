@@ -50,6 +50,7 @@ struct mu_sight {
     bool is_idle;
     int64_t wall_ms;
     const char *trouble;      /* What the daemon cannot do, or null. */
+    uint32_t outdated_id;     /* As mu_core_find_outdated() returns it. */
     const char *awaited;      /* As mu_core_list_awaited() returns it. */
     const char *cluster_name; /* Corosync's, or null. */
     const struct mu_outlook_answer *outlook; /* Or null. */

@@ -129,7 +129,8 @@ cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
     cluster = json_pack(
         "{s:s?, s:s?, s:b, s:s?, s:s?, s:b, s:b, s:b, s:s?, s:s, "
         "s:{s:o, s:s?, s:s?}}",
-        "name", name, "waiting_for", sight->awaited, "quorate", sight->is_quorate ? 1 : 0, "coordinator",
+        "name", name, "waiting_for", sight->awaited, "quorate",
+        sight->is_quorate ? 1 : 0, "coordinator",
         mu_show_node(state, sight->coordinator), "revision",
         state ? mu_show_revision_name(state, arena, true) : NULL, "maintenance",
         options.maintenance_mode ? 1 : 0, "fencing_enabled",
