@@ -14,6 +14,7 @@ enum {
     SUBJECTS_NAMED_MAX = 4, /* Likewise, of those that share a problem. */
     ROWS_UNFOLDED_MAX = 14, /* More healthy resources are folded by node. */
     FENCING_NEWS_MS = 86400000, /* So long a node that is back shows it. */
+    SAME_MOMENT_MS = 1000,
     COLUMN_NAME = 0,
     COLUMN_STATE,
     COLUMN_NODE,
@@ -349,8 +350,10 @@ node_note(const struct page *page, const json_t *node)
         if (!target || !state || strcmp(target, name) != 0) {
             continue;
         }
-        is_back =
-            strcmp(state, "done") == 0 && mu_field_is_true(node, "online");
+        /* A node that has changed its state since then is down for another reason. */
+        is_back = strcmp(state, "done") == 0 &&
+                  (mu_field_is_true(node, "online") ||
+                   time_of(node, "since") > time_of(one, "ended") + SAME_MOMENT_MS);
         if (is_back &&
             page->now_ms - time_of(one, "ended") > FENCING_NEWS_MS) {
             break; /* History. */
