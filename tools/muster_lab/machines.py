@@ -2,6 +2,7 @@
 """The nodes of a lab from outside: their power, and their port on the bridge.
 """
 
+import contextlib
 import os
 import signal
 import subprocess
@@ -229,8 +230,9 @@ class Machines:
         for pid in kernel.pids_in(node.namespace):
             name = kernel.read_text(f"/proc/{pid}/comm").strip()
             if process in ("all", name):
-                os.kill(pid, number)
-                found += 1
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, number)
+                    found += 1
         if not found:
             raise LabError(f"{node.name} runs no '{process}'")
         node.is_frozen = is_frozen
