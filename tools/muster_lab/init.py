@@ -48,6 +48,7 @@ class NodeInit:
         self.corosync_pid = None
         self.qdevice_pid = None
         self.wants_musterd = options["daemon"] or node == QNETD
+        self.is_stopping = False   # the daemon was asked to stop
         self.is_halting = False
         self.restart_at = None     # when a daemon that died comes again
         self.environment = node_environment(options, boot_id)
@@ -250,6 +251,7 @@ class NodeInit:
     def on_daemon_stop(self):
         self.wants_musterd = False
         if self.musterd_pid:
+            self.is_stopping = True
             os.kill(self.musterd_pid, signal.SIGTERM)
 
     def on_daemon_start(self):
@@ -273,11 +275,13 @@ class NodeInit:
         else:
             os._exit(0)
 
-    def on_exit(self, pid):
+    def on_exit(self, pid, status):
         if pid == self.musterd_pid:
             self.musterd_pid = None
-            if self.wants_musterd:
+            # As Restart=on-failure; a start during a stop waits for the exit.
+            if self.wants_musterd and (status != 0 or self.is_stopping):
                 self.restart_at = time.monotonic() + RESTART_S
+            self.is_stopping = False
         if pid == self.qdevice_pid:
             self.qdevice_pid = None
         if pid == self.corosync_pid:
@@ -310,9 +314,9 @@ class NodeInit:
 
     def reap_one(self):
         try:
-            pid = os.waitpid(-1, os.WNOHANG)[0]
+            pid, status = os.waitpid(-1, os.WNOHANG)
         except ChildProcessError:
             return False
         if pid:
-            self.on_exit(pid)
+            self.on_exit(pid, status)
         return pid
