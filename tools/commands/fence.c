@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Fence: could each node be fenced right now? A device that has rotted is found
  * when it is needed, unless somebody asks before. The nodes ask; what their
- * answers mean is judged in daemon/fence_answers. */
+ * answers mean is judged in daemon/fence_answers. Also lists past fencing. */
 
 #include <jansson.h>
 
@@ -9,6 +9,7 @@
 #include "tools/commands/commands.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
+#include "tools/lib/live.h"
 #include "tools/lib/machines.h"
 #include "tools/lib/outlet.h"
 
@@ -35,6 +36,9 @@ print_node(const json_t *node)
         mu_outlet_format(
             "  no fence device knows it: name it in pcmk_host_list or "
             "pcmk_host_map of one\n");
+    }
+    if (mu_field_text(node, "hint")) {
+        mu_outlet_format("  %s\n", mu_field_text(node, "hint"));
     }
 }
 
@@ -127,4 +131,79 @@ mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
     }
     json_decref(nodes);
     return code;
+}
+
+static void
+print_part(const json_t *row, const char *field, const char *before,
+           const char *after)
+{
+    const char *text = mu_field_text(row, field);
+
+    if (text) {
+        mu_outlet_format("%s%s%s", before, text, after);
+    }
+}
+
+static void
+print_fencing(const json_t *row)
+{
+    const char *target = mu_field_text(row, "target");
+
+    print_part(row, "asked", "", "  ");
+    mu_outlet_format("%s of %s: %s", mu_field_text(row, "action"),
+                     target ? target : "a removed node",
+                     mu_field_text(row, "state"));
+    print_part(row, "device", ", device ", "");
+    print_part(row, "by", ", executed by ", "");
+    if (mu_field_number(row, "attempt") > 1) {
+        mu_outlet_format(", attempt %lld",
+                         (long long)mu_field_number(row, "attempt"));
+    }
+    print_part(row, "ended", ", finished ", "");
+    mu_outlet_line("");
+    print_part(row, "cause", "  cause: ", "\n");
+    if (!mu_text_equal_or_null(mu_field_text(row, "reason"),
+                               mu_field_text(row, "cause"))) {
+        print_part(row, "reason", "  reason: ", "\n");
+    }
+}
+
+int
+mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *status = NULL;
+    json_t *rows;
+    json_t *row;
+    size_t i;
+    int code = tool->file ? mu_tool_fail(tool, "a file has no fencing history; "
+                                               "leave out --file")
+                          : mu_live_status(tool, &status);
+
+    if (!code && argc > 0 && !mu_live_node(status, argv[0])) {
+        code = mu_tool_fail(
+            tool, "node \"%s\" not found; run \"muster node show\"", argv[0]);
+    }
+    if (code) {
+        json_decref(status);
+        return code;
+    }
+    rows = json_array();
+    json_array_foreach(json_object_get(status, "fencing"), i, row)
+    {
+        if (argc == 0 || mu_field_is(row, "target", argv[0])) {
+            (void)json_array_append(rows, row);
+        }
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:O}", "fencing", rows))) {
+        json_array_foreach(rows, i, row)
+        {
+            print_fencing(row);
+        }
+        if (json_array_size(rows) == 0) {
+            mu_outlet_line("No fencing is recorded.");
+        }
+    }
+    json_decref(rows);
+    json_decref(status);
+    return MU_TOOL_OK;
 }
