@@ -14,9 +14,9 @@
 static struct mu_arena arena;
 static struct mu_errbuf err;
 
-static const struct mu_ringconf_node alpha = {"alpha", 1, {"192.0.2.1"}};
-static const struct mu_ringconf_node beta = {"beta", 2, {"192.0.2.2"}};
-static const struct mu_ringconf_node gamma_node = {"gamma", 3, {"192.0.2.3"}};
+static const struct mu_ringconf_node alpha = {"alpha", 1, {"192.0.2.1"}, NULL};
+static const struct mu_ringconf_node beta = {"beta", 2, {"192.0.2.2"}, NULL};
+static const struct mu_ringconf_node gamma_node = {"gamma", 3, {"192.0.2.3"}, NULL};
 
 /* 'text' with carriage returns. */
 static char *
@@ -171,6 +171,92 @@ START_TEST(votes_follow_the_nodes)
 }
 END_TEST
 
+#define ATB " auto_tie_breaker: 1\n"
+
+START_TEST(tie_breakers_follow_the_nodes)
+{
+    static const char *const cases[][2] = {
+        {ATB " auto_tie_breaker_node: 3 1\n", ATB " auto_tie_breaker_node: 1\n"},
+        {ATB " auto_tie_breaker_node: 3\n",
+         ATB " auto_tie_breaker_node: lowest\n"},
+        {ATB " auto_tie_breaker_node: 13  2\n",
+         ATB " auto_tie_breaker_node: 13  2\n"},
+        {DEVICE("  tie_breaker: 3\n", "lms"),
+         DEVICE("  tie_breaker: lowest\n", "lms")},
+        {" two_node: 0\n two_node: 0\n", " two_node: 1\n two_node: 1\n"},
+        {" wait_for_all: 1\n", " wait_for_all: 1\n two_node: 1\n"},
+    };
+    static const char *const refused[] = {ATB " last_man_standing: 1\n",
+                                          ATB " wait_for_all: 0\n"};
+    char *after = NULL;
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ck_assert_str_eq(removed(unnamed("", true, cases[i][0]), "c"),
+                         unnamed("", false, cases[i][1]));
+    }
+    ck_assert_ptr_nonnull(strstr(added(unnamed("", false, ATB), &gamma_node),
+                                 "wait_for_all: 1"));
+    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
+        ck_assert_int_eq(mu_ringconf_add(&arena, unnamed("", false, refused[i]),
+                                         &gamma_node, &after, &err),
+                         -ENOTSUP);
+    }
+    ck_assert_ptr_null(strstr(
+        removed(unnamed("  quorum_votes: 2\n", true, ""), "c"), "two_node"));
+    ck_assert_int_eq(
+        mu_ringconf_remove(&arena, unnamed("  quorum_votes: 0\n", false, ""),
+                           "b", &after, &err),
+        -ENOTSUP);
+}
+END_TEST
+
+START_TEST(an_edit_raises_the_version_and_can_be_undone)
+{
+    const char *text =
+        mu_text_make(&arena, "totem {\n\tconfig_version: 9\n}\n%s",
+                     unnamed("  quorum_votes: 3\n", true, ""));
+    struct mu_ringconf conf;
+
+    ck_assert(!mu_ringconf_is_plain(&arena, text));
+    ck_assert(mu_ringconf_is_plain(&arena, fresh()));
+    mu_ringconf_read(&arena, text, &conf);
+    text = added(removed(text, "a"), &conf.nodes[0]);
+    ck_assert_ptr_nonnull(strstr(text, "\tconfig_version: 11\n"));
+    ck_assert_ptr_nonnull(strstr(text, "quorum_votes: 3\n"));
+}
+END_TEST
+
+START_TEST(risks_of_an_edit_are_known)
+{
+    static const struct {
+        const char *first, *quorum, *name;
+        bool has_third, is_quorate;
+    } cases[] = {
+        {"", "", "a", true, true},
+        {"  quorum_votes: 2\n", "", "a", true, false},
+        {"", "", "a", false, false},
+        {"", " two_node: 1\n", "a", false, true},
+        {"", DEVICE("  votes: 1\n", "ffsplit"), "a", false, true},
+        {"", ATB, "a", false, false},
+        {"", ATB, "b", false, true},
+        {"", ATB " auto_tie_breaker_node: highest\n", "b", false, false},
+    };
+    const char *device = DEVICE("  votes: 1\n", "ffsplit");
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ck_assert_int_eq(
+            mu_ringconf_is_quorate_without(
+                &arena,
+                unnamed(cases[i].first, cases[i].has_third, cases[i].quorum),
+                cases[i].name),
+            cases[i].is_quorate);
+    }
+    ck_assert_ptr_nonnull(strstr(
+        mu_ringconf_warning(&arena, unnamed("", true, device)), "ffsplit"));
+    ck_assert_ptr_null(mu_ringconf_warning(&arena, unnamed("", false, device)));
+}
+END_TEST
+
 START_TEST(a_device_is_written_and_read_again)
 {
     struct mu_ringconf_node nodes[] = {alpha, beta};
@@ -196,11 +282,11 @@ END_TEST
 START_TEST(what_cannot_be_is_refused)
 {
     const struct mu_ringconf_node wrong[] = {
-        {"a b", 4, {"192.0.2.4"}},   {"a\n}", 4, {"192.0.2.4"}},
-        {"", 4, {"192.0.2.4"}},      {"delta", 0, {"192.0.2.4"}},
-        {"delta", 4, {NULL}},        {"delta", 4, {"192.0.2.4\n"}},
-        {"alpha", 4, {"192.0.2.4"}}, {"delta", 1, {"192.0.2.4"}},
-        {"delta", 4, {"192.0.2.1"}},
+        {"a b", 4, {"192.0.2.4"}, NULL},   {"a\n}", 4, {"192.0.2.4"}, NULL},
+        {"", 4, {"192.0.2.4"}, NULL},      {"delta", 0, {"192.0.2.4"}, NULL},
+        {"delta", 4, {NULL}, NULL},        {"delta", 4, {"192.0.2.4\n"}, NULL},
+        {"alpha", 4, {"192.0.2.4"}, NULL}, {"delta", 1, {"192.0.2.4"}, NULL},
+        {"delta", 4, {"192.0.2.1"}, NULL},
     };
     char *after = NULL;
 
@@ -228,6 +314,7 @@ START_TEST(the_network_bounds_the_pace)
     ck_assert(mu_pace_choose("fast", 200, &pace));
     ck_assert_uint_eq(mu_pace_lost_ms(&pace, 2), 660);
     ck_assert_uint_eq(mu_pace_lost_ms(&pace, 3), 770);
+    ck_assert_uint_eq(mu_pace_device_lost_ms(&pace, 3), 12000);
     ck_assert(mu_pace_choose("fast", 20000, &pace));
     ck_assert_uint_eq(mu_pace_token_ms(&pace, 2), 1000);
     mu_ringconf_read(&arena, mu_ringconf_set_pace(&arena, fresh(), &pace),
@@ -275,6 +362,9 @@ main(void)
     tcase_add_test(tests, what_people_wrote_stays);
     tcase_add_test(tests, a_device_votes_with_two_nodes);
     tcase_add_test(tests, votes_follow_the_nodes);
+    tcase_add_test(tests, tie_breakers_follow_the_nodes);
+    tcase_add_test(tests, an_edit_raises_the_version_and_can_be_undone);
+    tcase_add_test(tests, risks_of_an_edit_are_known);
     tcase_add_test(tests, a_device_is_written_and_read_again);
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, the_network_bounds_the_pace);

@@ -55,3 +55,11 @@ mu_pace_lost_ms(const struct mu_pace *pace, uint32_t nodes_count)
 
     return token_ms + token_ms * 6 / 5;
 }
+
+uint32_t
+mu_pace_device_lost_ms(const struct mu_pace *pace, uint32_t nodes_count)
+{
+    uint32_t lost_ms = mu_pace_lost_ms(pace, nodes_count);
+
+    return lost_ms > MU_PACE_DEVICE_MS ? lost_ms : MU_PACE_DEVICE_MS;
+}

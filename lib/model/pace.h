@@ -22,6 +22,9 @@ struct mu_pace {
 enum {
     MU_PACE_TOKEN_MS = 3000, /* What Corosync takes when nothing is set. */
     MU_PACE_STEP_MS = 650,
+    /* With a quorum device Corosync holds a new ring back until qnetd has given
+     * up the lost node: up to 1.5 heartbeats of 8 s. */
+    MU_PACE_DEVICE_MS = 12000,
 };
 
 /* Sets '*ret_pace' for the word 'name' in a network with this round trip; 0 us:
@@ -37,5 +40,9 @@ uint32_t mu_pace_token_ms(const struct mu_pace *pace, uint32_t nodes_count);
 
 /* Returns after how long a lost node is known, with that many nodes. */
 uint32_t mu_pace_lost_ms(const struct mu_pace *pace, uint32_t nodes_count);
+
+/* The same at most, in a cluster with a quorum device. */
+uint32_t mu_pace_device_lost_ms(const struct mu_pace *pace,
+                                uint32_t nodes_count);
 
 #endif /* MU_MODEL_PACE_H */

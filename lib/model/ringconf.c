@@ -2,6 +2,7 @@
 #include "model/ringconf.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -40,7 +41,7 @@ struct splice {
     const char *text;
 };
 
-enum { SPLICES_COUNT_MAX = 8, DEPTH_MAX = 16 };
+enum { SPLICES_COUNT_MAX = 32, DEPTH_MAX = 16 };
 
 struct edit {
     struct splice items[SPLICES_COUNT_MAX];
@@ -143,6 +144,8 @@ node_read(struct mu_ringconf_node *node, const struct line *line)
         node->name = line->value;
     } else if (strcmp(line->key, "nodeid") == 0) {
         node->id = number_of(line->value);
+    } else if (strcmp(line->key, "quorum_votes") == 0) {
+        node->votes = line->value;
     } else if (strncmp(line->key, "ring", 4) == 0 && line->key[4] >= '0' &&
                line->key[4] < '0' + MU_RINGCONF_LINKS_COUNT_MAX &&
                strcmp(line->key + 5, "_addr") == 0) {
@@ -184,6 +187,10 @@ mu_ringconf_read(struct mu_arena *arena, const char *text,
 
         if (line_is(line, "totem", "cluster_name")) {
             conf->cluster_name = line->value;
+        } else if (line_is(line, "totem", "cluster_uuid")) {
+            conf->cluster_uuid = line->value;
+        } else if (line_is(line, "totem", "keyfile")) {
+            conf->key_path = line->value;
         } else if (line_is(line, "totem", "token")) {
             conf->pace.token_ms = number_of(line->value);
         } else if (line_is(line, "totem", "token_coefficient")) {
@@ -274,6 +281,10 @@ mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
         mu_errbuf_set(err, "%s: lacks its number or its address", node->name);
         return -EINVAL;
     }
+    if (node->votes && !is_word(node->votes)) {
+        mu_errbuf_set(err, "invalid quorum_votes of node \"%s\"", node->name);
+        return -EINVAL;
+    }
     for (uint32_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
         if (node->addresses[i] && !is_word(node->addresses[i])) {
             mu_errbuf_set(err, "%s: is no address", node->addresses[i]);
@@ -298,6 +309,10 @@ node_write(struct mu_text_buffer *buffer, const struct mu_ringconf_node *node,
             mu_text_buffer_add(buffer, "%s%sring%u_addr: %s%s", indent, step, i,
                                node->addresses[i], newline);
         }
+    }
+    if (node->votes) {
+        mu_text_buffer_add(buffer, "%s%squorum_votes: %s%s", indent, step,
+                           node->votes, newline);
     }
     mu_text_buffer_add(buffer, "%s}%s", indent, newline);
 }
@@ -333,12 +348,17 @@ mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf,
                        "totem {\n"
                        "    version: 2\n"
                        "    cluster_name: %s\n"
+                       "%s"
                        "    transport: knet\n"
                        "    crypto_cipher: aes256\n"
                        "    crypto_hash: sha256\n"
                        "}\n"
                        "nodelist {\n",
-                       conf->cluster_name);
+                       conf->cluster_name,
+                       conf->cluster_uuid
+                           ? mu_text_make(arena, "    cluster_uuid: %s\n",
+                                          conf->cluster_uuid)
+                           : "");
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         node_write(&buffer, &conf->nodes[i], "    ", "    ", "\n");
     }
@@ -408,37 +428,76 @@ indent_of(struct mu_arena *arena, const struct lines *lines,
     return mu_arena_strndup(arena, begin, strspn(begin, " \t"));
 }
 
-/* Sets "key: value" in an outermost section, or takes it out for a null value. A
- * section that is not there stays away. */
+/* Gives a pair another value, or takes it out for null. */
+static void
+value_set(struct mu_arena *arena, const struct lines *lines,
+          const struct line *line, const char *value, struct edit *edit)
+{
+    edit_add(edit, line->begin, line->end - line->begin,
+             value ? mu_text_make(arena, "%s%s: %s%s",
+                                  indent_of(arena, lines, line), line->key,
+                                  value, lines->newline)
+                   : "");
+}
+
+/* Sets "key: value" in an outermost section, or takes it out for a null value,
+ * as often as it is there. A section that is not there stays away. */
 static void
 key_set(struct mu_arena *arena, const struct lines *lines, const char *section,
         const char *const pair[2], struct edit *edit)
 {
     const char *indent = "    ";
+    const struct line *end = NULL;
+    bool is_found = false;
 
     for (size_t i = 0; i < lines->count; i++) {
         const struct line *line = &lines->items[i];
-        bool is_end = line->is_closing && line->depth == 1 &&
-                      strcmp(line->section, section) == 0;
 
-        if (line->value && line->depth == 1 &&
-            strcmp(line->section, section) == 0) {
-            indent = indent_of(arena, lines, line);
+        if (line->depth != 1 || strcmp(line->section, section) != 0) {
+            continue;
         }
+        indent = line->value ? indent_of(arena, lines, line) : indent;
+        end = line->is_closing ? line : end;
         if (line_is(line, section, pair[0])) {
-            edit_add(edit, line->begin, line->end - line->begin,
-                     pair[1] ? mu_text_make(arena, "%s%s: %s%s", indent,
-                                            pair[0], pair[1], lines->newline)
-                             : "");
-            return;
-        }
-        if (is_end && pair[1]) {
-            edit_add(edit, line->begin, 0,
-                     mu_text_make(arena, "%s%s: %s%s", indent, pair[0], pair[1],
-                                  lines->newline));
-            return;
+            value_set(arena, lines, line, pair[1], edit);
+            is_found = true;
         }
     }
+    if (!is_found && end && pair[1]) {
+        edit_add(edit, end->begin, 0,
+                 mu_text_make(arena, "%s%s: %s%s", indent, pair[0], pair[1],
+                              lines->newline));
+    }
+}
+
+/* Returns the value of a key in an outermost section, or null. The last one
+ * counts, as in Corosync. */
+static const char *
+key_get(const struct lines *lines, const char *section, const char *key)
+{
+    const char *value = NULL;
+
+    for (size_t i = 0; i < lines->count; i++) {
+        if (line_is(&lines->items[i], section, key)) {
+            value = lines->items[i].value;
+        }
+    }
+    return value;
+}
+
+static bool
+is_on(const struct lines *lines, const char *quorum_option)
+{
+    const char *value = key_get(lines, "quorum", quorum_option);
+
+    return value && number_of(value) != 0;
+}
+
+static bool
+is_off(const struct lines *lines, const char *quorum_option)
+{
+    return key_get(lines, "quorum", quorum_option) &&
+           !is_on(lines, quorum_option);
 }
 
 /* What the file says about votes. */
@@ -447,8 +506,7 @@ struct votes {
     uint32_t of_nodes;
     const struct line *of_device; /* Null: the device's are not given. */
     bool has_device;
-    bool has_expected;
-    bool has_tie_breaker;
+    bool has_device_tie_breaker; /* The device prefers a node by its id. */
     bool is_lms;
 };
 
@@ -460,30 +518,40 @@ votes_read(const struct lines *lines)
 
     for (size_t i = 0; i < lines->count; i++) {
         const struct line *line = &lines->items[i];
-        bool is_node = strcmp(line->section, "nodelist") == 0 && line->depth == 2;
-        bool is_device = strcmp(line->section, "quorum") == 0 && line->depth >= 2;
+        bool is_node =
+            strcmp(line->section, "nodelist") == 0 && line->depth == 2;
+        bool is_device =
+            strcmp(line->section, "quorum") == 0 && line->depth >= 2;
 
         if (is_node && line->is_closing) {
             votes.nodes_count++;
             votes.of_nodes += of_node;
             of_node = 1;
-        } else if (is_device && line->is_opening) {
-            votes.has_device |= strcmp(line->key, "device") == 0;
         } else if (!line->value) {
             continue;
         } else if (is_node && strcmp(line->key, "quorum_votes") == 0) {
             of_node = number_of(line->value);
+        } else if (is_device && strcmp(line->key, "model") == 0) {
+            votes.has_device = *line->value != '\0';
         } else if (is_device && strcmp(line->key, "votes") == 0) {
             votes.of_device = line;
         } else if (is_device && strcmp(line->key, "algorithm") == 0) {
             votes.is_lms = strcmp(line->value, "lms") == 0;
-        } else if (line_is(line, "quorum", "expected_votes")) {
-            votes.has_expected = true;
-        } else if (line_is(line, "quorum", "auto_tie_breaker")) {
-            votes.has_tie_breaker = number_of(line->value) != 0;
+        } else if (is_device && strcmp(line->key, "tie_breaker") == 0) {
+            votes.has_device_tie_breaker = number_of(line->value) != 0;
         }
     }
     return votes;
+}
+
+static uint32_t
+device_votes(const struct votes *votes)
+{
+    if (!votes->has_device) {
+        return 0;
+    }
+    return votes->of_device ? number_of(votes->of_device->value)
+                            : votes->of_nodes - 1;
 }
 
 /* Returns the device's votes. Under lms they let the last node keep the quorum,
@@ -493,43 +561,222 @@ device_votes_fit(struct mu_arena *arena, const struct lines *lines,
                  const struct votes *before, const struct votes *after,
                  struct edit *edit)
 {
-    const struct line *line = after->of_device;
-    uint32_t count = line ? number_of(line->value) : 0;
+    uint32_t count = device_votes(after);
 
-    if (line && after->is_lms && count + 1 == before->of_nodes) {
-        count = after->of_nodes > 0 ? after->of_nodes - 1 : 0;
-        edit_add(edit, line->begin, line->end - line->begin,
-                 mu_text_make(arena, "%svotes: %u%s", indent_of(arena, lines, line),
-                              count, lines->newline));
+    if (after->of_device && after->is_lms && count + 1 == before->of_nodes) {
+        count = after->of_nodes - 1;
+        value_set(arena, lines, after->of_device,
+                  mu_text_make(arena, "%u", count), edit);
     }
     return count;
 }
 
-/* Returns 'text', whose nodelist was that of 'old', with a quorum that fits. */
-static char *
-quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text)
+/* Takes the node 'id' out of the tie breakers; the default of both is the
+ * lowest id. */
+static void
+tie_breakers_drop(struct mu_arena *arena, const struct lines *lines,
+                  uint32_t id, struct edit *edit)
+{
+    for (size_t i = 0; i < lines->count && id != 0; i++) {
+        const struct line *line = &lines->items[i];
+        struct mu_text_buffer kept;
+        bool is_named = false;
+
+        if (!line->value || strcmp(line->section, "quorum") != 0 ||
+            (strcmp(line->key, "auto_tie_breaker_node") != 0 &&
+             strcmp(line->key, "tie_breaker") != 0)) {
+            continue;
+        }
+        mu_text_buffer_init(&kept, arena);
+        for (const char *at = line->value; *at; at += strspn(at, " \t")) {
+            const char *one = mu_arena_strndup(arena, at, strcspn(at, " \t"));
+
+            at += strlen(one);
+            if (number_of(one) == id) {
+                is_named = true;
+            } else {
+                mu_text_buffer_add(&kept, "%s%s", kept.length ? " " : "", one);
+            }
+        }
+        if (is_named) {
+            value_set(arena, lines, line, kept.length ? kept.data : "lowest",
+                      edit);
+        }
+    }
+}
+
+/* With an odd number of votes Corosync needs wait_for_all beside
+ * auto_tie_breaker. Without it, it turns the tie breaker off, or, with
+ * last_man_standing, ignores the reload and does not start again. */
+static int
+tie_breaker_fit(struct mu_arena *arena, const struct lines *lines,
+                const struct votes *after, struct edit *edit,
+                struct mu_errbuf *err)
+{
+    if (!is_on(lines, "auto_tie_breaker") || after->of_nodes % 2 == 0 ||
+        is_on(lines, "wait_for_all")) {
+        return 0;
+    }
+    if (is_on(lines, "last_man_standing") || is_off(lines, "wait_for_all")) {
+        mu_errbuf_set(err, "auto_tie_breaker with an odd number of votes "
+                           "requires wait_for_all; set \"wait_for_all: 1\" in "
+                           "corosync.conf on all nodes and restart Corosync");
+        return -ENOTSUP;
+    }
+    key_set(arena, lines, "quorum", (const char *[]){"wait_for_all", "1"},
+            edit);
+    return 0;
+}
+
+/* Corosync ends on a node that joins with a lower version than the others. */
+static void
+version_raise(struct mu_arena *arena, const struct lines *lines,
+              struct edit *edit)
+{
+    const char *value = key_get(lines, "totem", "config_version");
+    int64_t version;
+
+    if (value && mu_text_parse_int64(value, &version) == 0 && version > 0 &&
+        version < INT64_MAX) {
+        value = mu_text_make(arena, "%lld", (long long)version + 1);
+        key_set(arena, lines, "totem",
+                (const char *[]){"config_version", value}, edit);
+    }
+}
+
+/* Sets '*ret_text' to 'text', whose nodelist was that of 'old', with a quorum
+ * that fits. */
+static int
+quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text,
+           char **ret_text, struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
     struct votes before = votes_read(old);
     struct votes after = votes_read(&lines);
     struct edit edit = {0};
-    uint32_t total =
-        after.of_nodes + device_votes_fit(arena, &lines, &before, &after, &edit);
-    bool is_two = after.nodes_count == 2 && !after.has_device && !after.has_tie_breaker;
+    bool is_two = after.nodes_count == 2 && after.of_nodes == 2 &&
+                  !after.has_device && !is_on(&lines, "auto_tie_breaker");
+    uint32_t total;
 
-    if (after.has_expected) {
+    if (after.of_nodes == 0) {
+        mu_errbuf_set(err, "no remaining node has a vote; set quorum_votes of "
+                           "one in corosync.conf first");
+        return -ENOTSUP;
+    }
+    if (tie_breaker_fit(arena, &lines, &after, &edit, err)) {
+        return -ENOTSUP;
+    }
+    total = after.of_nodes +
+            device_votes_fit(arena, &lines, &before, &after, &edit);
+    if (key_get(&lines, "quorum", "expected_votes")) {
         /* With a device, Corosync refuses the key unless the device's votes are
          * given and the nodes have two. Without the key it counts by itself. */
-        bool is_refused = after.has_device && (!after.of_device || after.of_nodes < 2);
+        bool is_refused =
+            after.has_device && (!after.of_device || after.of_nodes < 2);
+        const char *value =
+            is_refused ? NULL : mu_text_make(arena, "%u", total);
 
         key_set(arena, &lines, "quorum",
-                (const char *[]){"expected_votes",
-                                 is_refused ? NULL : mu_text_make(arena, "%u", total)},
-                &edit);
+                (const char *[]){"expected_votes", value}, &edit);
     }
-    key_set(arena, &lines, "quorum", (const char *[]){"two_node", is_two ? "1" : NULL},
-            &edit);
-    return edit_apply(arena, text, &edit);
+    key_set(arena, &lines, "quorum",
+            (const char *[]){"two_node", is_two ? "1" : NULL}, &edit);
+    version_raise(arena, &lines, &edit);
+    *ret_text = edit_apply(arena, text, &edit);
+    return 0;
+}
+
+/* Whether auto_tie_breaker lets 'node' decide a tie while all nodes are up. */
+static bool
+is_tie_breaker(const struct lines *lines, const struct mu_ringconf *conf,
+               const struct mu_ringconf_node *node)
+{
+    const char *choice = key_get(lines, "quorum", "auto_tie_breaker_node");
+    bool is_highest = choice && strcmp(choice, "highest") == 0;
+    unsigned long first = choice ? strtoul(choice, NULL, 10) : 0;
+
+    for (uint32_t i = 0; i < conf->nodes_count && first == 0; i++) {
+        if (is_highest ? conf->nodes[i].id > node->id
+                       : conf->nodes[i].id < node->id) {
+            return false;
+        }
+    }
+    return first == 0 || first == node->id;
+}
+
+bool
+mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
+                               const char *name)
+{
+    struct lines lines = lines_read(arena, text);
+    struct votes votes = votes_read(&lines);
+    const char *expected = key_get(&lines, "quorum", "expected_votes");
+    uint32_t total = votes.of_nodes + device_votes(&votes);
+    const struct mu_ringconf_node *node;
+    struct mu_ringconf conf;
+    uint32_t left;
+
+    mu_ringconf_read(arena, text, &conf);
+    node = mu_ringconf_find(&conf, name);
+    if (!node) {
+        return true;
+    }
+    left = total - (node->votes ? number_of(node->votes) : 1);
+    if (expected && number_of(expected) > total) {
+        total = number_of(expected);
+    }
+    if (is_on(&lines, "auto_tie_breaker")) {
+        return 2 * left > total ||
+               (2 * left == total && !is_tie_breaker(&lines, &conf, node));
+    }
+    return 2 * left > total ||
+           (is_on(&lines, "two_node") && votes.nodes_count == 2);
+}
+
+bool
+mu_ringconf_is_plain(struct mu_arena *arena, const char *text)
+{
+    struct lines lines = lines_read(arena, text);
+    struct votes votes = votes_read(&lines);
+
+    return !key_get(&lines, "totem", "config_version") &&
+           !is_on(&lines, "auto_tie_breaker") &&
+           votes.of_nodes == votes.nodes_count &&
+           !votes.has_device_tie_breaker &&
+           !(votes.has_device && key_get(&lines, "quorum", "expected_votes")) &&
+           !(votes.is_lms && votes.of_device);
+}
+
+const char *
+mu_ringconf_warning(struct mu_arena *arena, const char *text)
+{
+    struct lines lines = lines_read(arena, text);
+    struct votes votes = votes_read(&lines);
+
+    if (votes.has_device && !votes.is_lms && votes.nodes_count % 2 == 1) {
+        return mu_text_make(
+            arena,
+            "the quorum device uses ffsplit, which is for an even number of "
+            "nodes, and the cluster now has %u: while the device is down, it "
+            "tolerates one node failure less; add or remove a node, or see "
+            "\"lms\" in corosync-qdevice(8)",
+            votes.nodes_count);
+    }
+    if (is_on(&lines, "two_node") && is_off(&lines, "wait_for_all")) {
+        return "with two_node and \"wait_for_all: 0\", a node that boots "
+               "without a link fences the healthy one; remove that line from "
+               "corosync.conf on both nodes";
+    }
+    if (is_on(&lines, "auto_tie_breaker")) {
+        return "Corosync reads auto_tie_breaker_node and wait_for_all only at "
+               "its start; if they have changed, restart Corosync on all nodes";
+    }
+    if (is_on(&lines, "expected_votes_tracking") ||
+        is_on(&lines, "allow_downscale")) {
+        return "Corosync tracks the highest expected votes; after a removal "
+               "lower them with \"corosync-quorumtool -e VOTES\"";
+    }
+    return NULL;
 }
 
 static bool
@@ -607,8 +854,8 @@ mu_ringconf_add(struct mu_arena *arena, const char *text,
     mu_text_buffer_init(&buffer, arena);
     node_write(&buffer, node, indent, step, lines.newline);
     edit_add(&edit, end->begin, 0, buffer.data);
-    *ret_text = quorum_fit(arena, &lines, edit_apply(arena, text, &edit));
-    return 0;
+    return quorum_fit(arena, &lines, edit_apply(arena, text, &edit), ret_text,
+                      err);
 }
 
 int
@@ -638,8 +885,10 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
             is_found = strcmp(conf.nodes[position++].name, name) == 0;
         } else if (line->is_closing && begin && is_found) {
             edit_add(&edit, begin->begin, line->end - begin->begin, "");
-            *ret_text = quorum_fit(arena, &lines, edit_apply(arena, text, &edit));
-            return 0;
+            tie_breakers_drop(arena, &lines, conf.nodes[position - 1].id,
+                              &edit);
+            return quorum_fit(arena, &lines, edit_apply(arena, text, &edit),
+                              ret_text, err);
         }
     }
     mu_errbuf_set(err, "%s: there is no such node", name);

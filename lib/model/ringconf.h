@@ -11,7 +11,9 @@
  *
  * Invariant: after each edit two_node is set when two nodes decide alone,
  * without a device or a tie breaker, and only then; expected_votes, if present,
- * is the sum of the votes of the nodes and the device. */
+ * is the sum of the votes of the nodes and the device; no tie breaker names a
+ * removed node; a config_version has grown by one. An edit that Corosync could
+ * not obey is refused. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -28,10 +30,13 @@ struct mu_ringconf_node {
     uint32_t id;
     const char *addresses[MU_RINGCONF_LINKS_COUNT_MAX]; /* Of each link; null:
                                                            it has none there. */
+    const char *votes; /* Its quorum_votes; null: the default. */
 };
 
 struct mu_ringconf {
     const char *cluster_name; /* "" when it has none. */
+    const char *cluster_uuid; /* Null when it has none. */
+    const char *key_path;     /* totem.keyfile; null: the default. */
     struct mu_ringconf_node *nodes;
     uint32_t nodes_count;
     bool has_device;     /* A quorum device has a vote, too. */
@@ -65,16 +70,30 @@ char *mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf,
                         bool is_container);
 
 /* Sets '*ret_text' to 'text' with one node more. 0; -EINVAL as above; -EEXIST
- * when its name, id or an address is taken; -ENOENT when there is no nodelist. */
+ * when its name, id or an address is taken; -ENOENT when there is no nodelist;
+ * -ENOTSUP when the quorum options do not allow it. */
 MU_NODISCARD int mu_ringconf_add(struct mu_arena *arena, const char *text,
                                  const struct mu_ringconf_node *node,
                                  char **ret_text, struct mu_errbuf *err);
 
 /* Sets '*ret_text' to 'text' without the node 'name'. 0; -ENOENT when it has no
- * such node, -EINVAL when it is the last. */
+ * such node, -EINVAL when it is the last; -ENOTSUP as above. */
 MU_NODISCARD int mu_ringconf_remove(struct mu_arena *arena, const char *text,
                                     const char *name, char **ret_text,
                                     struct mu_errbuf *err);
+
+/* Tells whether the other nodes keep quorum between the time at which the node
+ * 'name' stops and the reload, provided that a quorum device votes for them. */
+bool mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
+                                    const char *name);
+
+/* Tells whether an edit of 'text' changes no more than the nodelist, two_node
+ * and a count of nodes in expected_votes, which is all that release 0.2 does. */
+bool mu_ringconf_is_plain(struct mu_arena *arena, const char *text);
+
+/* Returns what the user should know about the quorum options of 'text' after
+ * its nodelist has changed, or null. */
+const char *mu_ringconf_warning(struct mu_arena *arena, const char *text);
 
 /* Returns 'text' with the timeouts of 'pace'. */
 char *mu_ringconf_set_pace(struct mu_arena *arena, const char *text,
