@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <limits.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -20,7 +21,12 @@
 enum { CONF_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
 
 static const char conf_path[] = "/etc/corosync/corosync.conf";
-static const char aside_path[] = "/etc/corosync/corosync.conf.new";
+
+/* The newest change, for its undo; both on the heap. */
+static struct {
+    char *name;
+    char *before; /* Null: the file was not changed. */
+} newest;
 
 static int
 conf_read(struct mu_arena *arena, char **ret_text, struct mu_errbuf *err)
@@ -58,10 +64,13 @@ mu_nodelist_failover(void)
     return text;
 }
 
-/* A power cut leaves the old file or the new one. */
+/* A power cut leaves the old file or the new one. A symbolic link stays one. */
 static int
-conf_write(const char *text, struct mu_errbuf *err)
+conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
 {
+    char *target = mu_arena_new(arena, char, PATH_MAX);
+    const char *path = realpath(conf_path, target) ? target : conf_path;
+    const char *aside_path = mu_text_make(arena, "%s.new", path);
     size_t size = strlen(text);
     FILE *file = fopen(aside_path, "we");
     struct stat before;
@@ -75,7 +84,7 @@ conf_write(const char *text, struct mu_errbuf *err)
     if (file) {
         is_written = fclose(file) == 0 && is_written;
     }
-    if (!is_written || rename(aside_path, conf_path) < 0) {
+    if (!is_written || rename(aside_path, path) < 0) {
         mu_errbuf_set(err, "%s cannot be written: %s", conf_path,
                       strerror(errno));
         (void)unlink(aside_path);
@@ -109,6 +118,7 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
     struct mu_ringconf_node node = {
         .name = json_string_value(json_object_get(add, "name")),
         .id = id > 0 && id <= UINT32_MAX ? (uint32_t)id : 0,
+        .votes = json_string_value(json_object_get(add, "votes")),
     };
     int error;
 
@@ -124,42 +134,93 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
     return error;
 }
 
-/* systemd stops all in their order, us first; we go on until then. */
+/* The command stops this daemon, so it runs outside of our unit. */
 static int
-leave(struct mu_errbuf *err)
+destroy_spawn(bool is_with_all, struct mu_errbuf *err)
 {
-    char words[][20] = {"systemctl",       "disable", "--now",
-                        "--no-block",      "musterd", "corosync",
-                        "corosync-qdevice"};
-    /* systemctl does nothing at all if one of them is not installed. */
-    size_t count = access("/usr/sbin/corosync-qdevice", X_OK) == 0 ? 7 : 6;
-    char *argv[8] = {NULL};
+    char words[][24] = {"systemd-run", "--collect", "--unit=muster-destroy",
+                        "muster",      "cluster",   "destroy",
+                        "--yes",       "--force",   "--after-all"};
+    size_t first = access("/run/systemd/system", F_OK) == 0 ? 0 : 3;
+    size_t count = sizeof(words) / sizeof(words[0]) - (is_with_all ? 0 : 1);
+    char *argv[sizeof(words) / sizeof(words[0]) + 1] = {NULL};
     posix_spawnattr_t how;
     sigset_t none;
     pid_t child;
     int error;
 
-    for (size_t i = 0; i < count; i++) {
-        argv[i] = words[i];
+    for (size_t i = first; i < count; i++) {
+        argv[i - first] = words[i];
     }
     (void)sigemptyset(&none);
     (void)posix_spawnattr_init(&how);
     (void)posix_spawnattr_setsigmask(&how, &none);
-    (void)posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK);
+    (void)posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK |
+                                             POSIX_SPAWN_SETPGROUP);
     error = posix_spawnp(&child, argv[0], NULL, &how, argv, environ);
     (void)posix_spawnattr_destroy(&how);
     if (error) {
-        mu_errbuf_set(err, "systemctl cannot be run: %s", strerror(error));
+        mu_errbuf_set(err, "cannot run %s: %s", argv[0], strerror(error));
     }
     return -error;
+}
+
+/* All daemons get here by the same message, so all ask to leave before a
+ * resource has stopped and could start elsewhere. */
+static int
+stop(const json_t *change, const char *name, struct mu_errbuf *err)
+{
+    const char *except =
+        json_string_value(json_object_get(change, "destroy_except"));
+
+    if (!json_is_true(json_object_get(change, "stop"))) {
+        return 0;
+    }
+    (void)kill(getpid(), SIGTERM);
+    return except && strcmp(except, name) != 0 ? destroy_spawn(true, err) : 0;
+}
+
+static int
+edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
+{
+    const json_t *add = json_object_get(change, "add");
+    const char *gone = json_string_value(json_object_get(change, "remove"));
+    const char *name = json_string_value(json_object_get(change, "change"));
+    const char *undoes = json_string_value(json_object_get(change, "undoes"));
+    const char *before;
+    char *text;
+    int error;
+
+    if (undoes && mu_text_equal_or_null(undoes, newest.name)) {
+        return newest.before ? conf_write(arena, newest.before, err) : 0;
+    }
+    free(newest.name);
+    free(newest.before);
+    newest.name = name ? strdup(name) : NULL;
+    newest.before = NULL;
+    if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
+        mu_errbuf_set(err, MU_NODELIST_PROXMOX_REFUSAL);
+        return -ENOTSUP;
+    }
+    error = conf_read(arena, &text, err);
+    if (error) {
+        return error;
+    }
+    before = text;
+    error = add    ? node_add(arena, add, &text, err)
+            : gone ? mu_ringconf_remove(arena, text, gone, &text, err)
+                   : -ENOSYS;
+    if (!error) {
+        error = conf_write(arena, text, err);
+    }
+    newest.before = error ? NULL : strdup(before);
+    return error;
 }
 
 char *
 mu_nodelist_change(const char *survey, const char *name)
 {
     json_t *change = json_loads(survey + strlen(MU_NODELIST_SURVEY), 0, NULL);
-    const json_t *add = json_object_get(change, "add");
-    const char *gone = json_string_value(json_object_get(change, "remove"));
     const char *leaver = json_string_value(json_object_get(change, "leave"));
     struct mu_errbuf err = {.text = "this version does not know the change"};
     struct mu_arena arena;
@@ -169,20 +230,14 @@ mu_nodelist_change(const char *survey, const char *name)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (leaver) {
-        error = strcmp(leaver, name) == 0 ? leave(&err) : 0;
+        error = strcmp(leaver, name) == 0 ? destroy_spawn(false, &err) : 0;
+    } else if (json_object_get(change, "stop")) {
+        error = stop(change, name, &err);
     } else {
-        error = conf_read(&arena, &text, &err);
-        if (!error) {
-            error = add    ? node_add(&arena, add, &text, &err)
-                    : gone ? mu_ringconf_remove(&arena, text, gone, &text, &err)
-                           : -ENOSYS;
-        }
-        if (!error) {
-            error = conf_write(text, &err);
-        }
+        error = edit(&arena, change, &err);
     }
-    answer = error ? json_pack("{s:b, s:s}", "nodelist", 0, "problem", err.text)
-                   : json_pack("{s:b}", "nodelist", 1);
+    answer = json_pack("{s:b, s:b, s:s*}", "nodelist", !error, "retires", 1,
+                       "problem", error ? err.text : NULL);
     text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
     json_decref(answer);
     json_decref(change);

@@ -28,7 +28,7 @@ LOOKING = {
     "configure upgrade",
     "configure user",  # Refused: the language has something else now.
     "cluster wait_for_startup", "cluster health", "cluster status",
-    "node show", "maintenance show", "fence check", "metrics",
+    "node show", "maintenance show", "fence check", "fence history", "metrics",
     "api",  # Refuses what would change something.
     "configure access", "job list", "job show", "job output", "job wait",
     "job queues",
@@ -89,6 +89,9 @@ CHANGING = {
     "cluster add": [],
     "cluster remove": [],
     "cluster adopt": [],
+    "cluster destroy": [],
+    "cluster backup": [],
+    "cluster restore": [],
     "cluster start": [[]],
     "cluster stop": [[]],
     "cluster restart": [[]],

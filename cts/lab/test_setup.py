@@ -179,13 +179,13 @@ class Setup(unittest.TestCase):
         self.refused(beta, "muster cluster remove alpha", "runs any")
         alpha.run("muster cluster remove gamma")
         alpha.run("test $(grep -c ' name:' " + CONF + ") = 2 && grep two_node " + CONF)
-        gamma.wait("test $(systemctl is-active corosync) = inactive", "gamma has stopped")
-        gamma.run(command_in(beta.run("muster cluster add")))
-
+        self.wait_destroyed(gamma)
         alpha.run("muster cluster add --for 1s")
         alpha.wait("! pgrep muster-setup", "the code expires")
-        gamma.run(f"mv {CONF} /tmp")
         self.refused(gamma, third, "nobody may join there now")
+        gamma.run(command_in(beta.run("muster cluster add")))
+        self.refused(gamma, f"mv {CONF} /tmp && {third}",
+                     "still is in a running cluster")
         gamma.run(f"mv /tmp/corosync.conf {CONF}")
 
         alpha.end()
@@ -195,6 +195,50 @@ class Setup(unittest.TestCase):
                               each.run("pgrep -fx '/bin/sleep 54321'", check=False)]), 1)
         beta.run("muster node clearstate alpha --yes")
         beta.wait("muster cluster remove alpha", "who is off is taken out as well")
+
+    @staticmethod
+    def wait_destroyed(machine):
+        machine.wait(f"! ls {CONF} && ! ls /etc/corosync/authkey"
+                     " && ls /var/lib/muster/retired/*/authkey"
+                     " && ! systemctl is-active corosync musterd"
+                     " && ! systemctl is-enabled corosync musterd", "it is destroyed")
+
+    def test_cluster_is_rebuilt(self):
+        """It is stopped and started as a whole, destroyed, and restored from a backup."""
+        alpha, beta = self.boot("alpha", 1), self.boot("beta", 2)
+        runs = "test -e /run/resource-agents/Dummy-old.state"
+        beta.run(command_in(alpha.run("muster cluster init --name web --failover patient --yes")))
+        alpha.run(f"grep -E 'cluster_uuid: [0-9a-f]{{32}}$' {CONF}")
+        alpha.wait("muster configure property stonith-enabled=false", "it takes changes")
+        alpha.run("muster configure primitive old ocf:heartbeat:Dummy")
+        alpha.wait(runs, "it runs")
+        alpha.run("muster cluster backup /root/b.tar")
+        beta.run(f"echo {alpha.run('base64 -w0 /root/b.tar')} | base64 -d >/root/b.tar")
+
+        beta.run("muster cluster stop --all")
+        alpha.wait(f"! {runs} && test $(systemctl is-active musterd) = inactive", "it stops")
+        self.refused(alpha, "muster cluster start --all", 'cannot start node "beta" by ssh')
+        alpha.run("! systemctl is-active musterd")
+        # In place of ssh, the test carries the command to the other machine.
+        alpha.run("printf '#!/bin/sh\\nshift 5; echo \"$1\" >>/run/ssh\\n' >/usr/local/bin/ssh;"
+                  " chmod +x /usr/local/bin/ssh; muster cluster start --all >/run/said 2>&1 &")
+        alpha.wait("grep systemctl /run/ssh", "beta is told")
+        beta.run(alpha.run("cat /run/ssh"))
+        alpha.wait(f"grep 'All nodes are online' /run/said && {runs}", "it runs again")
+
+        alpha.run("muster cluster destroy --all --yes")
+        for machine in alpha, beta:
+            self.wait_destroyed(machine)
+        self.refused(alpha, "muster cluster restore /root/b.tar", "confirmation required")
+        self.assertIn("not online yet", alpha.run("muster cluster restore /root/b.tar --yes"
+                                                  " --timeout 1"))
+        self.assertIn("configuration is restored",
+                      beta.run("muster cluster restore /root/b.tar --yes --timeout 120"))
+        alpha.wait(runs, "it is restored")
+
+        alpha.run(f"muster cluster stop --all; systemctl stop corosync; rm {CONF}")
+        self.assertIn("Moved the state", alpha.run("muster cluster init --name web --yes"))
+        self.assertNotIn("old", alpha.run("muster configure show"))
 
     def plug_in(self, machines):
         """All get their power from a strip that the agent in them can reach."""

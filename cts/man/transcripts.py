@@ -38,6 +38,8 @@ WITHOUT = {"top": "it is a full screen",
            # These change machines: cts/lab/test_setup.py runs them.
            "cluster init": "a new machine", "cluster join": "another one",
            "cluster add": "a code of chance", "cluster remove": "a node less",
+           "cluster destroy": "no cluster", "cluster backup": "root's keys",
+           "cluster restore": "a new machine",
            "cluster adopt": "a Pacemaker cluster, in cts/lab/test_adopt.py"}
 SKIPPED = 77
 TIMEOUT_S = 60

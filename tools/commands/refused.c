@@ -48,7 +48,6 @@ const struct mu_refused mu_refused_items[] = {
     {"cluster setup", "say: cluster init, and on the others cluster join"},
     {"cluster auth", "machines get to know each other with: cluster add, "
                      "cluster join"},
-    {"cluster destroy", "say: cluster remove"},
     {"cluster verify", "say: verify"},
     {"node unstandby", "say: node online"},
     {"node unmaintenance", "say: node ready"},

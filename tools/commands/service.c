@@ -23,6 +23,9 @@ mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
     int code = MU_TOOL_OK;
     pid_t child;
 
+    if (mu_tool_take_option(&argc, argv, "--all", NULL)) {
+        return mu_muster_setup_run(tool, argc, argv);
+    }
     if (argc > 0) {
         return mu_tool_fail(tool,
                             "%s: other nodes are not reached from here; say "
@@ -52,6 +55,10 @@ mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
                             "systemctl %s musterd failed; look at: systemctl "
                             "status musterd",
                             verb);
+    }
+    if (tool->is_waiting && strstr(verb, "start")) {
+        code = mu_muster_service_wait(tool, 0, argv);
+        return code ? code : mu_client_settle(tool);
     }
     return MU_TOOL_OK;
 }

@@ -33,11 +33,11 @@ program_find(struct mu_tool *tool)
 }
 
 /* An interrupt is for the other program, which undoes what it has begun. */
-int
-mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
+static int
+program_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *program = program_find(tool);
-    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 8);
+    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 10);
     void (*before)(int) = signal(SIGINT, SIG_IGN);
     int status = 0;
     int count = 0;
@@ -60,6 +60,13 @@ mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->is_quiet) {
         words[count++] = mu_arena_strdup(&tool->arena, "--quiet");
     }
+    if (tool->is_waiting) {
+        words[count++] = mu_arena_strdup(&tool->arena, "--wait");
+    }
+    if (tool->timeout_ms >= 0) {
+        words[count++] = mu_text_make(&tool->arena, "--timeout=%lldms",
+                                      (long long)tool->timeout_ms);
+    }
     (void)fflush(stdout);
     child = fork();
     if (child == 0) {
@@ -75,4 +82,15 @@ mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
                             program);
     }
     return WEXITSTATUS(status);
+}
+
+int
+mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
+{
+    if ((tool->file || tool->shadow) && !tool->is_dry_run) {
+        return mu_tool_usage(tool, "this command acts on the live cluster; "
+                                   "leave out --file, --shadow, CIB_file and "
+                                   "CIB_shadow");
+    }
+    return program_run(tool, argc, argv);
 }

@@ -17,6 +17,7 @@
 
 #include "base/encoding.h"
 #include "base/text.h"
+#include "daemon/nodelist.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
@@ -133,8 +134,8 @@ candidate_read(const json_t *hello, const struct mu_ringconf *conf,
     }
     if (cluster && strcmp(cluster, conf->cluster_name) != 0) {
         mu_errbuf_set(err,
-                      "%s describes the cluster \"%s\"; if nobody needs it, move "
-                      "it away there and say this again",
+                      "%s describes the cluster \"%s\"; if it is not needed, run "
+                      "\"muster cluster destroy\" on this machine first",
                       MU_SETUP_CONF, cluster);
         return false;
     }
@@ -170,8 +171,11 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
 
     if (!known) {
         return mu_setup_members_change(
-            admit->tool, mu_setup_members_add(node, round_trip_us),
-            mu_setup_members_remove(node->name), NULL, err);
+            admit->tool,
+            &(struct mu_setup_members_change){
+                .change = mu_setup_members_add(node, round_trip_us),
+                .undo = mu_setup_members_remove(node->name)},
+            err);
     }
     if (is_member(admit->tool, node->name)) {
         mu_errbuf_set(err, "%s: is a member already; another machine needs "
@@ -191,7 +195,7 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
 
 /* The configuration and the key, for who has proved that it may have them. */
 static json_t *
-package_make(struct mu_tool *tool)
+package_make(struct mu_tool *tool, const char *key_path)
 {
     char *conf = NULL;
     char *key = NULL;
@@ -199,7 +203,7 @@ package_make(struct mu_tool *tool)
     json_t *bytes = json_array();
 
     if (mu_tool_read_file(tool, MU_SETUP_CONF, &conf, &size) ||
-        mu_tool_read_file(tool, MU_SETUP_KEY, &key, &size)) {
+        mu_tool_read_file(tool, key_path ? key_path : MU_SETUP_KEY, &key, &size)) {
         json_decref(bytes);
         return json_pack("{s:s}", "refused",
                          MU_SETUP_CONF " or " MU_SETUP_KEY
@@ -242,15 +246,19 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
     }
     syslog(LOG_NOTICE, "%s joins", node.name);
     /* From here on the code is worth nothing. */
-    is_there = mu_setup_channel_send(channel, package_make(tool)) == 0 &&
+    is_there = mu_setup_channel_send(channel, package_make(tool, conf.key_path)) == 0 &&
                mu_setup_channel_receive(channel, JOINED_MS, &answer) == 0 &&
                mu_field_is_true(answer, "joined");
     json_decref(answer);
     if (!is_there && !is_member(tool, node.name)) {
         syslog(LOG_WARNING, "%s did not come: taken out again", node.name);
         (void)mu_setup_members_change(
-            tool, mu_setup_members_remove(node.name),
-            mu_setup_members_add(&node, round_trip_us), node.name, &err);
+            tool,
+            &(struct mu_setup_members_change){
+                .change = mu_setup_members_remove(node.name),
+                .undo = mu_setup_members_add(&node, round_trip_us),
+                .absent = node.name},
+            &err);
     }
     if (code_draw(admit)) {
         admit->end_ms = 0; /* Nobody comes in by a code that was used. */
@@ -279,6 +287,17 @@ connection_serve(struct admit *admit, int fd)
     mu_setup_channel_free(channel);
 }
 
+static void
+holder_end(int fd)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+
+    if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
+        lock.l_pid > 0) {
+        (void)kill(lock.l_pid, SIGTERM);
+    }
+}
+
 /* Only one may be at it; whoever was is asked to end. */
 static int
 lock_take(void)
@@ -291,13 +310,21 @@ lock_take(void)
         if (fcntl(fd, F_SETLK, &lock) == 0) {
             return 0;
         }
-        if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
-            lock.l_pid > 0) {
-            (void)kill(lock.l_pid, SIGTERM);
-        }
+        holder_end(fd);
         (void)usleep(PAUSE_US);
     }
     return -EBUSY;
+}
+
+void
+mu_setup_admit_end(void)
+{
+    int fd = open(lock_path, O_RDWR | O_CLOEXEC);
+
+    if (fd >= 0) {
+        holder_end(fd);
+        (void)close(fd);
+    }
 }
 
 static void
@@ -397,7 +424,7 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
         return mu_tool_fail(tool, MU_SETUP_CONF ": does not name this node and "
                                                 "its address");
     }
-    if (access(MU_SETUP_KEY, R_OK) < 0) {
+    if (access(conf.key_path ? conf.key_path : MU_SETUP_KEY, R_OK) < 0) {
         return mu_tool_fail(tool, MU_SETUP_KEY ": this cluster has no key; make "
                                                "one with corosync-keygen, copy it "
                                                "to all nodes, and set "
@@ -435,6 +462,9 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_usage(tool, "%s: is not expected; the new machine says "
                                    "itself who it is",
                              argv[0]);
+    }
+    if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
+        return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
     if (tool->is_dry_run) {
         mu_outlet_line("One machine after the other may join, each with a code "

@@ -688,11 +688,8 @@ go(const struct adopt *adopt, bool *ret_is_enough)
     if (!code) {
         say_plan(adopt, mark_find(cib));
         *ret_is_enough = adopt->tool->is_dry_run;
-        if (!*ret_is_enough && !mu_tool_ask(adopt->tool, "Go on?")) {
-            (void)mu_tool_fail(adopt->tool, "silence is not taken for a yes, and "
-                                            "nothing was changed; to go on say "
-                                            "--yes");
-            code = MU_TOOL_USAGE;
+        if (!*ret_is_enough) {
+            code = mu_setup_confirm(adopt->tool, "Go on?");
         }
     }
     if (!code && !*ret_is_enough) {

@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Init: the first machine of a cluster. */
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
+#include <unistd.h>
 
+#include "base/limits.h"
 #include "base/text.h"
 #include "tools/lib/outlet.h"
 #include "tools/setup/machine.h"
+#include "tools/setup/peers.h"
 #include "tools/setup/setup.h"
+#include "tools/setup/state.h"
 
 struct init {
     struct mu_setup_machine machine;
@@ -61,7 +66,7 @@ look(struct mu_tool *tool, struct init *init)
     int code;
 
     if (!text) {
-        return MU_TOOL_OK;
+        return mu_setup_peers_check_alone(tool);
     }
     mu_ringconf_read(&tool->arena, text, &found);
     if (mu_ringconf_is_example(&found)) {
@@ -85,14 +90,15 @@ look(struct mu_tool *tool, struct init *init)
                             "this machine is a node of the cluster \"%s\" "
                             "already, with other settings: change them in "
                             MU_SETUP_CONF " on all nodes, and say: "
-                            "corosync-cfgtool -R",
+                            "corosync-cfgtool -R; for a new cluster, run "
+                            "\"muster cluster destroy\" first",
                             found.cluster_name);
     }
     if (!init->machine.files[1].before) {
         return mu_tool_fail(tool, MU_SETUP_KEY
                             ": is missing; copy it from another node of the "
-                            "cluster \"%s\", or move " MU_SETUP_CONF
-                            " away for a new one",
+                            "cluster \"%s\", or run \"muster cluster destroy\" "
+                            "for a new one",
                             found.cluster_name);
     }
     init->conf = found;
@@ -103,12 +109,59 @@ look(struct mu_tool *tool, struct init *init)
 static int
 device_check(struct mu_tool *tool, const char *host)
 {
-    const struct mu_ringconf_node node = {"device", 1, {host}};
+    const struct mu_ringconf_node node = {
+        .name = "device", .id = 1, .addresses = {host}};
     struct mu_errbuf err;
 
     return mu_ringconf_check(&node, &err)
                ? mu_tool_usage(tool, "--quorum-device %s", err.text)
                : mu_setup_machine_check_device(tool);
+}
+
+/* One qnetd tells its clusters apart by their names alone, so the default name
+ * is made unique. */
+static const char *
+name_ask(struct mu_tool *tool, const char *uuid)
+{
+    const char *name = mu_text_make(&tool->arena, "muster-%.6s", uuid);
+    char line[MU_NAME_SIZE_MAX];
+
+    if (tool->is_yes || tool->is_dry_run || !isatty(STDIN_FILENO)) {
+        mu_tool_say(tool, "Each cluster of a quorum device needs its own name; "
+                          "use --name to choose one.");
+        return name;
+    }
+    mu_outlet_format("Cluster name, unique among those of the quorum device "
+                     "[%s]: ",
+                     name);
+    (void)fflush(stdout);
+    if (!fgets(line, sizeof(line), stdin)) {
+        return name;
+    }
+    line[strcspn(line, "\r\n")] = '\0';
+    return *line ? mu_arena_strdup(&tool->arena, line) : name;
+}
+
+/* Gives the cluster a name and, in the format of pcs, a UUID. */
+static int
+identity_make(struct mu_tool *tool, struct init *init)
+{
+    struct mu_ringconf *conf = &init->conf;
+    unsigned long long random[2];
+
+    if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
+        return mu_tool_fail(tool, "the kernel gives no random numbers");
+    }
+    conf->cluster_uuid =
+        mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
+    conf->cluster_name = init->name     ? init->name
+                         : init->device ? name_ask(tool, conf->cluster_uuid)
+                                        : "muster";
+    if (!*conf->cluster_name || strpbrk(conf->cluster_name, "{}\r\n")) {
+        return mu_tool_usage(tool, "invalid cluster name: it must not be empty, "
+                                   "nor contain a brace or a line break");
+    }
+    return mu_setup_machine_use_key(&init->machine, conf);
 }
 
 static int
@@ -142,13 +195,12 @@ plan(struct mu_tool *tool, struct init *init)
     init->node = (struct mu_ringconf_node){.name = init->machine.name, .id = 1};
     code = mu_setup_addresses(tool, init->address, &init->node);
     init->conf = (struct mu_ringconf){
-        .cluster_name = init->name ? init->name : "muster",
         .nodes = &init->node,
         .nodes_count = 1,
         .pace = pace,
         .device_host = init->device,
     };
-    return code;
+    return code ? code : identity_make(tool, init);
 }
 
 static void
@@ -157,6 +209,12 @@ say_pace(const struct mu_ringconf *conf)
     uint32_t nodes = conf->nodes_count < 2 ? 2 : conf->nodes_count;
     uint32_t token_ms = mu_pace_token_ms(&conf->pace, nodes);
 
+    if (conf->device_host) {
+        mu_outlet_format("  failover %s: a lost node is known after up to %u "
+                         "ms, as the quorum device must give it up too\n",
+                         conf->pace.name, mu_pace_device_lost_ms(&conf->pace, nodes));
+        return;
+    }
     mu_outlet_format("  failover %s: a lost node is known after %u ms (%u ms "
                      "without a sign, %u ms to agree)\n",
                      conf->pace.name ? conf->pace.name : "as set",
@@ -186,6 +244,11 @@ say_plan(const struct init *init)
     mu_outlet_format("  %s %s, and a new key to %s\n",
                      init->is_example ? "replaces the example in" : "writes",
                      MU_SETUP_CONF, MU_SETUP_KEY);
+    if (mu_setup_state_has_config(init->machine.tool)) {
+        mu_outlet_format("  moves the configuration and state of an earlier "
+                         "cluster to %s/retired\n",
+                         mu_setup_state_directory(init->machine.tool));
+    }
     mu_outlet_line("  starts corosync and musterd, now and at each boot");
 }
 
@@ -206,7 +269,9 @@ set_up(struct mu_tool *tool, struct init *init)
             key, sizeof(key));
         explicit_bzero(key, sizeof(key));
     }
-    if (!code && !mu_setup_machine_is_quorate(tool, init->machine.name)) {
+    init->machine.retires_state = !init->is_again;
+    if (!code && (!init->is_again ||
+                  !mu_setup_machine_is_quorate(tool, init->machine.name))) {
         code = mu_setup_machine_start(&init->machine, init->machine.name);
     }
     /* From the first configuration on a node can leave in order. */
@@ -250,9 +315,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->is_dry_run) {
         return MU_TOOL_OK;
     }
-    if (!init.is_again && !mu_tool_ask(tool, "Go on?")) {
-        (void)mu_tool_fail(tool, "silence is not taken for a yes, and nothing "
-                                 "was changed; to go on say --yes");
+    if (!init.is_again && mu_setup_confirm(tool, "Go on?")) {
         return MU_TOOL_USAGE;
     }
     code = set_up(tool, &init);

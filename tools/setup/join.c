@@ -9,6 +9,7 @@
 #include "tools/lib/outlet.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
+#include "tools/setup/peers.h"
 #include "tools/setup/setup.h"
 
 enum { MEMBERS_MS = 180000, NEXT_MS = 60000 };
@@ -32,7 +33,7 @@ look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
 
     *ret_is_done = false;
     if (!text) {
-        return MU_TOOL_OK;
+        return mu_setup_peers_check_alone(tool);
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     if (mu_ringconf_is_example(&conf)) {
@@ -107,6 +108,20 @@ package_get(struct mu_tool *tool, struct join *join)
     return MU_TOOL_OK;
 }
 
+/* A node that only returns keeps its state: the others rely on what it stored. */
+static bool
+is_same_node(const struct mu_setup_machine *machine,
+             const struct mu_ringconf *conf, const void *key, size_t key_size)
+{
+    const struct mu_setup_file *own = &machine->files[1];
+    const struct mu_ringconf_node *before =
+        mu_ringconf_find(&machine->conf, machine->name);
+    const struct mu_ringconf_node *now = mu_ringconf_find(conf, machine->name);
+
+    return before && now && before->id == now->id && own->before &&
+           own->size == key_size && memcmp(own->before, key, key_size) == 0;
+}
+
 static int
 set_up(struct mu_tool *tool, struct join *join)
 {
@@ -114,11 +129,20 @@ set_up(struct mu_tool *tool, struct join *join)
     const json_t *bytes = json_object_get(join->package, "key");
     size_t size = json_array_size(bytes);
     unsigned char *key = mu_arena_new(&tool->arena, unsigned char, size + 1);
+    struct mu_ringconf parsed;
+    const char *warning;
     int code;
 
     for (size_t i = 0; i < size; i++) {
         key[i] = (unsigned char)json_integer_value(json_array_get(bytes, i));
     }
+    mu_ringconf_read(&tool->arena, conf ? conf : "", &parsed);
+    warning = mu_ringconf_warning(&tool->arena, conf ? conf : "");
+    if (mu_setup_machine_use_key(&join->machine, &parsed)) {
+        return MU_TOOL_FAILED;
+    }
+    join->machine.retires_state =
+        !is_same_node(&join->machine, &parsed, key, size);
     code = conf && size > 0
                ? mu_setup_machine_write(&join->machine, conf, key, size)
                : mu_tool_fail(tool, "the member has another version; upgrade "
@@ -129,6 +153,8 @@ set_up(struct mu_tool *tool, struct join *join)
     }
     if (code) {
         mu_setup_machine_undo(&join->machine);
+    } else if (warning) {
+        mu_tool_warn(tool, "%s", warning);
     }
     return code;
 }

@@ -17,6 +17,10 @@
 #include "base/text.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
+#include "tools/lib/live.h"
+#include "tools/lib/outlet.h"
+#include "tools/setup/setup.h"
+#include "tools/setup/state.h"
 
 enum {
     START_MS = 120000,
@@ -76,11 +80,32 @@ service_is(const char *what, const char *service)
                true) == 0;
 }
 
+static int
+file_read(struct mu_tool *tool, const char *path, struct mu_setup_file *file)
+{
+    int error;
+
+    *file = (struct mu_setup_file){.path = path};
+    error = mu_tool_read_file(tool, path, &file->before, &file->size);
+    return error && error != -ENOENT
+               ? mu_tool_fail(tool, "%s: cannot be read: %s", path,
+                              strerror(-error))
+               : MU_TOOL_OK;
+}
+
+int
+mu_setup_machine_use_key(struct mu_setup_machine *machine,
+                         const struct mu_ringconf *conf)
+{
+    return file_read(machine->tool,
+                     conf->key_path ? conf->key_path : MU_SETUP_KEY,
+                     &machine->files[1]);
+}
+
 int
 mu_setup_machine_begin(struct mu_tool *tool,
                        struct mu_setup_machine *ret_machine)
 {
-    static const char *const paths[] = {MU_SETUP_CONF, MU_SETUP_KEY};
     static const char *const services[MU_SETUP_SERVICES_COUNT] = {
         "corosync", "corosync-qdevice", "musterd"};
     const struct sigaction action = {.sa_handler = on_signal};
@@ -97,18 +122,14 @@ mu_setup_machine_begin(struct mu_tool *tool,
     host[sizeof(host) - 1] = '\0';
     host[strcspn(host, ".")] = '\0';
     machine.name = mu_arena_strdup(&tool->arena, host);
-    for (size_t i = 0; i < MU_SETUP_FILES_COUNT; i++) {
-        struct mu_setup_file *file = &machine.files[i];
-        int error = mu_tool_read_file(tool, paths[i], &file->before,
-                                      &file->size);
-
-        file->path = paths[i];
-        if (error == -ENOENT) {
-            file->before = NULL;
-        } else if (error) {
-            return mu_tool_fail(tool, "%s: cannot be read: %s", paths[i],
-                                strerror(-error));
-        }
+    if (file_read(tool, MU_SETUP_CONF, &machine.files[0])) {
+        return MU_TOOL_FAILED;
+    }
+    mu_ringconf_read(&tool->arena,
+                     machine.files[0].before ? machine.files[0].before : "",
+                     &machine.conf);
+    if (mu_setup_machine_use_key(&machine, &machine.conf)) {
+        return MU_TOOL_FAILED;
     }
     for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT; i++) {
         machine.services[i] = (struct mu_setup_service){
@@ -139,8 +160,8 @@ mu_setup_machine_check_ours(const struct mu_setup_machine *machine,
                : mu_tool_fail(machine->tool,
                               MU_SETUP_CONF
                               ": describes a cluster \"%s\" without this "
-                              "machine (%s); if nobody needs it, move it away "
-                              "and say this again",
+                              "machine (%s); if it is not needed, run \"muster "
+                              "cluster destroy\" first",
                               conf->cluster_name, machine->name);
 }
 
@@ -271,16 +292,15 @@ int
 mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf,
                        const void *key, size_t key_size)
 {
-    int code = file_write(machine, &machine->files[1], key, key_size);
+    int code = key ? file_write(machine, &machine->files[1], key, key_size)
+                   : MU_TOOL_OK;
 
     return code ? code
                 : file_write(machine, &machine->files[0], conf, strlen(conf));
 }
 
-/* What the daemon here says, a new reference; null when there is none or it does
- * not know yet. */
-static json_t *
-status_ask(struct mu_tool *tool)
+json_t *
+mu_setup_machine_status(struct mu_tool *tool)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
     struct mu_muster_ipc *ipc;
@@ -298,7 +318,7 @@ status_ask(struct mu_tool *tool)
 bool
 mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name)
 {
-    json_t *status = status_ask(tool);
+    json_t *status = mu_setup_machine_status(tool);
     const json_t *cluster = json_object_get(status, "cluster");
     bool is_so = mu_field_is(cluster, "local", name) &&
                  mu_field_is_true(cluster, "quorate");
@@ -310,7 +330,7 @@ mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name)
 bool
 mu_setup_machine_has_services(struct mu_tool *tool)
 {
-    json_t *status = status_ask(tool);
+    json_t *status = mu_setup_machine_status(tool);
     bool is_so = json_array_size(json_object_get(status, "resources")) > 0;
 
     json_decref(status);
@@ -326,19 +346,18 @@ mu_setup_machine_check_device(struct mu_tool *tool)
                                     "each node: apt install corosync-qdevice");
 }
 
-/* Whether corosync.conf, as it was written, has a quorum device. */
-static bool
-has_device(struct mu_tool *tool)
+/* What corosync.conf says now, after it was written. */
+static struct mu_ringconf
+conf_read(struct mu_tool *tool)
 {
-    struct mu_ringconf conf;
+    struct mu_ringconf conf = {0};
     char *text = NULL;
     size_t size;
 
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size)) {
-        return false;
+    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
+        mu_ringconf_read(&tool->arena, text, &conf);
     }
-    mu_ringconf_read(&tool->arena, text, &conf);
-    return conf.has_device;
+    return conf;
 }
 
 static bool
@@ -356,11 +375,56 @@ services_start(bool is_with_device)
                                  false);
 }
 
+static int
+state_retire(struct mu_setup_machine *machine)
+{
+    struct mu_tool *tool = machine->tool;
+    bool has_config = mu_setup_state_has_config(tool);
+
+    mu_setup_admit_end();
+    machine->is_retired = !mu_setup_state_stop_daemon(tool) &&
+                          !mu_setup_state_retire(tool, &machine->retired);
+    if (machine->retired && has_config) {
+        mu_outlet_format("Moved the state of an earlier cluster to %s\n",
+                         machine->retired);
+    }
+    return machine->is_retired ? MU_TOOL_OK : MU_TOOL_FAILED;
+}
+
+const char *
+mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine,
+                            int64_t wait_ms)
+{
+    struct mu_tool *tool = machine->tool;
+    int64_t end_ms = mu_tool_now_ms() + wait_ms;
+    struct mu_ringconf conf = conf_read(tool);
+    struct mu_text_buffer missing;
+
+    for (;;) {
+        json_t *status = mu_setup_machine_status(tool);
+
+        mu_text_buffer_init(&missing, &tool->arena);
+        for (uint32_t i = 0; i < conf.nodes_count; i++) {
+            const char *name = conf.nodes[i].name;
+
+            if (!mu_field_is_true(mu_live_node(status, name), "online")) {
+                mu_text_buffer_add(&missing, "%s%s", missing.length ? ", " : "",
+                                   name);
+            }
+        }
+        json_decref(status);
+        if (!missing.length || is_interrupted || mu_tool_now_ms() > end_ms) {
+            return missing.length ? missing.data : "";
+        }
+        (void)usleep(PAUSE_US);
+    }
+}
+
 int
 mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
 {
     struct mu_tool *tool = machine->tool;
-    bool is_with_device = has_device(tool);
+    bool is_with_device = conf_read(tool).has_device;
     int64_t end_ms =
         mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : START_MS);
 
@@ -368,13 +432,16 @@ mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
         return MU_TOOL_FAILED;
     }
     machine->is_started = true;
+    if (machine->retires_state && state_retire(machine)) {
+        return MU_TOOL_FAILED;
+    }
     if (!services_start(is_with_device)) {
         return mu_tool_fail(tool, is_interrupted
                                       ? "interrupted"
                                       : "the services do not start; see: "
                                         "journalctl -u corosync -u musterd");
     }
-    while (!mu_setup_machine_is_quorate(tool, name)) {
+    while (name && !mu_setup_machine_is_quorate(tool, name)) {
         if (is_interrupted) {
             return mu_tool_fail(tool, "interrupted");
         }
@@ -404,6 +471,9 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
                                                     machine->services[i].name,
                                                     NULL},
                                    true);
+    }
+    if (machine->is_retired) {
+        mu_setup_state_reinstate(machine->tool, machine->retired);
     }
     for (size_t i = 0; i < MU_SETUP_FILES_COUNT; i++) {
         const struct mu_setup_file *file = &machine->files[i];

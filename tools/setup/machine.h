@@ -44,12 +44,21 @@ struct mu_setup_machine {
     const char *name; /* The host's, without its domain. */
     struct mu_setup_file files[MU_SETUP_FILES_COUNT]; /* Configuration, key. */
     struct mu_setup_service services[MU_SETUP_SERVICES_COUNT];
+    struct mu_ringconf conf; /* Of corosync.conf; empty without one. */
+    bool retires_state;      /* Set by the caller: the start is that of a new
+                                node, so a leftover state must go. */
+    bool is_retired;         /* The start has retired the state, */
+    const char *retired;     /* to this directory; null: there was none. */
     bool is_started; /* mu_setup_machine_start() has touched the services. */
 };
 
 /* Looks at what there is. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_begin(struct mu_tool *tool,
                                         struct mu_setup_machine *ret_machine);
+
+/* Takes the key to be the file that 'conf' names. Returns an exit code. */
+MU_NODISCARD int mu_setup_machine_use_key(struct mu_setup_machine *machine,
+                                          const struct mu_ringconf *conf);
 
 /* What corosync.conf says now, or null without one. */
 const char *mu_setup_machine_conf(const struct mu_setup_machine *machine);
@@ -68,10 +77,19 @@ bool mu_setup_machine_has_address(const char *address);
 /* Whether this is a container, which may less than a machine. */
 bool mu_setup_machine_is_container(void);
 
-/* Writes both files. Returns an exit code. */
+/* Writes both files; 'key' may be null. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_write(struct mu_setup_machine *machine,
                                         const char *conf, const void *key,
                                         size_t key_size);
+
+/* Returns the status of the local daemon, a new reference; null when there is
+ * none, or it does not know yet. Prints nothing. */
+json_t *mu_setup_machine_status(struct mu_tool *tool);
+
+/* Waits until all nodes of corosync.conf are online. Returns those that are not
+ * after 'wait_ms', with commas between them; "" for none. */
+const char *mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine,
+                                        int64_t wait_ms);
 
 /* Whether the daemon here is the node 'name' of a cluster that has quorum. */
 bool mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name);
@@ -83,7 +101,8 @@ bool mu_setup_machine_has_services(struct mu_tool *tool);
 MU_NODISCARD int mu_setup_machine_check_device(struct mu_tool *tool);
 
 /* Enables the services, starts them anew and waits until this machine is the
- * node 'name' of a cluster that has quorum. Returns an exit code. */
+ * node 'name' of a cluster that has quorum; with a null name it does not wait.
+ * Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_start(struct mu_setup_machine *machine,
                                         const char *name);
 

@@ -5,9 +5,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/text.h"
 #include "tools/setup/setup.h"
 
-#define ARENA_SIZE_MAX ((size_t)64 << 20)
+#define ARENA_SIZE_MAX ((size_t)1024 << 20)
 
 static const struct {
     const char *name;
@@ -19,12 +20,18 @@ static const struct {
     {"add", "cluster add", mu_setup_admit_run},
     {"remove", "cluster remove", mu_setup_remove_run},
     {"adopt", "cluster adopt", mu_setup_adopt_run},
+    {"destroy", "cluster destroy", mu_setup_destroy_run},
+    {"backup", "cluster backup", mu_setup_backup_run},
+    {"restore", "cluster restore", mu_setup_restore_run},
+    {"start", "cluster start", mu_setup_all_start},
+    {"stop", "cluster stop", mu_setup_all_stop},
 };
 
 int
 main(int argc, char **argv)
 {
     struct mu_tool tool = {.program = "muster", .timeout_ms = -1};
+    const char *timeout = NULL;
     int code = MU_TOOL_USAGE;
 
     (void)signal(SIGPIPE, SIG_IGN);
@@ -35,6 +42,11 @@ main(int argc, char **argv)
     tool.is_dry_run = mu_tool_take_option(&argc, argv, "--dry-run", NULL);
     tool.is_forced = mu_tool_take_option(&argc, argv, "--force", NULL);
     tool.is_quiet = mu_tool_take_option(&argc, argv, "--quiet", NULL);
+    tool.is_waiting = mu_tool_take_option(&argc, argv, "--wait", NULL);
+    if (mu_tool_take_option(&argc, argv, "--timeout", &timeout) &&
+        mu_text_parse_duration(timeout, &tool.timeout_ms)) {
+        argc = 0;
+    }
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
         if (argc > 1 && strcmp(commands[i].name, argv[1]) == 0) {
             tool.command = commands[i].command;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "daemon/nodelist.h"
@@ -22,9 +23,9 @@ mu_setup_members_add(const struct mu_ringconf_node *node,
          i++) {
         (void)json_array_append_new(addresses, json_string(node->addresses[i]));
     }
-    return json_pack("{s:{s:s, s:I, s:o, s:I}}", "add", "name", node->name,
+    return json_pack("{s:{s:s, s:I, s:o, s:s*, s:I}}", "add", "name", node->name,
                      "id", (json_int_t)node->id, "addresses", addresses,
-                     "round_trip_us", (json_int_t)round_trip_us);
+                     "votes", node->votes, "round_trip_us", (json_int_t)round_trip_us);
 }
 
 json_t *
@@ -83,27 +84,33 @@ has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
     return false;
 }
 
-/* Asks all; '*ret_machines' is what they say. */
-static int
-ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
+static const char *
+survey_of(struct mu_tool *tool, const json_t *change)
 {
     char *text = json_dumps(change, JSON_COMPACT);
     const char *survey =
         mu_text_make(&tool->arena, MU_NODELIST_SURVEY "%s", text ? text : "");
+
+    free(text);
+    return survey;
+}
+
+/* Asks all; '*ret_machines' is what they say. */
+static int
+ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
+{
     struct mu_muster_ipc *ipc;
     int code = mu_client_open(tool, &ipc);
 
-    free(text);
     if (!code) {
-        code = mu_machines_ask(tool, ipc, survey, ret_machines);
+        code = mu_machines_ask(tool, ipc, survey_of(tool, change), ret_machines);
         mu_muster_ipc_close(ipc);
     }
     return code;
 }
 
-/* Whether all are there is known before anything is changed. */
-static int
-nodes_check(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
+int
+mu_setup_members_check(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
 {
     json_t *result = NULL;
     const json_t *one;
@@ -128,9 +135,38 @@ nodes_check(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
     return code ? -EIO : 0;
 }
 
+static bool
+is_old(const json_t *machine)
+{
+    const json_t *facts = json_object_get(machine, "facts");
+
+    return json_is_object(facts) && !mu_field_is_true(facts, "retires");
+}
+
+/* Whether a member other than 'absent' has release 0.2. */
+static bool
+has_old_member(const json_t *machines, const char *absent,
+               struct mu_errbuf *err)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(machines, i, one)
+    {
+        if (is_old(one) && !(absent && mu_field_is(one, "node", absent))) {
+            mu_errbuf_set(err,
+                          "node \"%s\" has an older version, which cannot do "
+                          "this; upgrade it first",
+                          mu_field_text(one, "node"));
+            return true;
+        }
+    }
+    return false;
+}
+
 int
 mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
-                         struct mu_errbuf *err)
+                         bool *ret_retires, struct mu_errbuf *err)
 {
     json_t *machines = NULL;
     json_t *wish = json_pack("{s:s}", "leave", name);
@@ -139,39 +175,95 @@ mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
 
     mu_errbuf_set(err, "the daemon here does not answer");
     error = code || has_problem(machines, NULL, err) ? -EIO : 0;
+    *ret_retires = !is_old(mu_field_find(machines, "node", name));
     json_decref(machines);
     json_decref(wish);
     return error;
 }
 
 int
-mu_setup_members_change(struct mu_tool *tool, json_t *change, json_t *undo,
-                        const char *absent, struct mu_errbuf *err)
+mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err)
 {
     json_t *machines = NULL;
-    json_t *ignored = NULL;
-    int error = nodes_check(tool, absent, err);
+    json_t *test = json_pack("{s:b}", "stop", 0);
+    bool is_able;
 
+    mu_errbuf_set(err, "the local daemon cannot reach the others");
+    is_able = ask(tool, test, &machines) == MU_TOOL_OK &&
+              !has_old_member(machines, NULL, err) &&
+              !has_problem(machines, NULL, err);
+    json_decref(machines);
+    json_decref(test);
+    return is_able ? 0 : -EIO;
+}
+
+/* The answers are not read: the local daemon may have left before they come. */
+int
+mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
+{
+    json_t *stop =
+        json_pack("{s:b, s:s*}", "stop", 1, "destroy_except", destroy_except);
+    json_t *result = NULL;
+    int code = mu_client_ask(tool,
+                             json_pack("{s:s, s:s}", "request", "survey",
+                                       "name", survey_of(tool, stop)),
+                             &result);
+
+    json_decref(result);
+    json_decref(stop);
+    return code;
+}
+
+/* Has every member change its file. Release 0.2 would make another file of one
+ * that is not plain. */
+static int
+files_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
+             struct mu_errbuf *err)
+{
+    json_t *machines = NULL;
+    char *text;
+    size_t size;
+    bool is_plain = mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0 &&
+                    mu_ringconf_is_plain(&tool->arena, text);
+    bool is_done = ask(tool, change->change, &machines) == MU_TOOL_OK &&
+                   json_array_size(machines) > 0 &&
+                   !has_problem(machines, change->absent, err) &&
+                   (is_plain || !has_old_member(machines, change->absent, err));
+
+    json_decref(machines);
+    return is_done ? 0 : -EIO;
+}
+
+int
+mu_setup_members_change(struct mu_tool *tool,
+                        const struct mu_setup_members_change *change,
+                        struct mu_errbuf *err)
+{
+    json_t *name = json_sprintf("%lld-%u", (long long)mu_tool_now_ms(),
+                                (unsigned)getpid());
+    json_t *ignored = NULL;
+    int error = mu_setup_members_check(tool, change->absent, err);
+
+    (void)json_object_set(change->change, "change", name);
+    (void)json_object_set_new(change->undo, "undoes", name);
     if (!error) {
-        error = ask(tool, change, &machines) ||
-                        has_problem(machines, absent, err) ||
-                        json_array_size(machines) == 0
-                    ? -EIO
-                    : 0;
-        if (!error && mu_setup_machine_run(
-                          (const char *[]){"corosync-cfgtool", "-R", NULL},
-                          true)) {
+        error = files_change(tool, change, err);
+        if (!error && change->before_reload) {
+            error = change->before_reload(tool, change->context, err);
+        }
+        if (!error &&
+            mu_setup_machine_run(
+                (const char *[]){"corosync-cfgtool", "-R", NULL}, true)) {
             mu_errbuf_set(err, "Corosync does not take the change; see: "
                                "journalctl -u corosync");
             error = -EIO;
         }
         if (error) {
-            (void)ask(tool, undo, &ignored);
+            (void)ask(tool, change->undo, &ignored);
         }
     }
-    json_decref(machines);
     json_decref(ignored);
-    json_decref(change);
-    json_decref(undo);
+    json_decref(change->change);
+    json_decref(change->undo);
     return error;
 }

@@ -22,15 +22,41 @@ json_t *mu_setup_members_add(const struct mu_ringconf_node *node,
 /* Returns the change that takes 'name' out. */
 json_t *mu_setup_members_remove(const char *name);
 
-/* Has the node 'name' stop its cluster services for good. 0, or -EIO with a
- * sentence. */
+/* Has the node 'name' destroy itself. '*ret_retires' is false if it has release
+ * 0.2, which only stops its services. 0, or -EIO with a sentence. */
 MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool,
-                                          const char *name,
+                                          const char *name, bool *ret_retires,
                                           struct mu_errbuf *err);
 
-/* Makes 'change'; 'undo' takes it back. Both references are taken. The nodes must
- * all be there, but 'absent' (may be null). 0, or -EIO with a sentence. */
-int mu_setup_members_change(struct mu_tool *tool, json_t *change, json_t *undo,
-                            const char *absent, struct mu_errbuf *err);
+/* Checks that all members can stop at once. 0, or -EIO with a sentence. */
+MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool,
+                                           struct mu_errbuf *err);
+
+/* Has all members begin to stop. With 'destroy_except' all but that node destroy
+ * themselves afterwards. Returns an exit code. */
+MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool,
+                                       const char *destroy_except);
+
+/* Checks that all nodes but 'absent' (may be null) are members. 0, or -EIO with
+ * a sentence. */
+MU_NODISCARD int mu_setup_members_check(struct mu_tool *tool,
+                                        const char *absent,
+                                        struct mu_errbuf *err);
+
+struct mu_setup_members_change {
+    json_t *change;     /* The reference is taken. */
+    json_t *undo;       /* Takes the change back; the reference is taken. */
+    const char *absent; /* A node that need not be there, or null. */
+    /* Runs when all files are changed, before Corosync reloads; may be null. If
+     * it fails, the change is taken back. */
+    int (*before_reload)(struct mu_tool *tool, void *context,
+                         struct mu_errbuf *err);
+    void *context;
+};
+
+/* Makes the change. 0, or -EIO with a sentence. */
+int mu_setup_members_change(struct mu_tool *tool,
+                            const struct mu_setup_members_change *change,
+                            struct mu_errbuf *err);
 
 #endif /* MU_TOOLS_SETUP_MEMBERS_H */

@@ -1,51 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Remove: a node leaves the cluster for good. */
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
+#include "daemon/nodelist.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
 #include "tools/lib/outlet.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
+#include "tools/setup/peers.h"
 #include "tools/setup/setup.h"
 
-enum { LEAVE_MS = 600000 };
+enum { LEAVE_MS = 600000, RELOAD_MS = 60000 };
 
-static bool
-is_on(const json_t *resource, const char *node)
-{
-    const json_t *place;
-    size_t i;
-
-    json_array_foreach(json_object_get(resource, "nodes"), i, place)
-    {
-        if (strcmp(json_string_value(place), node) == 0) {
-            return mu_field_is(resource, "kind", "primitive");
-        }
-    }
-    return false;
-}
-
-/* The services that run on 'node', with commas between them; "" for none. */
-static const char *
-services_of(struct mu_tool *tool, const json_t *status, const char *node)
-{
-    struct mu_text_buffer text;
-    const json_t *one;
-    size_t i;
-
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_text_buffer_add(&text, "%s", "");
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
-        if (is_on(one, node)) {
-            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
-                               mu_field_text(one, "id"));
-        }
-    }
-    return text.data;
-}
+struct removal {
+    char *name;
+    const struct mu_ringconf_node *node; /* Its entry in corosync.conf. */
+    const char *warning;                 /* About the new file, or null. */
+    bool is_moving;                      /* --move */
+    uint32_t id; /* Corosync's, which the file need not state. */
+    bool is_online;
+    bool is_retired; /* The node has destroyed itself. */
+};
 
 /* Whether it can go; says why not. */
 static int
@@ -53,11 +32,13 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
            bool is_moving)
 {
     const json_t *node = mu_live_node(status, name);
-    const char *services = services_of(tool, status, name);
+    const char *services = mu_setup_resources_on(tool, status, name, false);
+    const char *unmanaged = mu_setup_resources_on(tool, status, name, true);
 
     if (!node) {
-        return mu_tool_fail(tool, "%s: there is no such node; list them with: "
-                                  "muster node show",
+        return mu_tool_fail(tool,
+                            "%s: there is no such node; list them with: "
+                            "muster node show",
                             name);
     }
     if (mu_field_is(json_object_get(status, "cluster"), "local", name)) {
@@ -70,9 +51,17 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
                             "let it be fenced first, or see: muster node fence",
                             name);
     }
+    if (*unmanaged) {
+        return mu_tool_fail(tool,
+                            "cannot remove node \"%s\": it runs unmanaged "
+                            "resources, which cannot move: %s; end their "
+                            "maintenance first",
+                            name, unmanaged);
+    }
     if (*services && !is_moving) {
-        return mu_tool_fail(tool, "%s: runs %s; move that away first, or say "
-                                  "--move",
+        return mu_tool_fail(tool,
+                            "%s: runs %s; move that away first, or say "
+                            "--move",
                             name, services);
     }
     return MU_TOOL_OK;
@@ -87,101 +76,196 @@ is_gone(const json_t *status, void *context)
                      !mu_field_is_true(node, "unclean"));
 }
 
-/* Empties the node and lets it stop. */
-static int
-node_end(struct mu_tool *tool, char *name, bool is_moving)
+static bool
+is_unlisted(const json_t *status, void *context)
 {
-    struct mu_errbuf err;
-    json_t *status = NULL;
-    bool is_enough = false;
-    int code;
-
-    if (is_moving && mu_setup_machine_run(
-                         (const char *[]){"muster", "node", "drain", name, NULL},
-                         true)) {
-        return mu_tool_fail(tool, "%s: its services do not all leave; see why "
-                                  "with: muster node drain %s",
-                            name, name);
-    }
-    if (mu_setup_members_dismiss(tool, name, &err)) {
-        return mu_tool_fail(tool, "%s", err.text);
-    }
-    code = mu_live_wait(tool, LEAVE_MS, is_gone, name, &status, &is_enough);
-    json_decref(status);
-    return code || is_enough
-               ? code
-               : mu_tool_fail(tool, "%s: does not stop; say there: systemctl "
-                                    "disable --now musterd corosync",
-                              name);
+    return mu_field_number(mu_live_node(status, context), "id") == 0;
 }
 
-/* What it takes to have it back when others do not take the change. */
-static json_t *
-node_undo(struct mu_tool *tool, const char *name)
+static bool
+wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough,
+           char *name)
 {
-    const struct mu_ringconf_node *node;
+    json_t *status = NULL;
+    bool is_so = false;
+    int code = mu_live_wait(
+        tool, tool->timeout_ms >= 0 ? tool->timeout_ms : default_ms, is_enough,
+        name, &status, &is_so);
+
+    json_decref(status);
+    return !code && is_so;
+}
+
+/* Corosync does not lower the expected votes below those of its members, so the
+ * node must have left before the reload. A node without a daemon cannot be
+ * asked to, and runs nothing: its Corosync is told to exit. */
+static int
+ring_leave(struct mu_tool *tool, const struct removal *removal,
+           struct mu_errbuf *err)
+{
+    if (mu_setup_peers_wait_left(removal->id,
+                                 removal->is_online ? RELOAD_MS : 0)) {
+        return 0;
+    }
+    (void)mu_setup_machine_run(
+        (const char *[]){"corosync-cfgtool", "-k",
+                         mu_text_make(&tool->arena, "%u", removal->id), NULL},
+        true);
+    if (mu_setup_peers_wait_left(removal->id, RELOAD_MS)) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "Corosync still runs on node \"%s\"; stop it, and run this "
+                  "command again",
+                  removal->name);
+    return -EIO;
+}
+
+/* Only when all members have accepted the change is the node told to go. */
+static int
+node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
+{
+    struct removal *removal = context;
+
+    if (!removal->is_online) {
+        return ring_leave(tool, removal, err);
+    }
+    if (mu_setup_members_dismiss(tool, removal->name, &removal->is_retired,
+                                 err)) {
+        return -EIO;
+    }
+    if (!wait_until(tool, LEAVE_MS, is_gone, removal->name)) {
+        mu_errbuf_set(err,
+                      "node \"%s\" has not stopped; run \"muster cluster "
+                      "destroy --force\" there, then this command again",
+                      removal->name);
+        return -EIO;
+    }
+    return ring_leave(tool, removal, err);
+}
+
+/* Makes the edit that each member will make, and discards it. */
+static int
+edit_check(struct mu_tool *tool, struct removal *removal)
+{
     struct mu_ringconf conf;
+    struct mu_errbuf err;
+    char *after;
     char *text;
     size_t size;
+    int error = mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size);
 
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size)) {
-        return NULL;
+    if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
+        return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
+    }
+    if (error) {
+        return mu_tool_fail(tool, "cannot read " MU_SETUP_CONF ": %s",
+                            strerror(-error));
     }
     mu_ringconf_read(&tool->arena, text, &conf);
-    node = mu_ringconf_find(&conf, name);
-    return node ? mu_setup_members_add(node, 0) : NULL;
+    removal->node = mu_ringconf_find(&conf, removal->name);
+    if (!removal->node) {
+        return mu_tool_fail(tool,
+                            "%s: is not in the nodelist of " MU_SETUP_CONF
+                            "; to forget it: muster node delete %s",
+                            removal->name, removal->name);
+    }
+    if (mu_ringconf_remove(&tool->arena, text, removal->name, &after, &err) ||
+        mu_setup_members_check(tool, removal->name, &err)) {
+        return mu_tool_fail(tool, "cannot remove node \"%s\": %s",
+                            removal->name, err.text);
+    }
+    if (mu_setup_peers_is_member(removal->id) && !tool->is_forced &&
+        !mu_ringconf_is_quorate_without(&tool->arena, text, removal->name)) {
+        return mu_tool_fail(tool,
+                            "without node \"%s\" the others have no quorum "
+                            "until Corosync has reloaded, so resources might "
+                            "restart; use --force to accept that",
+                            removal->name);
+    }
+    removal->warning = mu_ringconf_warning(&tool->arena, after);
+    return MU_TOOL_OK;
+}
+
+static int
+node_remove(struct mu_tool *tool, struct removal *removal)
+{
+    char *name = removal->name;
+    struct mu_errbuf err;
+
+    if (removal->is_online && removal->is_moving &&
+        mu_setup_machine_run(
+            (const char *[]){"muster", "node", "drain", name, NULL}, true)) {
+        return mu_tool_fail(tool,
+                            "%s: its services do not all leave; see why "
+                            "with: muster node drain %s",
+                            name, name);
+    }
+    if (mu_setup_members_change(
+            tool,
+            &(struct mu_setup_members_change){
+                .change = mu_setup_members_remove(name),
+                .undo = mu_setup_members_add(removal->node, 0),
+                .absent = name,
+                .before_reload = node_end,
+                .context = removal},
+            &err)) {
+        return mu_tool_fail(tool, "%s", err.text);
+    }
+    /* The cluster would add a node again that is deleted too early. */
+    if (!wait_until(tool, RELOAD_MS, is_unlisted, name) ||
+        mu_setup_machine_run(
+            (const char *[]){"muster", "node", "delete", name, NULL}, true)) {
+        mu_tool_warn(tool,
+                     "if \"muster configure show\" still has the node, run "
+                     "\"muster node delete %s\"",
+                     name);
+    }
+    mu_outlet_format("%s is no node of this cluster any more.\n", name);
+    mu_outlet_line(
+        removal->is_retired
+            ? "It stops Corosync, and retires its state, corosync.conf and key."
+            : "It still has the cluster's state, corosync.conf and key. Before "
+              "you reuse that machine, run there: muster cluster destroy");
+    return MU_TOOL_OK;
 }
 
 int
 mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
 {
-    bool is_moving = mu_tool_take_option(&argc, argv, "--move", NULL);
-    struct mu_errbuf err;
+    struct removal removal = {0};
     json_t *status = NULL;
-    bool is_online;
-    json_t *undo;
     int code;
 
+    removal.is_moving = mu_tool_take_option(&argc, argv, "--move", NULL);
     if (argc != 1) {
         return mu_tool_usage(tool, "name the node that is to go");
     }
+    removal.name = argv[0];
     code = mu_live_status(tool, &status);
     if (!code) {
-        code = node_check(tool, status, argv[0], is_moving);
+        code = node_check(tool, status, argv[0], removal.is_moving);
     }
-    is_online = mu_field_is_true(mu_live_node(status, argv[0]), "online");
+    removal.id = (uint32_t)mu_field_number(mu_live_node(status, argv[0]), "id");
+    removal.is_online =
+        mu_field_is_true(mu_live_node(status, argv[0]), "online");
     json_decref(status);
-    if (code) {
-        return code;
+    if (!code) {
+        code = edit_check(tool, &removal);
     }
-    if (tool->is_dry_run) {
+    if (!code && tool->is_dry_run) {
         mu_outlet_format("%s would %sgo out of " MU_SETUP_CONF
                          " on all nodes and out of the configuration.\n",
                          argv[0],
-                         is_online ? "stop its cluster services for good, and "
-                                   : "");
-        return MU_TOOL_OK;
+                         removal.is_online
+                             ? "stop its cluster services for good, retire its "
+                               "state and key, and "
+                             : "");
+    } else if (!code) {
+        code = node_remove(tool, &removal);
     }
-    undo = node_undo(tool, argv[0]);
-    if (!undo) {
-        return mu_tool_fail(tool, "%s: is not in the nodelist of " MU_SETUP_CONF
-                                  "; to forget it: muster node delete %s",
-                            argv[0], argv[0]);
+    if (!code && removal.warning) {
+        mu_tool_warn(tool, "%s", removal.warning);
     }
-    code = is_online ? node_end(tool, argv[0], is_moving) : MU_TOOL_OK;
-    if (code) {
-        json_decref(undo);
-        return code;
-    }
-    if (mu_setup_members_change(tool, mu_setup_members_remove(argv[0]), undo,
-                                argv[0], &err)) {
-        return mu_tool_fail(tool, "%s", err.text);
-    }
-    (void)mu_setup_machine_run(
-        (const char *[]){"muster", "node", "delete", argv[0], NULL}, true);
-    mu_outlet_format("%s is no node of this cluster any more.%s\n", argv[0],
-                     is_online ? ""
-                               : " Before that machine starts again, say there: "
-                                 "systemctl disable musterd corosync");
-    return MU_TOOL_OK;
+    return code;
 }

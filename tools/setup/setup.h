@@ -17,11 +17,28 @@ mu_tool_function mu_setup_join_run;
 mu_tool_function mu_setup_admit_run;
 mu_tool_function mu_setup_remove_run;
 mu_tool_function mu_setup_adopt_run;
+mu_tool_function mu_setup_destroy_run;
+mu_tool_function mu_setup_backup_run;
+mu_tool_function mu_setup_restore_run;
+mu_tool_function mu_setup_all_start;
+mu_tool_function mu_setup_all_stop;
+
+/* Asks 'question' unless --yes is given. Returns an exit code. */
+MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool,
+                                  const char *question);
+
+/* Returns the managed or the unmanaged resources of 'status' that run on 'node'
+ * (null: on any), with commas between them; "" for none. */
+const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
+                                  const char *node, bool is_unmanaged);
 
 /* Lets machines join this member for a time (0: the usual one), in the
  * background, and prints what to say on the first of them. Returns an exit
  * code. */
 MU_NODISCARD int mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms);
+
+/* Lets no more machines join this member. */
+void mu_setup_admit_end(void);
 
 /* Sets the addresses of 'node' to those in 'text', with commas between them.
  * Returns an exit code. */

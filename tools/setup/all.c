@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* All: starts or stops the daemons of all nodes. */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "tools/lib/client.h"
+#include "tools/lib/field.h"
+#include "tools/lib/live.h"
+#include "tools/lib/outlet.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/members.h"
+#include "tools/setup/peers.h"
+#include "tools/setup/setup.h"
+
+enum { START_MS = 120000 };
+
+/* Fails, with the reason, unless this machine is a node of a cluster. */
+static int
+cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
+{
+    int code = mu_setup_machine_begin(tool, ret_machine);
+
+    return code || mu_setup_peers_local(&ret_machine->conf)
+               ? code
+               : mu_tool_fail(tool, "this machine is not in the nodelist of "
+                                    "" MU_SETUP_CONF "; run the command on a "
+                                    "node of the cluster");
+}
+
+/* Says what the stop leaves running. Returns false if that is unknown. */
+static bool
+leftovers_report(struct mu_tool *tool, const json_t *status)
+{
+    const char *unmanaged = mu_setup_resources_on(tool, status, NULL, true);
+    bool is_known = true;
+    const json_t *node;
+    size_t i;
+
+    if (*unmanaged) {
+        mu_tool_warn(tool, "unmanaged resources keep running: %s", unmanaged);
+    }
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        if (mu_field_is_true(node, "unclean")) {
+            mu_tool_warn(tool,
+                         "node \"%s\" is unclean and might still run "
+                         "resources; run \"muster cluster stop\" there, or "
+                         "power it off",
+                         mu_field_text(node, "name"));
+            is_known = false;
+        }
+    }
+    return is_known;
+}
+
+int
+mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_setup_machine machine = {0};
+    struct mu_errbuf err;
+    const char *running;
+    json_t *status = NULL;
+    bool is_known;
+    int code = argc > 0
+                   ? mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0])
+                   : cluster_read(tool, &machine);
+
+    if (code) {
+        return code;
+    }
+    running = mu_setup_peers_running(tool, &machine.conf, true);
+    if (running && !*running) {
+        mu_outlet_line("musterd runs on no node that Corosync can reach.");
+        return MU_TOOL_OK;
+    }
+    code = mu_live_status(tool, &status);
+    if (code) {
+        return code;
+    }
+    is_known = leftovers_report(tool, status);
+    json_decref(status);
+    if (mu_setup_members_can_stop(tool, &err)) {
+        return mu_tool_fail(tool,
+                            "cannot stop all nodes at once: %s; run \"muster "
+                            "cluster stop\" on each node",
+                            err.text);
+    }
+    running = running ? running : "all nodes";
+    if (tool->is_dry_run) {
+        mu_outlet_format("All resources would stop, then musterd on %s.\n",
+                         running);
+        return MU_TOOL_OK;
+    }
+    code = mu_setup_members_stop(tool, NULL);
+    if (!code) {
+        code = mu_setup_peers_wait_stopped(tool, &machine.conf);
+    }
+    if (!code) {
+        mu_outlet_format("musterd has stopped on %s. To start it again, run: "
+                         "muster cluster start --all\n",
+                         running);
+    }
+    return code || is_known ? code : MU_TOOL_FAILED;
+}
+
+static bool
+is_in_list(struct mu_tool *tool, const char *list, const char *name)
+{
+    return list && strstr(mu_text_make(&tool->arena, ", %s,", list),
+                          mu_text_make(&tool->arena, ", %s,", name));
+}
+
+/* Runs 'command' on the other nodes whose daemon is down, except those marked
+ * in 'has_failed'. Returns false if it has failed on one. */
+static bool
+others_run(struct mu_tool *tool, const struct mu_ringconf *conf,
+           const char *command, bool *has_failed)
+{
+    const struct mu_ringconf_node *local = mu_setup_peers_local(conf);
+    const char *running = mu_setup_peers_running(tool, conf, false);
+    bool is_good = true;
+
+    for (uint32_t i = 0; i < conf->nodes_count; i++) {
+        const struct mu_ringconf_node *node = &conf->nodes[i];
+        const char *cause = NULL;
+
+        if (node != local && !has_failed[i] &&
+            !is_in_list(tool, running, node->name)) {
+            cause = mu_setup_peers_run(tool, node, command);
+        }
+        if (cause) {
+            (void)mu_tool_fail(tool,
+                               "cannot start node \"%s\" by ssh: %s; run "
+                               "\"muster cluster start\" there",
+                               node->name, cause);
+            has_failed[i] = true;
+        }
+        is_good = is_good && !has_failed[i];
+    }
+    return is_good;
+}
+
+int
+mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_setup_machine machine = {0};
+    const char *command;
+    const char *missing;
+    bool *has_failed;
+    bool is_good;
+    int code = argc > 0
+                   ? mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0])
+                   : cluster_read(tool, &machine);
+
+    if (code) {
+        return code;
+    }
+    command = machine.conf.has_device
+                  ? "systemctl start --no-block musterd corosync-qdevice"
+                  : "systemctl start --no-block musterd";
+    has_failed = mu_arena_new(&tool->arena, bool, machine.conf.nodes_count);
+    if (!others_run(tool, &machine.conf, "true", has_failed) &&
+        !tool->is_forced) {
+        return mu_tool_fail(tool,
+                            "no node was started, because a quorate "
+                            "cluster may fence the nodes that are missing; "
+                            "use --force to start the reachable ones");
+    }
+    if (tool->is_dry_run) {
+        mu_outlet_format("On each node: %s\n", command);
+        return MU_TOOL_OK;
+    }
+    is_good = others_run(tool, &machine.conf, command, has_failed);
+    if (mu_setup_machine_run((const char *[]){"sh", "-c", command, NULL},
+                             false)) {
+        return mu_tool_fail(tool, "cannot start this node; run \"systemctl "
+                                  "status musterd\"");
+    }
+    if (!is_good) {
+        return mu_tool_fail(tool, "only the reachable nodes were started");
+    }
+    missing = mu_setup_machine_wait_nodes(
+        &machine, tool->timeout_ms >= 0 ? tool->timeout_ms : START_MS);
+    if (*missing) {
+        return mu_tool_fail(tool,
+                            "not online yet: %s; run \"journalctl -u corosync "
+                            "-u musterd\" there",
+                            missing);
+    }
+    mu_outlet_line("All nodes are online.");
+    return mu_client_settle(tool);
+}

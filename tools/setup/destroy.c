@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Destroy: a machine stops being a node, and keeps nothing that could bring its
+ * cluster back by accident. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "daemon/nodelist.h"
+#include "tools/lib/field.h"
+#include "tools/lib/live.h"
+#include "tools/lib/outlet.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/manager.h"
+#include "tools/setup/members.h"
+#include "tools/setup/peers.h"
+#include "tools/setup/setup.h"
+#include "tools/setup/state.h"
+
+struct destroy {
+    struct mu_setup_machine machine;
+    json_t *status;      /* Null: the daemon does not answer. */
+    const char *local;   /* This node, as the daemon calls it; or null. */
+    const char *others;  /* Other nodes whose daemon runs; "" for none. */
+    bool is_all;         /* --all */
+    bool is_after_all;   /* --after-all */
+    bool keeps_corosync; /* Other software depends on it. */
+};
+
+static int
+refusal_check(struct mu_tool *tool, const struct destroy *destroy)
+{
+    const struct mu_ringconf *conf = &destroy->machine.conf;
+
+    if (destroy->is_all && conf->nodes_count > 0 &&
+        !mu_setup_peers_local(conf)) {
+        return mu_tool_fail(tool,
+                            "cannot use --all: this machine is not in the "
+                            "nodelist of " MU_SETUP_CONF);
+    }
+    if (destroy->is_all || tool->is_forced || !*destroy->others) {
+        return MU_TOOL_OK;
+    }
+    return mu_tool_fail(tool,
+                        "cannot destroy this node alone: the quorum of %s "
+                        "counts on it; run \"muster cluster remove %s\" there, "
+                        "use --all for the whole cluster, or use --force",
+                        destroy->others,
+                        destroy->local ? destroy->local
+                                       : destroy->machine.name);
+}
+
+static void
+plan_print(struct mu_tool *tool, const struct destroy *destroy)
+{
+    const char *node = destroy->is_all ? NULL : destroy->local;
+    const char *running =
+        mu_setup_resources_on(tool, destroy->status, node, false);
+    const char *unmanaged =
+        mu_setup_resources_on(tool, destroy->status, node, true);
+
+    mu_outlet_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
+    if (!destroy->status) {
+        mu_outlet_line("  musterd does not answer: resources that still run "
+                       "here are not stopped");
+    }
+    if (*running) {
+        mu_outlet_format("  stop the resources %s\n", running);
+    }
+    if (*unmanaged) {
+        mu_outlet_format("  leave unmanaged resources running: %s\n",
+                         unmanaged);
+    }
+    mu_outlet_line(destroy->keeps_corosync
+                       ? "  stop and disable musterd; Corosync and its files "
+                         "stay, as Proxmox VE or Pacemaker uses them"
+                       : "  stop and disable musterd and Corosync");
+    mu_outlet_format("  move the state%s to %s/retired\n",
+                     destroy->keeps_corosync ? ""
+                                             : ", corosync.conf and the key",
+                     mu_setup_state_directory(tool));
+}
+
+static int
+corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
+{
+    static const char *const services[] = {"corosync-qdevice", "corosync"};
+
+    for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
+        (void)mu_setup_machine_run((const char *[]){"systemctl", "disable",
+                                                    "--now", services[i], NULL},
+                                   true);
+    }
+    /* It may have been started without systemd. */
+    if (mu_setup_peers_running(tool, conf, true) &&
+        mu_setup_machine_run(
+            (const char *[]){"corosync-cfgtool", "-H", "--force", NULL},
+            true) &&
+        mu_setup_peers_running(tool, conf, true)) {
+        return mu_tool_fail(tool, "cannot stop Corosync; stop it, and run the "
+                                  "command again");
+    }
+    return MU_TOOL_OK;
+}
+
+/* Moves a file into 'directory'. Of a symbolic link only the link goes. If
+ * there is no such directory or no space in it, the file is renamed where it
+ * is. */
+static int
+file_retire(struct mu_tool *tool, const struct mu_setup_file *file,
+            const char *directory)
+{
+    const char *path = directory ? mu_text_make(&tool->arena, "%s/%s",
+                                                directory, basename(file->path))
+                                 : NULL;
+    int rc;
+
+    if (!file->before) {
+        return MU_TOOL_OK;
+    }
+    if (path && mu_tool_write_file(path, file->before, file->size) == 0) {
+        rc = unlink(file->path);
+    } else {
+        path = mu_text_make(&tool->arena, "%s.retired", file->path);
+        rc = rename(file->path, path);
+    }
+    if (rc < 0) {
+        return mu_tool_fail(tool, "cannot retire %s: %s", file->path,
+                            strerror(errno));
+    }
+    mu_outlet_format("Moved %s to %s\n", file->path, path);
+    return MU_TOOL_OK;
+}
+
+static int
+local_destroy(struct mu_tool *tool, const struct destroy *destroy)
+{
+    const struct mu_setup_machine *machine = &destroy->machine;
+    const char *retired = NULL;
+    int code;
+
+    mu_setup_admit_end();
+    (void)mu_setup_machine_run(
+        (const char *[]){"systemctl", "disable", "musterd", NULL}, true);
+    code = mu_setup_state_stop_daemon(tool);
+    /* The other nodes need our vote until their resources have stopped. */
+    if (!code && destroy->is_after_all) {
+        code = mu_setup_peers_wait_stopped(tool, &machine->conf);
+    }
+    if (!code && !destroy->keeps_corosync) {
+        code = corosync_stop(tool, &machine->conf);
+    }
+    if (!code) {
+        code = mu_setup_state_retire(tool, &retired);
+    }
+    if (retired) {
+        mu_outlet_format("Moved the state to %s\n", retired);
+    }
+    for (size_t i = 0;
+         i < MU_SETUP_FILES_COUNT && !code && !destroy->keeps_corosync; i++) {
+        code = file_retire(tool, &machine->files[i], retired);
+    }
+    if (!code) {
+        mu_outlet_line("This machine belongs to no Muster cluster now.");
+    }
+    return code;
+}
+
+/* The nodes that no daemon could tell are tried by ssh. */
+static int
+others_finish(struct mu_tool *tool, const struct destroy *destroy)
+{
+    const struct mu_ringconf *conf = &destroy->machine.conf;
+    const struct mu_ringconf_node *local = mu_setup_peers_local(conf);
+    int code = MU_TOOL_OK;
+
+    for (uint32_t i = 0; i < conf->nodes_count; i++) {
+        const struct mu_ringconf_node *node = &conf->nodes[i];
+        const char *cause;
+
+        if (node == local) {
+            continue;
+        }
+        if (destroy->is_after_all &&
+            mu_field_is_true(mu_live_node(destroy->status, node->name),
+                             "online")) {
+            mu_outlet_format("Node \"%s\" has stopped and retires its files; "
+                             "see \"journalctl -u muster-destroy\" there.\n",
+                             node->name);
+            continue;
+        }
+        cause = mu_setup_peers_run(tool, node,
+                                   "muster cluster destroy --yes --force");
+        if (cause) {
+            code = mu_tool_fail(tool,
+                                "cannot destroy node \"%s\" by ssh: %s; run "
+                                "\"muster cluster destroy\" there",
+                                node->name, cause);
+        } else {
+            mu_outlet_format("Node \"%s\" is destroyed.\n", node->name);
+        }
+    }
+    return code;
+}
+
+static int
+run(struct mu_tool *tool, struct destroy *destroy)
+{
+    struct mu_errbuf err;
+    int code = refusal_check(tool, destroy);
+
+    if (code) {
+        return code;
+    }
+    plan_print(tool, destroy);
+    if (tool->is_dry_run) {
+        return MU_TOOL_OK;
+    }
+    code = mu_setup_confirm(tool, "Destroy?");
+    if (!code && destroy->is_all && destroy->local && *destroy->others &&
+        mu_setup_members_can_stop(tool, &err) == 0) {
+        destroy->is_after_all = true;
+        code = mu_setup_members_stop(tool, destroy->local);
+    }
+    if (!code) {
+        code = local_destroy(tool, destroy);
+    }
+    if (!code && destroy->is_all) {
+        code = others_finish(tool, destroy);
+    } else if (!code && *destroy->others && !destroy->is_after_all) {
+        mu_outlet_format("Unless it is done already, run on another node: "
+                         "muster cluster remove %s\n",
+                         destroy->local ? destroy->local
+                                        : destroy->machine.name);
+    }
+    return code;
+}
+
+int
+mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_setup_manager pacemaker = mu_setup_manager_get(tool, false);
+    struct destroy destroy = {0};
+    int code;
+
+    destroy.is_all = mu_tool_take_option(&argc, argv, "--all", NULL);
+    destroy.is_after_all =
+        mu_tool_take_option(&argc, argv, "--after-all", NULL);
+    if (argc > 0) {
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; for another node, "
+                             "run \"muster cluster remove NODE\"",
+                             argv[0]);
+    }
+    code = mu_setup_machine_begin(tool, &destroy.machine);
+    if (code) {
+        return code;
+    }
+    destroy.status = mu_setup_machine_status(tool);
+    destroy.local =
+        mu_field_text(json_object_get(destroy.status, "cluster"), "local");
+    destroy.others = mu_setup_peers_running(tool, &destroy.machine.conf, false);
+    destroy.others = destroy.others ? destroy.others : "";
+    destroy.keeps_corosync = access(MU_NODELIST_PROXMOX, F_OK) == 0 ||
+                             (!destroy.status && !*destroy.others &&
+                              mu_setup_manager_is_active(&pacemaker));
+    code = run(tool, &destroy);
+    json_decref(destroy.status);
+    return code;
+}

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Restore: makes a machine a node of the cluster in a backup, and loads the
+ * configuration once all nodes are there. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "doc/doc.h"
+#include "model/config.h"
+#include "tools/lib/field.h"
+#include "tools/lib/outlet.h"
+#include "tools/setup/archive.h"
+#include "tools/setup/backup.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/peers.h"
+#include "tools/setup/setup.h"
+
+enum { NODES_MS = 15000 };
+
+struct restore {
+    struct mu_setup_machine machine;
+    struct mu_setup_archive archive;
+    const char *path;
+    const struct mu_setup_archive_file *cib;
+    const struct mu_setup_archive_file *conf_file;
+    const struct mu_setup_archive_file *key; /* Null: the cluster has none. */
+    struct mu_ringconf conf;                 /* Of the backup. */
+    bool is_node; /* The machine has a corosync.conf of that cluster. */
+};
+
+static int
+cib_check(struct mu_tool *tool, const struct mu_setup_archive_file *cib,
+          struct mu_errbuf *err)
+{
+    const struct mu_config *config;
+    struct mu_doc *doc = NULL;
+    int error = mu_doc_parse(
+        (struct mu_span){(const unsigned char *)cib->data, cib->size}, &doc,
+        err);
+
+    if (!error) {
+        error =
+            mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, err);
+    }
+    mu_doc_free(doc);
+    return error;
+}
+
+static int
+backup_read(struct mu_tool *tool, struct restore *restore)
+{
+    const struct mu_setup_archive *archive = &restore->archive;
+    struct mu_errbuf err = {0};
+    char *bytes;
+    size_t size;
+    int error = mu_tool_read_file(tool, restore->path, &bytes, &size);
+
+    if (error) {
+        return mu_tool_fail(tool, "cannot read \"%s\": %s", restore->path,
+                            strerror(-error));
+    }
+    if (mu_setup_archive_unpack(&tool->arena, bytes, size, &restore->archive,
+                                &err)) {
+        return mu_tool_fail(tool, "invalid backup \"%s\": %s", restore->path,
+                            err.text);
+    }
+    restore->cib = mu_setup_archive_find(archive, MU_SETUP_BACKUP_CIB);
+    restore->conf_file = mu_setup_archive_find(archive, MU_SETUP_BACKUP_CONF);
+    restore->key = mu_setup_archive_find(archive, MU_SETUP_BACKUP_KEY);
+    if (!restore->cib || !restore->conf_file) {
+        return mu_tool_fail(
+            tool, "invalid backup \"%s\": %s is missing", restore->path,
+            restore->cib ? MU_SETUP_BACKUP_CONF : MU_SETUP_BACKUP_CIB);
+    }
+    mu_ringconf_read(&tool->arena, restore->conf_file->data, &restore->conf);
+    return cib_check(tool, restore->cib, &err)
+               ? mu_tool_fail_errbuf(tool, MU_SETUP_BACKUP_CIB, &err)
+               : MU_TOOL_OK;
+}
+
+/* Without a UUID the key tells apart two clusters of the same name. */
+static bool
+is_same_cluster(const struct restore *restore)
+{
+    const struct mu_ringconf *here = &restore->machine.conf;
+    const struct mu_setup_file *own = &restore->machine.files[1];
+    const struct mu_setup_archive_file *key = restore->key;
+
+    if (!mu_setup_machine_conf(&restore->machine) ||
+        strcmp(here->cluster_name, restore->conf.cluster_name) != 0) {
+        return false;
+    }
+    if (here->cluster_uuid && restore->conf.cluster_uuid) {
+        return strcmp(here->cluster_uuid, restore->conf.cluster_uuid) == 0;
+    }
+    return !key || !own->before ||
+           (key->size == own->size &&
+            memcmp(key->data, own->before, key->size) == 0);
+}
+
+static int
+machine_check(struct mu_tool *tool, struct restore *restore)
+{
+    struct mu_setup_machine *machine = &restore->machine;
+    const struct mu_ringconf *here = &machine->conf;
+    const struct mu_ringconf *saved = &restore->conf;
+    const struct mu_ringconf_node *node = mu_setup_peers_local(saved);
+
+    restore->is_node = is_same_cluster(restore);
+    if (restore->is_node) {
+        return MU_TOOL_OK;
+    }
+    if (!mu_ringconf_is_example(here)) {
+        return mu_tool_fail(tool,
+                            "this machine is a node of another cluster \"%s\" "
+                            "than that of the backup; run \"muster cluster "
+                            "destroy\" first",
+                            here->cluster_name);
+    }
+    if (!node || !node->addresses[0] ||
+        !mu_setup_machine_has_address(node->addresses[0])) {
+        return mu_tool_fail(tool,
+                            "the backup has no node with the name and address "
+                            "of this machine (%s); to use only its resources, "
+                            "load its cib.xml with \"muster configure load\"",
+                            machine->name);
+    }
+    return mu_setup_peers_check_alone(tool)
+               ? MU_TOOL_FAILED
+               : mu_setup_machine_use_key(machine, saved);
+}
+
+static void
+plan_print(const struct restore *restore)
+{
+    const char *conf = mu_setup_machine_conf(&restore->machine);
+
+    mu_outlet_format("Restore the cluster \"%s\":\n",
+                     restore->conf.cluster_name);
+    if (restore->is_node) {
+        mu_outlet_format("  this machine is a node of it, and keeps its "
+                         "corosync.conf%s and key\n"
+                         "  replace the cluster's configuration with that of "
+                         "the backup\n",
+                         strcmp(conf, restore->conf_file->data) == 0
+                             ? ""
+                             : " (which differs from the backup)");
+        return;
+    }
+    mu_outlet_line(
+        "  write corosync.conf and the keys, and retire leftover state\n"
+        "  start corosync and musterd, now and at each boot\n"
+        "  when all nodes are online and have no resources, load the "
+        "configuration\n"
+        "If the cluster still runs on machines that this one cannot reach, its "
+        "resources will run twice.");
+}
+
+static int
+secret_write(struct mu_tool *tool, char *path,
+             const struct mu_setup_archive_file *file)
+{
+    int error;
+
+    for (char *at = strchr(path + 1, '/'); at; at = strchr(at + 1, '/')) {
+        *at = '\0';
+        (void)mkdir(path, 0700);
+        *at = '/';
+    }
+    error = mu_tool_write_file(path, file->data, file->size);
+    return error ? mu_tool_fail(tool, "cannot write %s: %s", path,
+                                strerror(-error))
+                 : MU_TOOL_OK;
+}
+
+/* Files that exist stay: they may be newer than the backup. */
+static int
+secrets_write(struct mu_tool *tool, const struct mu_setup_archive *archive)
+{
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; i < archive->files.count; i++) {
+        const struct mu_setup_archive_file *file = &archive->files.items[i];
+
+        for (const struct mu_setup_backup_directory *directory =
+                 mu_setup_backup_directories;
+             directory->member && !code; directory++) {
+            size_t length = strlen(directory->member);
+            char *path =
+                strncmp(file->name, directory->member, length) == 0
+                    ? mu_text_make(&tool->arena, "%s%s", directory->path,
+                                   file->name + length)
+                    : NULL;
+
+            if (path && access(path, F_OK) < 0) {
+                code = secret_write(tool, path, file);
+            }
+        }
+    }
+    return code;
+}
+
+static int
+node_start(struct mu_tool *tool, struct restore *restore)
+{
+    struct mu_setup_machine *machine = &restore->machine;
+    const struct mu_setup_archive_file *key =
+        restore->is_node && machine->files[1].before ? NULL : restore->key;
+    json_t *status = mu_setup_machine_status(tool);
+    bool is_running = restore->is_node && status;
+    int code = secrets_write(tool, &restore->archive);
+
+    json_decref(status);
+    if (code) {
+        return code;
+    }
+    machine->retires_state = !restore->is_node;
+    code =
+        mu_setup_machine_write(machine,
+                               restore->is_node ? mu_setup_machine_conf(machine)
+                                                : restore->conf_file->data,
+                               key ? key->data : NULL, key ? key->size : 0);
+    if (!code && !is_running) {
+        code = mu_setup_machine_start(machine, NULL);
+    }
+    if (code) {
+        mu_setup_machine_undo(machine);
+    }
+    return code;
+}
+
+static int
+configuration_load(struct mu_tool *tool, const struct restore *restore)
+{
+    char path[] = "/run/muster/restore.XXXXXX";
+    int fd = mkstemp(path);
+    int rc = fd < 0 || close(fd) < 0 ||
+             mu_tool_write_file(path, restore->cib->data, restore->cib->size) ||
+             mu_setup_machine_run(
+                 (const char *[]){"muster", "--force", "-m",
+                                  mu_text_make(&tool->arena, "restored from %s",
+                                               restore->path),
+                                  "configure", "load", "replace", path, NULL},
+                 false);
+
+    (void)unlink(path);
+    if (rc) {
+        return mu_tool_fail(tool, "the configuration was not loaded; run "
+                                  "\"muster status\", then this command again");
+    }
+    mu_outlet_line("The configuration is restored.");
+    return MU_TOOL_OK;
+}
+
+/* A configuration with fence devices would fence the nodes that are still being
+ * restored. */
+static int
+finish(struct mu_tool *tool, struct restore *restore)
+{
+    const char *missing = mu_setup_machine_wait_nodes(
+        &restore->machine, tool->timeout_ms >= 0 ? tool->timeout_ms : NODES_MS);
+
+    if (!restore->is_node && mu_setup_machine_has_services(tool)) {
+        mu_outlet_line("This node has joined the running cluster, which keeps "
+                       "its configuration. To replace that with the backup's, "
+                       "run this command again.");
+        return MU_TOOL_OK;
+    }
+    if (*missing && !restore->is_node) {
+        mu_outlet_format("This node is restored. The configuration is loaded "
+                         "when the last node is; not online yet: %s.\nRun this "
+                         "command on the other nodes. If one is lost, run it "
+                         "here again with --force.\n",
+                         missing);
+        return MU_TOOL_OK;
+    }
+    if (*missing && !tool->is_forced) {
+        return mu_tool_fail(tool,
+                            "the configuration was not loaded: not online: %s; "
+                            "restore or start them, or use --force, which may "
+                            "fence them",
+                            missing);
+    }
+    return configuration_load(tool, restore);
+}
+
+int
+mu_setup_restore_run(struct mu_tool *tool, int argc, char **argv)
+{
+    struct restore restore = {.path = argv[0]};
+    int code = argc == 1 ? mu_setup_machine_begin(tool, &restore.machine)
+                         : mu_tool_usage(tool, "expected the name of one file");
+
+    if (!code) {
+        code = backup_read(tool, &restore);
+    }
+    if (!code) {
+        code = machine_check(tool, &restore);
+    }
+    if (code) {
+        return code;
+    }
+    plan_print(&restore);
+    if (tool->is_dry_run) {
+        return MU_TOOL_OK;
+    }
+    code = mu_setup_confirm(tool, "Restore?");
+    if (!code) {
+        code = node_start(tool, &restore);
+    }
+    return code ? code : finish(tool, &restore);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/setup/setup.h"
+
+#include "base/text.h"
+#include "tools/lib/field.h"
+
+int
+mu_setup_confirm(const struct mu_tool *tool, const char *question)
+{
+    if (mu_tool_ask(tool, question)) {
+        return MU_TOOL_OK;
+    }
+    (void)mu_tool_fail(tool,
+                       "confirmation required, nothing was changed; use --yes");
+    return MU_TOOL_USAGE;
+}
+
+static bool
+is_on(const json_t *resource, const char *node)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(resource, "nodes"), i, place)
+    {
+        if (!node || mu_text_equal_or_null(json_string_value(place), node)) {
+            return mu_field_is(resource, "kind", "primitive");
+        }
+    }
+    return false;
+}
+
+const char *
+mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
+                      const char *node, bool is_unmanaged)
+{
+    struct mu_text_buffer text;
+    const json_t *one;
+    size_t i;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        if (is_on(one, node) &&
+            mu_field_is_true(one, "managed") != is_unmanaged) {
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
+                               mu_field_text(one, "id"));
+        }
+    }
+    return text.length > 0 ? text.data : "";
+}

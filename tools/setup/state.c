@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/setup/state.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "daemon/retire.h"
+#include "daemon/settings.h"
+#include "tools/lib/muster_ipc.h"
+#include "tools/setup/machine.h"
+
+enum { ASK_MS = 5000, STOP_MS = 30 * 60 * 1000, PAUSE_US = 100000 };
+
+const char *
+mu_setup_state_directory(struct mu_tool *tool)
+{
+    struct mu_settings settings;
+    struct mu_errbuf err;
+    int error;
+
+    mu_settings_init(&settings);
+    error = mu_settings_read(&settings, "/etc/muster/muster.conf", &err);
+    if (error && error != -ENOENT) {
+        mu_tool_warn(tool, "/etc/muster/muster.conf: %s", err.text);
+    }
+    return mu_arena_strdup(&tool->arena, settings.state_folder);
+}
+
+bool
+mu_setup_state_has_config(struct mu_tool *tool)
+{
+    glob_t found;
+    int rc = glob(mu_text_make(&tool->arena, "%s/config/*",
+                               mu_setup_state_directory(tool)),
+                  GLOB_NOSORT, NULL, &found);
+
+    globfree(&found);
+    return rc == 0;
+}
+
+/* Returns a descriptor that holds the lock, or a negative errno. */
+static int
+lock_take(const char *directory)
+{
+    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int error;
+
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0) {
+        return fd;
+    }
+    error = -errno;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return error;
+}
+
+/* For a daemon that systemd has not started. */
+static bool
+daemon_signal(void)
+{
+    struct ucred peer = {0};
+    socklen_t size = sizeof(peer);
+    struct mu_muster_ipc *ipc;
+
+    if (mu_muster_ipc_open(NULL, ASK_MS, &ipc, NULL)) {
+        return false;
+    }
+    (void)getsockopt(mu_muster_ipc_get_fd(ipc), SOL_SOCKET, SO_PEERCRED, &peer,
+                     &size);
+    mu_muster_ipc_close(ipc);
+    return peer.pid > 1 && kill(peer.pid, SIGTERM) == 0;
+}
+
+int
+mu_setup_state_stop_daemon(struct mu_tool *tool)
+{
+    const char *directory = mu_setup_state_directory(tool);
+    int64_t end_ms;
+    int fd;
+
+    (void)mu_setup_machine_run(
+        (const char *[]){"systemctl", "stop", "musterd", NULL}, true);
+    end_ms = mu_tool_now_ms() + (!daemon_signal()        ? ASK_MS
+                                 : tool->timeout_ms >= 0 ? tool->timeout_ms
+                                                         : STOP_MS);
+    while ((fd = lock_take(directory)) == -EWOULDBLOCK) {
+        if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
+            return mu_tool_fail(tool, "musterd has not stopped; run \"muster "
+                                      "status\" to see what it waits for");
+        }
+        (void)usleep(PAUSE_US);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+entries_move_back(const char *path, int directory)
+{
+    DIR *retired = opendir(path);
+    const struct dirent *entry;
+    int error = retired ? 0 : -errno;
+
+    while (!error && retired && (entry = readdir(retired))) {
+        if (strcmp(entry->d_name, ".") != 0 &&
+            strcmp(entry->d_name, "..") != 0 &&
+            renameat(dirfd(retired), entry->d_name, directory, entry->d_name) <
+                0) {
+            error = -errno;
+        }
+    }
+    if (retired) {
+        (void)closedir(retired);
+    }
+    return error ? error : fsync(directory) < 0 || rmdir(path) < 0 ? -errno : 0;
+}
+
+static int
+exchange(struct mu_tool *tool, const char *back, const char **ret_path)
+{
+    const char *directory = mu_setup_state_directory(tool);
+    int fd = lock_take(directory);
+    char *path = mu_arena_new(&tool->arena, char, PATH_MAX);
+    struct mu_errbuf err;
+    int code = MU_TOOL_OK;
+
+    *ret_path = NULL;
+    if (fd < 0) {
+        return fd == -ENOENT
+                   ? MU_TOOL_OK
+                   : mu_tool_fail(tool, "cannot lock %s: %s", directory,
+                                  fd == -EWOULDBLOCK ? "musterd is running"
+                                                     : strerror(-fd));
+    }
+    if (mu_retire_state(directory, path, &err)) {
+        code = mu_tool_fail(tool, "%s", err.text);
+    } else if (back && entries_move_back(back, fd)) {
+        code = mu_tool_fail(tool, "cannot move the state in %s back to %s",
+                            back, directory);
+    } else if (*path) {
+        *ret_path = path;
+    }
+    (void)close(fd);
+    return code;
+}
+
+int
+mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
+{
+    return exchange(tool, NULL, ret_path);
+}
+
+void
+mu_setup_state_reinstate(struct mu_tool *tool, const char *path)
+{
+    const char *ignored;
+
+    (void)exchange(tool, path, &ignored);
+}

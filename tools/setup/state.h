@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_SETUP_STATE_H
+#define MU_TOOLS_SETUP_STATE_H
+
+/* Setup state: stops the local daemon and retires its state directory.
+ *
+ * Nothing is deleted; see daemon/retire.h. Invariant: the directory is changed
+ * only under the lock that a running daemon holds. */
+
+#include <stdbool.h>
+
+#include "base/attr.h"
+#include "tools/lib/tool.h"
+
+/* Returns the state directory, as muster.conf sets it. */
+const char *mu_setup_state_directory(struct mu_tool *tool);
+
+/* Tells whether the directory holds a stored configuration. */
+bool mu_setup_state_has_config(struct mu_tool *tool);
+
+/* Stops musterd, under systemd or not, and waits for it. Returns an exit code.
+ */
+MU_NODISCARD int mu_setup_state_stop_daemon(struct mu_tool *tool);
+
+/* Retires the state. '*ret_path' is where it is now, or null if there was none.
+ * Returns an exit code. */
+MU_NODISCARD int mu_setup_state_retire(struct mu_tool *tool,
+                                       const char **ret_path);
+
+/* Retires the present state, and puts back that in 'path' (may be null). */
+void mu_setup_state_reinstate(struct mu_tool *tool, const char *path);
+
+#endif /* MU_TOOLS_SETUP_STATE_H */
