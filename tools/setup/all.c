@@ -33,6 +33,8 @@ static bool
 leftovers_report(struct mu_tool *tool, const json_t *status)
 {
     const char *unmanaged = mu_setup_resources_on(tool, status, NULL, true);
+    bool is_quorate =
+        mu_field_is_true(json_object_get(status, "cluster"), "quorate");
     bool is_known = true;
     const json_t *node;
     size_t i;
@@ -42,9 +44,10 @@ leftovers_report(struct mu_tool *tool, const json_t *status)
     }
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        if (mu_field_is_true(node, "unclean")) {
+        if (mu_field_is_true(node, "unclean") ||
+            (!is_quorate && !mu_field_is_true(node, "online"))) {
             mu_tool_warn(tool,
-                         "node \"%s\" is unclean and might still run "
+                         "node \"%s\" is not reachable and might still run "
                          "resources; run \"muster cluster stop\" there, or "
                          "power it off",
                          mu_field_text(node, "name"));

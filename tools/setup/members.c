@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/setup/members.h"
 
+#include <corosync/cfg.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,8 @@
 #include "tools/lib/machines.h"
 #include "tools/setup/machine.h"
 
+enum { RELOAD_MS = 60000, PAUSE_US = 200000 };
+
 json_t *
 mu_setup_members_add(const struct mu_ringconf_node *node,
                      uint32_t round_trip_us)
@@ -23,9 +26,10 @@ mu_setup_members_add(const struct mu_ringconf_node *node,
          i++) {
         (void)json_array_append_new(addresses, json_string(node->addresses[i]));
     }
-    return json_pack("{s:{s:s, s:I, s:o, s:s*, s:I}}", "add", "name", node->name,
-                     "id", (json_int_t)node->id, "addresses", addresses,
-                     "votes", node->votes, "round_trip_us", (json_int_t)round_trip_us);
+    return json_pack("{s:{s:s, s:I, s:o, s:s*, s:I}}", "add", "name",
+                     node->name, "id", (json_int_t)node->id, "addresses",
+                     addresses, "votes", node->votes, "round_trip_us",
+                     (json_int_t)round_trip_us);
 }
 
 json_t *
@@ -73,8 +77,9 @@ has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
         } else if (problem) {
             mu_errbuf_set(err, "%s: %s", node, problem);
         } else if (!mu_field_is_true(facts, "nodelist")) {
-            mu_errbuf_set(err, "%s has an older version, which cannot do this; "
-                               "upgrade it first",
+            mu_errbuf_set(err,
+                          "%s has an older version, which cannot do this; "
+                          "upgrade it first",
                           node);
         } else {
             continue;
@@ -103,14 +108,16 @@ ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
     int code = mu_client_open(tool, &ipc);
 
     if (!code) {
-        code = mu_machines_ask(tool, ipc, survey_of(tool, change), ret_machines);
+        code =
+            mu_machines_ask(tool, ipc, survey_of(tool, change), ret_machines);
         mu_muster_ipc_close(ipc);
     }
     return code;
 }
 
 int
-mu_setup_members_check(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
+mu_setup_members_check(struct mu_tool *tool, const char *absent,
+                       struct mu_errbuf *err)
 {
     json_t *result = NULL;
     const json_t *one;
@@ -234,6 +241,36 @@ files_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
     return is_done ? 0 : -EIO;
 }
 
+/* Corosync is busy while it forms a ring, which a quorum device prolongs. */
+static int
+reload(struct mu_errbuf *err)
+{
+    int64_t end_ms = mu_tool_now_ms() + RELOAD_MS;
+    cs_error_t rc;
+
+    for (;;) {
+        corosync_cfg_handle_t handle;
+
+        rc = corosync_cfg_initialize(&handle, NULL);
+        if (rc == CS_OK) {
+            rc = corosync_cfg_reload_config(handle);
+            (void)corosync_cfg_finalize(handle);
+        }
+        if (rc != CS_ERR_TRY_AGAIN || mu_tool_now_ms() > end_ms) {
+            break;
+        }
+        (void)usleep(PAUSE_US);
+    }
+    if (rc != CS_OK) {
+        mu_errbuf_set(
+            err,
+            "cannot reload corosync.conf: %s; see \"journalctl -u corosync\"",
+            cs_strerror(rc));
+        return -EIO;
+    }
+    return 0;
+}
+
 int
 mu_setup_members_change(struct mu_tool *tool,
                         const struct mu_setup_members_change *change,
@@ -251,12 +288,8 @@ mu_setup_members_change(struct mu_tool *tool,
         if (!error && change->before_reload) {
             error = change->before_reload(tool, change->context, err);
         }
-        if (!error &&
-            mu_setup_machine_run(
-                (const char *[]){"corosync-cfgtool", "-R", NULL}, true)) {
-            mu_errbuf_set(err, "Corosync does not take the change; see: "
-                               "journalctl -u corosync");
-            error = -EIO;
+        if (!error) {
+            error = reload(err);
         }
         if (error) {
             (void)ask(tool, change->undo, &ignored);

@@ -225,8 +225,8 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     mu_outlet_line(
         removal->is_retired
             ? "It stops Corosync, and retires its state, corosync.conf and key."
-            : "It still has the cluster's state, corosync.conf and key. Before "
-              "you reuse that machine, run there: muster cluster destroy");
+            : "It still has the cluster's state, corosync.conf and key. As "
+              "soon as you can, run there: muster cluster destroy");
     return MU_TOOL_OK;
 }
 
