@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A cluster with a quorum device is stopped, saved, made smaller and destroyed."""
+
+import json
+import os
+import re
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import Lab, LabTest, run_tests  # noqa: E402
+
+CONF = "/etc/corosync/corosync.conf"
+STATES = "/run/resource-agents/Dummy-*.state"
+# As crmsh and Proxmox write it, and behind a link.
+FOREIGN = f"""sed -i -e '/provider:/a expected_votes: 4' -e '/^totem/a config_version: 7' {CONF}
+mv {CONF} /etc/corosync/real.conf && ln -s real.conf {CONF}"""
+
+
+class Lifecycle(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--quorum-device", token_ms=3000)
+
+    def refused(self, reason, *words, **options):
+        done = self.tool(*words, **options)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertIn(reason, done.stderr)
+
+    def test_lifecycle(self):
+        self.good("configure", "property", "stonith-enabled=false")
+        self.define("a", "b", "c")
+        self.check_stop_all()
+        self.check_backup()
+        self.check_fence_history()
+        self.check_remove()
+        self.check_destroy()
+
+    def check_stop_all(self):
+        before = self.configuration()
+        self.refused("unexpected argument", "cluster", "stop", "--all", "node2")
+        since = self.lab.events()[-1]["monotonic"]
+        self.good("cluster", "stop", "--all")
+        self.assertEqual(self.lab.both(STATES), {})
+        actions = [event["command"][-1] for event in self.lab.events("exit", since)
+                   if any("Dummy" in word for word in event["command"])]
+        self.assertIn("stop", actions)
+        self.assertNotIn("start", actions)
+        for node in self.lab.nodes:
+            self.lab.wait(lambda n=node: not self.lab.processes(n, "^[^ ]*musterd"), "it exits")
+            self.lab.start_daemon(node)
+        self.lab.wait(lambda: len(self.lab.both(STATES)) == 3, "all resources run again")
+        self.lab.wait_online()
+        self.assertEqual(self.configuration(), before)
+
+    def check_backup(self):
+        before = self.configuration()
+        self.lab.shell("node1", "install -m 644 /dev/null /run/b.tar")
+        self.good("cluster", "backup", "/run/b.tar")
+        self.lab.shell("node1", f"""set -e; test $(stat -c %a /run/b.tar) = 600
+            mkdir /run/b; cd /run/b; tar xf ../b.tar; sha256sum -c SHA256SUMS
+            cmp corosync.conf {CONF}; tar cf ../again.tar .
+            echo >>cib.xml; tar cf ../changed.tar .; head -c 1500 ../b.tar >../short.tar""")
+        self.define("d")
+        self.refused("does not match", "cluster", "restore", "/run/changed.tar", "--yes")
+        self.refused("truncated", "cluster", "restore", "/run/short.tar", "--yes")
+        self.refused("confirmation required", "cluster", "restore", "/run/b.tar")
+        self.assertNotEqual(self.configuration(), before)
+        self.good("cluster", "restore", "/run/again.tar", "--yes")
+        self.assertEqual(self.configuration(), before)
+
+    def check_fence_history(self):
+        self.good("configure", "primitive", "power", "stonith:fence_lab")
+        self.good("configure", "property", "stonith-enabled=true")
+        self.settle()
+        self.good("node", "fence", "node3", "--yes")
+        self.lab.wait(lambda: "of node3: done, device power" in self.good("fence", "history"),
+                      "the fencing is listed")
+        rows = json.loads(self.good("fence", "history", "node3", "--format", "json"))["fencing"]
+        self.assertEqual([row["target"] for row in rows], ["node3"])
+        self.assertIn("No fencing", self.good("fence", "history", "node2"))
+        self.refused("not found", "fence", "history", "node9")
+        self.lab.wait_online()
+
+    def wait_retired(self, node):
+        self.lab.wait(lambda: self.lab.run(node, "test", "-e", CONF, check=False).returncode,
+                      f"{node} retires its files")
+        self.assertEqual(self.lab.shell(node, "ls /var/lib/muster").split(), ["retired"])
+        self.assertIn("config", self.lab.shell(node, "ls /var/lib/muster/retired/*").split())
+        self.assertFalse(self.lab.processes(node, "^[^ ]*musterd"))
+
+    def check_remove(self):
+        for node in self.lab.nodes:
+            self.lab.shell(node, FOREIGN)
+        self.lab.run("node1", "corosync-cfgtool", "-R")
+        before = self.lab.shell("node1", f"cat {CONF}")
+        self.lab.shell("node2", "mkdir /etc/corosync/real.conf.new")
+        self.refused("cannot be written", "cluster", "remove", "node3", "--move")
+        self.assertEqual(self.lab.shell("node1", f"cat {CONF}"), before)
+        self.assertEqual(self.lab.online("node1"), list(self.lab.nodes))
+        self.lab.shell("node2", "rmdir /etc/corosync/real.conf.new")
+
+        self.good("cluster", "remove", "node3", "--move")
+        self.assertEqual(sorted(self.lab.nodes_told("node1")), ["node1", "node2"])
+        self.assertNotIn("node3", self.configuration())
+        self.wait_retired("node3")
+        for node in "node1", "node2":
+            self.lab.shell(node, f"test -L {CONF} && grep 'config_version: 8' {CONF}"
+                                 " && corosync -t")
+            self.lab.wait(lambda n=node: re.findall(
+                r"^(?:Expected votes|Total votes|Quorum): +(\d+)",
+                self.lab.shell(n, "corosync-quorumtool -s", check=False), re.M)
+                == ["3", "3", "2"], "two nodes and the device vote")
+
+    def check_destroy(self):
+        self.refused("muster cluster remove node1", "cluster", "destroy", "--yes")
+        self.refused("confirmation required", "cluster", "destroy", "--all")
+        self.good("cluster", "destroy", "--all", "--yes")
+        for node in "node1", "node2":
+            self.wait_retired(node)
+        self.assertEqual(self.lab.both(STATES), {})
+        self.good("cluster", "destroy", "--yes")
+
+
+if __name__ == "__main__":
+    run_tests()
