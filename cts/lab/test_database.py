@@ -42,7 +42,7 @@ as psql -qc 'create table written (number int primary key)'
 """
 COPY = f"""set -e; cd /
 install -d -o postgres -m 700 /var/lib/pgsql
-runuser -u postgres -- {PROGRAMS}/pg_basebackup -h node1 -D {DATA} -c fast
+runuser -u postgres -- {PROGRAMS}/pg_basebackup -h "$1" -D {DATA} -c fast
 """
 CONFIGURATION = f"""\
 primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
@@ -74,22 +74,19 @@ done
 """
 
 
-class Database(LabTest):
-    """A switchover, then the loss of the primary."""
+class DatabaseTest(LabTest):
+    """A lab with the database on each node, and a client."""
 
     shares_lab = False
 
-    @classmethod
-    def make_lab(cls):
-        return Lab(3, "--boot-delay", "500")
-
-    def prepare_lab(self):
-        self.lab.run("node1", "sh", "-c", MAKE, text=SETTINGS)
-        for node in self.lab.nodes[1:]:
-            self.lab.shell(node, COPY)
-        self.lab.shell("node1", f"cd /; runuser -u postgres --"
+    def make_database(self, first):
+        """The node 'first' has the newest data, so the agent promotes it."""
+        self.lab.run(first, "sh", "-c", MAKE, text=SETTINGS)
+        for node in self.lab.nodes:
+            if node != first:
+                self.lab.run(node, "sh", "-c", COPY, "copy", first)
+        self.lab.shell(first, f"cd /; runuser -u postgres --"
                        f" {PROGRAMS}/pg_ctl -D {DATA} -w stop")
-        self.done("configure", "load", "update", "-", text=CONFIGURATION)
 
     # -- seeing
 
@@ -141,6 +138,24 @@ class Database(LabTest):
         with open(f"{self.log}.all", "w", encoding="ascii"):
             client.wait()
 
+    def assert_nothing_lost(self, primary):
+        acknowledged = self.acknowledged()
+        kept = set(self.ask(primary, "select number from written"))
+        self.assertEqual([number for number in acknowledged
+                          if str(number) not in kept], [])
+
+
+class Database(DatabaseTest):
+    """A switchover, then the loss of the primary."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--boot-delay", "500")
+
+    def prepare_lab(self):
+        self.make_database("node1")
+        self.done("configure", "load", "update", "-", text=CONFIGURATION)
+
     def test_what_is_acknowledged_survives_a_switchover_and_a_power_cut(self):
         client = self.begin_client()
         first = self.wait_for_writes("at first")
@@ -161,10 +176,7 @@ class Database(LabTest):
         self.assertEqual(self.wait_for_writes("after the power cut"), third)
 
         self.end_client(client)
-        kept = set(self.ask(third, "select number from written"))
-        lost = [number for number in self.acknowledged()
-                if str(number) not in kept]
-        self.assertEqual(lost, [])
+        self.assert_nothing_lost(third)
 
 
 if __name__ == "__main__":
