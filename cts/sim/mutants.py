@@ -42,7 +42,7 @@ KEEP_STRAYS = Edit("lib/core/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSE
 BEGIN_ALONE = [
     Edit("lib/core/view.c", "if (view.members_count > 0) {", "if (false) {"),
     Edit("lib/core/view.c", "OBJECTION_MS = 1000", "OBJECTION_MS = 0"),
-    Edit("lib/core/gather.c", "(core) || !is_newest_here(core)", "(core)")]
+    Edit("lib/core/gather.c", " || !(is_newest_here(core) || is_forced)", "")]
 # A run ends at its first fault: to see what comes of that, its check goes, too.
 MUTANTS = [
     Mutant("promoted-twice", "S1: .* is promoted on", [
