@@ -16,6 +16,8 @@
 enum {
     /* After a change: more may follow. */
     CALM_MS = 15000,
+    /* While a node cannot be fenced: the change might be the fix. */
+    FAULT_CALM_MS = 1000,
 };
 static const size_t arena_size_max = 16 << 20;
 
@@ -25,6 +27,7 @@ struct mu_fence_watch {
     struct mu_instant asked;  /* When the devices were asked last, or NEVER. */
     struct mu_digest devices; /* What they were when we had them asked. */
     json_t *answers;          /* Of each node, by its name. */
+    bool has_fault;           /* By these, some node cannot be fenced. */
 };
 
 /* Adds which devices would fence a node, and which nodes would run them. A new
@@ -150,7 +153,8 @@ mu_fence_watch_free(struct mu_fence_watch *watch)
 void
 mu_fence_watch_changed(struct mu_fence_watch *watch)
 {
-    struct mu_instant soon = mu_instant_after(mu_clock_now(), CALM_MS);
+    struct mu_instant soon =
+        mu_instant_after(mu_clock_now(), watch->has_fault ? FAULT_CALM_MS : CALM_MS);
 
     if (watch->timer.deadline.ms > soon.ms) {
         mu_loop_timer_arm(&watch->timer, soon);
@@ -182,6 +186,22 @@ absent_mark(const struct mu_fence_watch *watch, json_t *ways)
     }
 }
 
+static bool
+has_fault(const struct mu_fence_watch *watch)
+{
+    json_t *nodes = mu_fence_watch_judge(watch);
+    bool is_found = false;
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+
+        is_found = is_found || (json_is_false(json_object_get(node, "can_be_fenced")) &&
+                                json_array_size(json_object_get(node, "devices")) > 0);
+    }
+    json_decref(nodes);
+    return is_found;
+}
+
 void
 mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
                     const char *facts)
@@ -191,6 +211,7 @@ mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
     if (json_is_array(json_object_get(found, "fencing"))) {
         absent_mark(watch, json_object_get(found, "fencing"));
         (void)json_object_set(watch->answers, node, found);
+        watch->has_fault = has_fault(watch);
     }
     json_decref(found);
 }

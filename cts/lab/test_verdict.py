@@ -82,7 +82,6 @@ alert log {PROGRAM}
         self.expect(0, "node2 cannot be fenced")
         self.expect_problem("node2 could not be fenced")
         self.map_node2("node2")
-        self.good("fence", "check")
         self.expect(1, "tolerates 1 node failure")
 
     def test_a_full_disk_on_the_other_node(self):

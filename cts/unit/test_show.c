@@ -560,6 +560,23 @@ START_TEST(recovered_failure_is_a_notice_and_the_cluster_healthy)
 }
 END_TEST
 
+START_TEST(a_clone_instance_that_stays_stopped_is_not_recovered)
+{
+    json_t *answer;
+
+    fail_web();
+    histories[0].resource = "ping";
+    place("ping", "ping:0", 1, 1, NULL);
+    place("ping", "ping:1", MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(
+        text_of(find(json_object_get(answer, "problems"), "what", "ping"), "next"),
+        "stays stopped: no node may run it");
+    ck_assert_str_eq(text_of(answer, "health"), "degraded");
+    json_decref(answer);
+}
+END_TEST
+
 /* Agents print what they like; the answer must still be JSON. */
 START_TEST(reasons_that_are_no_utf8_are_made_so)
 {
@@ -776,6 +793,7 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
+    tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);
     tcase_add_test(tcase, an_outdated_verdict_is_not_shown);
     tcase_add_test(tcase, votes_and_disks_reach_the_problems_and_an_audit);
     tcase_add_test(tcase, one_service_down_is_an_outage_though_others_run);

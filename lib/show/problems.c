@@ -291,7 +291,9 @@ add_fencing(struct report *report)
                                      one->attempt + 1,
                                      is_entry ? "; what needs the device does "
                                                 "not start there before"
-                                              : ""),
+                                              : "; correct the device with: muster resource "
+                                                "param DEVICE set NAME VALUE; see "
+                                                "muster-recovery(7)"),
                 .clear = is_entry
                              ? NULL
                              : mu_text_make(report->arena,
@@ -461,6 +463,27 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
     return NULL;
 }
 
+/* Returns whether a clone is left with a stopped instance and none on 'node'. */
+static bool
+lacks_copy(const struct report *report, const char *resource, const char *node)
+{
+    const struct mu_status *status = report->sight->snapshot->status;
+    bool has_stopped = false;
+
+    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+        const struct mu_tree_item *one = report->tree->instances[i];
+
+        if (strcmp(one->resource, resource) != 0) {
+            continue;
+        }
+        if (one->nodes_count > 0 && strcmp(status->nodes[one->nodes[0]].name, node) == 0) {
+            return false;
+        }
+        has_stopped = has_stopped || (one->nodes_count == 0 && !one->is_disabled);
+    }
+    return has_stopped;
+}
+
 static void
 add_failure(struct report *report, const struct mu_state_history *failure)
 {
@@ -482,7 +505,8 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                                                    failure->interval_ms}));
     instance = find_instance(report, failure->resource, node->name);
     is_well = instance && !instance->reason && !instance->is_failed &&
-              !instance->is_unknown && instance->nodes_count > 0;
+              !instance->is_unknown && instance->nodes_count > 0 &&
+              !lacks_copy(report, failure->resource, node->name);
     add(report,
         &(struct problem){
             .severity =

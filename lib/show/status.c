@@ -72,6 +72,13 @@ since_of(const struct build *build, const struct mu_tree_item *item)
     return newest_ms;
 }
 
+/* Before a cold start only the stored configuration is known. */
+static bool
+is_waiting(const struct mu_sight *sight)
+{
+    return sight->awaited && sight->phase != MU_CORE_ACTIVE;
+}
+
 static const char *
 or_null(const char *text)
 {
@@ -249,9 +256,10 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
     bool is_member = node && (node->state == MU_NODE_STATE_ACTIVE ||
                               node->state == MU_NODE_STATE_LEAVING);
     bool is_online = planned ? planned->is_online : is_member;
-    bool is_unclean = planned ? planned->is_unclean
+    bool is_starting = is_waiting(sight) && node && node->id == sight->node_id;
+    bool is_unclean = planned ? planned->is_unclean && !is_starting
                               : node && node->state == MU_NODE_STATE_UNCLEAN;
-    bool is_pending = (node && node->state == MU_NODE_STATE_PENDING) ||
+    bool is_pending = is_starting || (node && node->state == MU_NODE_STATE_PENDING) ||
                       (planned && planned->is_pending);
     bool is_standby =
         planned && (planned->is_standby || planned->is_standby_on_fail);
@@ -273,7 +281,7 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
         attributes_json(node, build->arena), "resources",
         (json_int_t)(planned ? build->tree.running_counts[at] : 0), "since",
         mu_show_time(node ? node->since_ms : 0), "reason",
-        node_reason(node, planned));
+        is_starting ? "waits for the other nodes" : node_reason(node, planned));
 }
 
 static json_t *
@@ -507,6 +515,7 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
             struct mu_tree_item *one = build.tree.instances[i];
 
             qsort(one->nodes, one->nodes_count, sizeof(one->nodes[0]), place_cmp);
+            one->is_unknown = one->is_unknown || is_waiting(sight);
         }
     }
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
