@@ -300,7 +300,7 @@ static const struct mu_api_kind kinds[] = {
     {.name = "confirm",
      .is_change = true,
      .members = {NEEDED("node"), RECORD}},
-    {.name = "force-start", .is_change = true, .members = {RECORD}},
+    {.name = "force-start", .is_change = true, .members = {TEXT("value"), RECORD}},
     {.name = "alert-test",
      .is_change = true,
      .answer = answer_alert_test,

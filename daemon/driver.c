@@ -89,6 +89,7 @@ struct mu_driver {
     bool is_renamed; /* The cluster has another name than at BOOT. */
     char cluster_name[MU_NAME_SIZE_MAX]; /* Corosync's; empty when none. */
     struct mu_identity identity; /* Of the cluster, since BOOT. */
+    uint32_t device_votes;       /* Taken from the quorum device by a forced start. */
     bool is_booted;
     bool is_ring_missed; /* Events came before BOOT: join anew after it. */
     bool is_stepping;
@@ -310,7 +311,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_job_link_perform(driver->jobs, effect, own_name(driver));
         break;
     case MU_EFFECT_UNBLOCK_QUORUM:
-        mu_ring_unblock(driver->node_id);
+        mu_ring_unblock(driver->node_id, &driver->device_votes);
         break;
     case MU_EFFECT_REJOIN:
         mu_ring_rejoin(driver->ring);
@@ -664,6 +665,9 @@ on_changed(void *user)
     const char *trouble = mu_ring_trouble(driver->ring);
 
     mu_api_changed(driver->api);
+    if (mu_core_is_quorate(driver->core) && state->members_count == state->nodes_count) {
+        mu_ring_unblock_end(&driver->device_votes);
+    }
     /* It costs a plan: once for many changes, and only where somebody is told. */
     if (state->config && state->config->alerts_count > 0) {
         arm_by(&driver->stand,

@@ -9,20 +9,27 @@
 #include "daemon/log.h"
 
 static cs_error_t
-wait_for_all_cancel(void)
+key_set(const char *key, const void *value, size_t size, cmap_value_types_t type)
 {
     cmap_handle_t map;
     cs_error_t error = cmap_initialize(&map);
 
     if (error == CS_OK) {
-        error = cmap_set_uint8(map, "quorum.cancel_wait_for_all", 1);
+        error = cmap_set(map, key, value, size, type);
         (void)cmap_finalize(map);
     }
     return error;
 }
 
 static cs_error_t
-expected_votes_lower(uint32_t node_id)
+device_votes_set(uint32_t votes)
+{
+    return key_set("quorum.device.votes", &votes, sizeof(votes),
+                   CMAP_VALUETYPE_UINT32);
+}
+
+static cs_error_t
+expected_votes_lower(uint32_t node_id, uint32_t *device_votes)
 {
     struct votequorum_info info;
     votequorum_handle_t handle;
@@ -33,27 +40,43 @@ expected_votes_lower(uint32_t node_id)
     }
     error = votequorum_getinfo(handle, node_id, &info);
     if (error == CS_OK && info.total_votes < info.quorum) {
+        /* Corosync expects the votes of a device even while it casts none. */
+        if (info.qdevice_votes > 0 &&
+            (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) == 0) {
+            *device_votes = info.qdevice_votes;
+            error = device_votes_set(0);
+        }
         mu_log(MU_TRACE_WARNING,
                "lowering Corosync's expected votes from %u to %u",
                info.highest_expected, info.total_votes);
-        error = votequorum_setexpected(handle, info.total_votes);
+        if (error == CS_OK) {
+            error = votequorum_setexpected(handle, info.total_votes);
+        }
     }
     (void)votequorum_finalize(handle);
     return error;
 }
 
 void
-mu_ring_unblock(uint32_t node_id)
+mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
 {
-    cs_error_t error = wait_for_all_cancel();
+    cs_error_t error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1},
+                               sizeof(uint8_t), CMAP_VALUETYPE_UINT8);
 
     if (error == CS_OK) {
-        error = expected_votes_lower(node_id);
+        error = expected_votes_lower(node_id, device_votes);
     }
     if (error != CS_OK) {
-        mu_log(
-            MU_TRACE_ERROR,
-            "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
-            cs_strerror(error));
+        mu_log(MU_TRACE_ERROR,
+               "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
+               cs_strerror(error));
+    }
+}
+
+void
+mu_ring_unblock_end(uint32_t *device_votes)
+{
+    if (*device_votes > 0 && device_votes_set(*device_votes) == CS_OK) {
+        *device_votes = 0;
     }
 }

@@ -10,7 +10,11 @@
 #include <stdint.h>
 
 /* Cancels wait_for_all and, if that is not enough, lowers the expected votes. A
- * failure is logged. 'node_id' is this node's. */
-void mu_ring_unblock(uint32_t node_id);
+ * quorum device that does not vote loses its votes, which are saved in
+ * '*device_votes'. A failure is logged. 'node_id' is this node's. */
+void mu_ring_unblock(uint32_t node_id, uint32_t *device_votes);
+
+/* All nodes are back: returns the saved votes, if any, to the quorum device. */
+void mu_ring_unblock_end(uint32_t *device_votes);
 
 #endif /* MU_DAEMON_RING_UNBLOCK_H */

@@ -60,6 +60,12 @@ class ThreeNodes(Minority):
         self.good("cluster", "force-start", "--yes", node="node3")
         self.wait_running("node3")
         self.good("configure", "primitive", "forced", DUMMY, node="node3")
+        running = self.lab.files("node3", "/run/resource-agents/Dummy-web.state")
+        self.lab.run("node3", "corosync-cfgtool", "-R")
+        self.lab.wait(lambda: self.tool("node", "attribute", "node3", "set", "site", "north",
+                                        node="node3").returncode == 0, "quorum outlasts a reload")
+        self.settle("node3")
+        self.assertEqual(self.lab.files("node3", "/run/resource-agents/Dummy-web.state"), running)
         self.assertEqual(self.status("node3")["fencing"], [])
         self.assertIn("granted", self.good("site", "ticket", "show", "lasting", node="node3"))
         self.assertIn("revoked", self.good("site", "ticket", "show", "leased", node="node3"))
@@ -89,6 +95,22 @@ class LastManStanding(Minority):
         self.good("job", "run", "--", "true")
         self.good("--wait", "resource", "stop", "web")
         self.assertEqual(self.resource("web")["nodes"], [])
+
+
+class DeadQuorumDevice(Minority):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, "--quorum-device")
+
+    def test_the_survivor_starts_without_it(self):
+        self.lab.cut("qnetd")
+        self.boot_alone("node1", "node2")
+        self.good("cluster", "force-start", "--yes")
+        self.wait_running("node1")
+        self.lab.boot("qnetd")
+        self.lab.boot("node2")
+        self.lab.wait(lambda: self.lab.cluster("node1").get("tolerates") == 1,
+                      "the device has its vote again")
 
 
 class TwoNodes(Minority):

@@ -20,6 +20,8 @@ static const int64_t CHECK_MS = 5000;
 static const int64_t DECIDE_LOST_MS = 2000;
 /* However many rings follow each other, no fencing waits for longer. */
 static const int64_t TORN_MS = 5000;
+/* A forced quorum that a reload has ended is restored within this time. */
+static const int64_t UNBLOCK_MS = 2000;
 /* Further ahead no clock is that somebody looks after. */
 static const int64_t CLOCK_AHEAD_MS = 60000;
 
@@ -195,6 +197,9 @@ merge_awaited(const struct mu_core *core)
                                         : options->quorum_policy != MU_QUORUM_IGNORE &&
                                               options->quorum_policy != MU_QUORUM_FREEZE;
 
+    if (!state->is_quorate && core->is_unblocked) {
+        return mu_instant_after(core->quorum_lost, UNBLOCK_MS);
+    }
     if (state->is_quorate && options->fencing_enabled && rejoin_wait_ms(core) > 0) {
         return mu_instant_after(core->now, rejoin_wait_ms(core));
     }

@@ -296,6 +296,7 @@ struct mu_core {
     /* Forced operation (force.c, conflict.c). */
     uint32_t confirmed_ids[MU_NODES_COUNT_MAX]; /* Confirmed off while we wait. */
     uint32_t confirmed_count;
+    bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
 
     /* Messages (transfer.c). */

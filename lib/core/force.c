@@ -127,11 +127,32 @@ force_enqueue(struct mu_core *core, struct mu_event_request request,
     return owed;
 }
 
+/* 'names' are the nodes that the user was asked about; null stands for all. */
+static const char *
+unconfirmed_find(struct mu_core *core, const char *names)
+{
+    const char *list = mu_text_make(&core->scratch, ", %s,", names ? names : "");
+
+    for (uint32_t i = 0; names && i < core->nodelist_count; i++) {
+        const struct mu_body_node *node = &core->nodelist[i];
+
+        if (!mu_view_has_ring_node(core, node->id) &&
+            !strstr(list, mu_text_make(&core->scratch, ", %s,", node->name))) {
+            return mu_text_make(&core->scratch,
+                                "node \"%s\" has just left the membership; check "
+                                "\"muster status\" before you retry",
+                                node->name);
+        }
+    }
+    return NULL;
+}
+
 void
 mu_force_start(struct mu_core *core, const struct mu_event_request *event)
 {
     const char *obstacle = obstacle_find(core);
 
+    obstacle = obstacle ? obstacle : unconfirmed_find(core, event->value);
     if (obstacle) {
         mu_client_reply(
             core, event, -EPROTO,
@@ -139,6 +160,7 @@ mu_force_start(struct mu_core *core, const struct mu_event_request *event)
         return;
     }
     if (!core->is_quorate) {
+        core->is_unblocked = true;
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
     }
     force_enqueue(core, *event, absent_list(core))->obstacle =

@@ -3,8 +3,8 @@
  * node id.
  *
  * The coordinator renames the node's entry, with its attributes, and the
- * location constraints and fencing levels that name it. Parameters of agents
- * are left alone: a fence device may still know the machine by its old name. */
+ * location constraints and rules that name it. Fencing is left alone: the id
+ * might belong to another machine now, which the old device would not switch. */
 
 #include <string.h>
 
@@ -21,10 +21,13 @@ static void
 reference_rename(struct mu_doc *doc, const struct mu_doc_element *element,
                  const char *from, const char *to)
 {
-    const char *attribute = mu_doc_is(element, "node")            ? "uname"
-                            : mu_doc_is(element, "rsc_location")  ? "node"
-                            : mu_doc_is(element, "fencing-level") ? "target"
-                                                                  : NULL;
+    const char *subject = mu_doc_get(element, "attribute");
+    bool is_uname = mu_doc_is(element, "expression") && subject &&
+                    strcmp(subject, "#uname") == 0;
+    const char *attribute = mu_doc_is(element, "node")           ? "uname"
+                            : mu_doc_is(element, "rsc_location") ? "node"
+                            : is_uname                           ? "value"
+                                                                 : NULL;
     const char *value = attribute ? mu_doc_get(element, attribute) : NULL;
 
     if (value && strcmp(value, from) == 0) {

@@ -70,15 +70,16 @@ members_set(struct mu_core *core, const struct mu_group_member *members,
     }
 }
 
-static bool
-has_same_nodes(const struct mu_core *core, const struct mu_event_ring *event)
+/* How many nodes of the current ring are in the next one. */
+static uint32_t
+stayed_count(const struct mu_core *core, const struct mu_event_ring *event)
 {
-    bool is_same = event->ring_nodes_count == core->ring_nodes_count;
+    uint32_t count = 0;
 
     for (uint32_t i = 0; i < event->ring_nodes_count; i++) {
-        is_same &= mu_view_has_ring_node(core, event->ring_nodes[i]);
+        count += mu_view_has_ring_node(core, event->ring_nodes[i]);
     }
-    return is_same;
+    return count;
 }
 
 void
@@ -88,7 +89,12 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
     }
-    if (!has_same_nodes(core, event)) {
+    if (stayed_count(core, event) < core->ring_nodes_count ||
+        event->ring_nodes_count >= core->nodelist_count) {
+        core->is_unblocked = false;
+    }
+    if (stayed_count(core, event) != core->ring_nodes_count ||
+        event->ring_nodes_count != core->ring_nodes_count) {
         mu_force_cancel(core);
     }
     core->has_ring = true;
@@ -186,6 +192,11 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     core->has_quorum_news = core->has_ring &&
                             core->ring.node == event->ring.node &&
                             core->ring.seq == event->ring.seq;
+    /* Reloading corosync.conf restores the expected votes. */
+    if (is_news && core->has_quorum_news && !event->is_quorate && core->is_unblocked &&
+        mu_apply_are_others_down(&core->state)) {
+        (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
+    }
     if (is_news && !core->is_decided) {
         core->is_hello_sent = false; /* It says something else now. */
     }
@@ -1079,6 +1090,15 @@ mu_view_find_hello(struct mu_core *core, uint32_t node_id)
 bool
 mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
 {
+    uint64_t epoch =
+        core->state.epoch > core->promised_epoch ? core->state.epoch : core->promised_epoch;
+
+    /* An older version would overwrite what it has stored in another generation. */
+    if (hello->body.feature_level < MU_FEATURE_FORCE && hello->body.durable_index > 0 &&
+        mu_state_epoch_generation(hello->body.durable_epoch) <
+            mu_state_epoch_generation(epoch)) {
+        return false;
+    }
     return hello->body.feature_level >= 2 ||
            (core->state.jobs.decided == 0 && !mu_durable_has_jobs(core));
 }

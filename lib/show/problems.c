@@ -255,7 +255,7 @@ add_nodes(struct report *report)
             continue;
         }
         if (node->id == report->sight->outdated_id) {
-            problem.text = "cannot join: its musterd is too old for this cluster's jobs";
+            problem.text = "cannot join: its musterd is too old for the state of this cluster";
             problem.next = "upgrade Muster on that node";
         }
         add(report, &problem);

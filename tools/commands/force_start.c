@@ -72,5 +72,5 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
             "--yes",
             effect);
     }
-    return mu_wish_send(tool, "force-start", (const char *[]){NULL});
+    return mu_wish_send(tool, "force-start", (const char *[]){"value", missing, NULL});
 }
