@@ -77,6 +77,9 @@ void
 mu_ring_unblock_end(uint32_t *device_votes)
 {
     if (*device_votes > 0 && device_votes_set(*device_votes) == CS_OK) {
+        mu_log(MU_TRACE_WARNING,
+               "the quorum device has its votes back after a forced start; run "
+               "\"systemctl restart corosync-qdevice\" on this node");
         *device_votes = 0;
     }
 }

@@ -49,6 +49,7 @@ REFUSED = {
 CHANGING = {
     "apply": [["/run/dry.crm"]],
     "rollback": [["-1"]],
+    "cluster force-start": [[]],
     "configure load": [["update", "/run/dry.crm"]],
     "configure commit": [],  # Needs the draft of a session.
     "configure primitive": [["x", "ocf:heartbeat:Dummy"]],
