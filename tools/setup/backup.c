@@ -63,7 +63,7 @@ collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
     const struct mu_setup_file *conf = &machine->files[0];
     const struct mu_setup_file *key = &machine->files[1];
     struct mu_text_buffer xml;
-    struct mu_cib_edit edit;
+    struct mu_cib_edit edit = {0};
     int code = conf->before ? mu_cib_edit_open(tool, false, &edit)
                             : mu_tool_fail(tool, MU_SETUP_CONF
                                            " not found; run the command on a "

@@ -58,21 +58,24 @@ backup_read(struct mu_tool *tool, struct restore *restore)
     int error = mu_tool_read_file(tool, restore->path, &bytes, &size);
 
     if (error) {
-        return mu_tool_fail(tool, "cannot read \"%s\": %s", restore->path,
-                            strerror(-error));
+        (void)mu_tool_fail(tool, "cannot read \"%s\": %s", restore->path,
+                           strerror(-error));
+        return MU_TOOL_FAILED;
     }
     if (mu_setup_archive_unpack(&tool->arena, bytes, size, &restore->archive,
                                 &err)) {
-        return mu_tool_fail(tool, "invalid backup \"%s\": %s", restore->path,
-                            err.text);
+        (void)mu_tool_fail(tool, "invalid backup \"%s\": %s", restore->path,
+                           err.text);
+        return MU_TOOL_FAILED;
     }
     restore->cib = mu_setup_archive_find(archive, MU_SETUP_BACKUP_CIB);
     restore->conf_file = mu_setup_archive_find(archive, MU_SETUP_BACKUP_CONF);
     restore->key = mu_setup_archive_find(archive, MU_SETUP_BACKUP_KEY);
     if (!restore->cib || !restore->conf_file) {
-        return mu_tool_fail(
+        (void)mu_tool_fail(
             tool, "invalid backup \"%s\": %s is missing", restore->path,
             restore->cib ? MU_SETUP_BACKUP_CONF : MU_SETUP_BACKUP_CIB);
+        return MU_TOOL_FAILED;
     }
     mu_ringconf_read(&tool->arena, restore->conf_file->data, &restore->conf);
     return cib_check(tool, restore->cib, &err)
@@ -89,7 +92,8 @@ is_same_cluster(const struct restore *restore)
     const struct mu_setup_archive_file *key = restore->key;
 
     if (!mu_setup_machine_conf(&restore->machine) ||
-        strcmp(here->cluster_name, restore->conf.cluster_name) != 0) {
+        !mu_text_equal_or_null(here->cluster_name,
+                               restore->conf.cluster_name)) {
         return false;
     }
     if (here->cluster_uuid && restore->conf.cluster_uuid) {
