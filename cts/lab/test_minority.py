@@ -56,6 +56,7 @@ class ThreeNodes(Minority):
         self.assertEqual(self.tool("status", node="node3").returncode, 2)
         self.assertIn("force-start", self.tool("status", node="node3").stdout)
         self.assertEqual(self.resource("web", "node3")["nodes"], [])
+        self.lab.wait(lambda: "force-start" in self.tool("check", node="node3").stderr, "check")
         self.assertNotEqual(self.tool("cluster", "force-start", node="node3").returncode, 0)
         self.good("cluster", "force-start", "--yes", node="node3")
         self.wait_running("node3")

@@ -14,6 +14,10 @@ static const int64_t ANSWER_MS = 20000;
 static const int64_t AGAIN_MS = 50;
 static const int64_t WITHDRAW_MS = 1000;
 
+static const char waiting_text[] =
+    "the cluster has not started: this node is waiting for other nodes; see \"muster "
+    "status\"; if they are powered off, run \"muster cluster force-start\"";
+
 static void
 target_note(const struct mu_core *core, struct mu_core_owed *owed, const char *name)
 {
@@ -129,6 +133,12 @@ mu_client_request(struct mu_core *core, const struct mu_event_request *event)
     }
     if (event->type == MU_REQUEST_CONFIRM && core->shows_stored && !core->is_decided) {
         mu_force_confirm(core, event);
+        return;
+    }
+    /* Its client would give up before the deadline brings this answer. */
+    if (event->type == MU_REQUEST_SURVEY && core->shows_stored && !core->is_decided &&
+        core->now.ms - core->ring_begun.ms > MU_VIEW_SILENCE_MS) {
+        mu_client_reply(core, event, -EPROTO, waiting_text);
         return;
     }
     if (event->type == MU_REQUEST_CONFIG) {
@@ -261,6 +271,9 @@ expiry_explain(const struct mu_core *core, const struct mu_core_owed *owed)
     if (is_outcome_unknown(core, owed)) {
         return "no answer in time; whether it was done is not known: look at "
                "the state before you try again";
+    }
+    if (!owed->obstacle && core->shows_stored) {
+        return waiting_text;
     }
     return owed->obstacle ? owed->obstacle
                           : "this node is not in the cluster at the moment, and "

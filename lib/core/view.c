@@ -317,6 +317,21 @@ view_remind(struct mu_core *core)
     }
 }
 
+/* A node that was fenced or confirmed off cannot have kept a quorate state. */
+static void
+split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello *hello)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, node_id);
+
+    if (!core->is_decided && hello->is_hot && (hello->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+        node && node->state == MU_NODE_STATE_DOWN && node->was_fenced) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
+                      "split brain: node \"%s\" was taken to be off, but has been running with "
+                      "quorum; resources might have run twice; see muster-recovery(7)",
+                      node->name);
+    }
+}
+
 void
 mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
               uint64_t incarnation, struct mu_span body)
@@ -331,6 +346,7 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         !mu_body_decode(&core->ring_arena, body, mu_body_hello, &decoded)) {
         return;
     }
+    split_report(core, node_id, &decoded);
     /* A member can leave the group and be back before any view says so. Who was only
      * left out as silent, and has its state, has missed nothing. */
     is_outside = core->is_decided &&

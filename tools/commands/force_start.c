@@ -72,5 +72,13 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
             "--yes",
             effect);
     }
-    return mu_wish_send(tool, "force-start", (const char *[]){"value", missing, NULL});
+    code = mu_wish_send(tool, "force-start",
+                        (const char *[]){"value", missing, NULL});
+    if (!code && !tool->is_json) {
+        mu_outlet_format("The cluster is running; %s%s.\n",
+                         *missing ? "treated as powered off: "
+                                  : "no node is missing",
+                         missing);
+    }
+    return code;
 }
