@@ -40,14 +40,17 @@ cannot tolerate a node failure: app is not recovered if n3 fails
 Services are lost when
   node n3 is lost: 2 lost
     app: colocation app-with-disk holds it with disk, which is to run nowhere
+      (on n1 location ban-disk-n1 forbids it)
     disk: no node can take it: n1: location ban-disk-n1 forbids it; n2: location
       ban-disk-n2 forbids it
   disk breaks where it runs: 2 lost
     app: colocation app-with-disk holds it with disk, which is to run nowhere
+      (on n1 location ban-disk-n1 forbids it)
     disk: no node can take it: n1: location ban-disk-n1 forbids it; n2: location
       ban-disk-n2 forbids it; n3: it failed there fatally (migration-threshold)
   node n3 is in maintenance: 2 lost
     app: colocation app-with-disk holds it with disk, which is to run nowhere
+      (on n1 location ban-disk-n1 forbids it)
     disk: no node can take it: n1: location ban-disk-n1 forbids it; n2: location
       ban-disk-n2 forbids it
   app breaks where it runs: 1 lost

@@ -35,13 +35,15 @@
 <!-- what is said:
 cannot tolerate a node failure: web is already down
 
-All runs on when
+Recovery is not assured when
   node n1 is lost
     not tolerated: n1 cannot be fenced (no fence device is configured for it)
   node n2 is lost
     not tolerated: n2 cannot be fenced (no fence device is configured for it)
   node n3 is lost
     not tolerated: n3 cannot be fenced (no fence device is configured for it)
+
+All runs on when
   node n1 is in maintenance
   node n2 is in maintenance
   node n3 is in maintenance

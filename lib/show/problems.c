@@ -246,7 +246,7 @@ add_nodes(struct report *report)
                     : "is fenced unless the daemon is back in a moment";
             break;
         case MU_NODE_STATE_DOWN:
-            problem.text = node->was_fenced ? "is down: it was fenced"
+            problem.text = node->was_fenced ? "is down: it was fenced or confirmed off"
                                             : "is down: it left in order";
             problem.next = "joins when it boots and musterd runs there";
             break;

@@ -225,23 +225,26 @@ write_text(struct report *report)
         [MU_AUDIT_DEGRADED] = "\nSomething is less when",
         [MU_AUDIT_KEPT] = "\nAll runs on when",
     };
-    enum mu_audit_level level = MU_AUDIT_KEPT;
-    bool is_first = true;
+    const char *shown = NULL;
 
     mu_table_paint(report->tool->is_color, MU_TABLE_BOLD,
                    report->run->summary.verdict->text, &report->text);
     mu_text_buffer_add(&report->text, "\n");
     for (uint32_t i = 0; i < report->count; i++) {
         uint32_t index = index_of(report, report->order[i]);
+        const char *heading =
+            report->order[i]->level == MU_AUDIT_KEPT &&
+                    mu_field_text(report->run->rows[index], "cause")
+                ? "\nRecovery is not assured when"
+                : headings[report->order[i]->level];
 
         if (is_folded(report, index)) {
             report->folded++;
             continue;
         }
-        if (is_first || report->order[i]->level != level) {
-            is_first = false;
-            level = report->order[i]->level;
-            mu_text_buffer_add(&report->text, "%s\n", headings[level]);
+        if (!shown || strcmp(heading, shown) != 0) {
+            shown = heading;
+            mu_text_buffer_add(&report->text, "%s\n", heading);
         }
         write_event(report, index);
     }
