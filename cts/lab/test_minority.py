@@ -152,6 +152,25 @@ class TwoNodes(Minority):
         self.good("node", "attribute", "node1", "set", "site", "north")
         self.assertNotIn("Stopped", self.good("configure", "show", "web"))
 
+    def test_a_full_disk_refuses_each_change_and_keeps_none_for_later(self):
+        self.lab.stop_daemon("node1")
+        self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "it exits")
+        self.lab.shell("node1", "cd /var/lib; cp -a muster /tmp/keep; "
+                                "mount -t tmpfs -o size=2m full muster; cp -a /tmp/keep/. muster")
+        self.lab.start_daemon("node1")
+        self.lab.wait_online()
+        self.settle()
+        self.lab.shell("node1", "cat /dev/zero >/var/lib/muster/filler || :")
+        self.lab.cut("node2")
+        self.wait_fenced("node2")
+        for change in (("node", "standby", "node2"), ("resource", "stop", "web")):
+            self.assertIn("disk is full", self.tool(*change).stderr)
+        self.lab.boot("node2")
+        self.lab.wait_online()
+        self.lab.run("node1", "rm", "/var/lib/muster/filler")
+        self.good("node", "attribute", "node1", "set", "site", "north")
+        self.assertNotIn("Stopped", self.good("configure", "show", "web"))
+
     def restart_with(self, edit):
         for node in self.lab.nodes:
             self.lab.stop_daemon(node)

@@ -690,6 +690,22 @@ START_TEST(a_resource_on_two_nodes_is_a_problem)
 }
 END_TEST
 
+START_TEST(a_daemon_that_is_too_old_is_named)
+{
+    const json_t *one;
+    json_t *answer;
+
+    nodes[2].state = MU_NODE_STATE_DOWN;
+    plan_nodes[2].is_online = false;
+    sight.outdated_id = nodes[2].id;
+    place("web", NULL, 0, 0, NULL);
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "problems"), "what", "node3");
+    ck_assert_ptr_nonnull(strstr(text_of(one, "next"), "upgrade"));
+    json_decref(answer);
+}
+END_TEST
+
 START_TEST(without_quorum_it_is_an_outage)
 {
     json_t *answer;
@@ -792,6 +808,7 @@ main(void)
                    recovered_failure_is_a_notice_and_the_cluster_healthy);
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
+    tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
     tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);
     tcase_add_test(tcase, an_outdated_verdict_is_not_shown);
