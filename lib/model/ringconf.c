@@ -693,8 +693,12 @@ is_tie_breaker(const struct lines *lines, const struct mu_ringconf *conf,
 {
     const char *choice = key_get(lines, "quorum", "auto_tie_breaker_node");
     bool is_highest = choice && strcmp(choice, "highest") == 0;
-    unsigned long first = choice ? strtoul(choice, NULL, 10) : 0;
+    int64_t first = 0; /* Of a list of node ids. */
 
+    for (const char *at = choice ? choice : "";
+         *at >= '0' && *at <= '9' && first <= UINT32_MAX; at++) {
+        first = first * 10 + (*at - '0');
+    }
     for (uint32_t i = 0; i < conf->nodes_count && first == 0; i++) {
         if (is_highest ? conf->nodes[i].id > node->id
                        : conf->nodes[i].id < node->id) {
