@@ -216,7 +216,7 @@ unit_query(struct mu_arena *arena, const struct query *query,
     sd_bus_message *stop = property_get(query, "TimeoutStopUSec", "t");
     sd_bus_message *start = property_get(query, "ExecStart", "a(sasbttttuii)");
     const char *program;
-    uint64_t stop_us;
+    uint64_t stop_us = 0;
 
     unit->has_answered =
         stop && start && sd_bus_message_read(stop, "t", &stop_us) > 0 &&

@@ -112,7 +112,7 @@ bool
 mu_setup_peers_is_member(uint32_t id)
 {
     struct votequorum_info info = {0};
-    votequorum_handle_t handle;
+    votequorum_handle_t handle = 0;
     cs_error_t rc =
         id ? votequorum_initialize(&handle, NULL) : CS_ERR_NOT_EXIST;
 
