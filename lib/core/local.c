@@ -339,19 +339,20 @@ params_recover(struct mu_core *core, struct mu_effect_exec *effect)
 {
     const struct mu_config *config =
         mu_removed_read_config(&core->scratch, &core->state, effect->resource);
-    struct mu_state former = core->state;
+    struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
     struct mu_params params;
 
     if (!config) {
         return;
     }
-    former.config = config;
+    *former = core->state;
+    former->config = config;
     mu_params_resolve(
         &core->scratch,
         &(struct mu_params_context){
             .config = config,
             .resource = mu_state_find_primitive(config, effect->resource),
-            .node = mu_state_node_status(&former, core->node_id, &core->scratch),
+            .node = mu_state_node_status(former, core->node_id, &core->scratch),
             .now_ms = core->wall_ms},
         effect->op_name, 0, &params);
     effect->params = params.params;
