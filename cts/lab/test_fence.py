@@ -155,7 +155,8 @@ property stonith-enabled=true fence-reaction={reaction}
         self.lab.wait(lambda: not set(daemon) & set(
             self.lab.processes("node2", r"(^|/)musterd( |$)")),
             "the daemon of node2 has left")
-        self.lab.wait_online(when="again")  # The lab starts it anew.
+        self.lab.start_daemon("node2")  # It exits with status 0, so it stays stopped.
+        self.lab.wait_online(when="again")
         self.lab.wait(lambda: self.calls("node2").count("on p2") > 1,
                       "node2 is let in again")
         self.settle()
