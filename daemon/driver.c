@@ -90,6 +90,7 @@ struct mu_driver {
     char cluster_name[MU_NAME_SIZE_MAX]; /* Corosync's; empty when none. */
     struct mu_identity identity; /* Of the cluster, since BOOT. */
     uint32_t device_votes;       /* Taken from the quorum device by a forced start. */
+    bool is_ring_contested;      /* As in the newest RING event. */
     bool is_booted;
     bool is_ring_missed; /* Events came before BOOT: join anew after it. */
     bool is_stepping;
@@ -1039,9 +1040,12 @@ on_ring_event(void *context, struct mu_event *event)
         driver->is_ring_missed = true;
         return;
     }
-    /* Of two nodes, one with quorum has no third that could reach the other. */
+    if (event->type == MU_EVENT_RING) {
+        driver->is_ring_contested = event->ring.is_contested;
+    }
+    /* Asking for the links takes time, which an ordinary failover must not spend. */
     if (event->type == MU_EVENT_QUORUM &&
-        (!event->quorum.is_quorate || mu_core_get_state(driver->core)->nodes_count > 2)) {
+        (!event->quorum.is_quorate || driver->is_ring_contested)) {
         mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event->quorum);
     }
     driver_step(driver, event);

@@ -44,7 +44,9 @@ state_index(const struct mu_state *state)
                : mu_state_sequence(state);
 }
 
-/* An older daemon could not decode that, so only members may hear it. */
+/* The link to a dead node can look up for seconds, so it counts only where the nodes did
+ * not agree on the ring at once. An older daemon could not decode the report, so only
+ * members may hear it. */
 static bool
 has_linked_peer(const struct mu_core *core)
 {
@@ -54,6 +56,7 @@ has_linked_peer(const struct mu_core *core)
         }
     }
     return !core->is_decided && core->is_quorate && core->ring_nodes_count > 1 &&
+           core->ring_contested.ms == core->ring_begun.ms &&
            core->linked_count > core->ring_nodes_count &&
            mu_state_level(&core->state) >= MU_FEATURE_LINKED_PEER;
 }
