@@ -7,19 +7,10 @@
  * and proposed as a revision that never comes into force. Invariant: it is
  * neither lost nor applied. */
 
-#include <string.h>
-
 #include "base/text.h"
 #include "core/core_private.h"
 
 static const int64_t RETRY_MS = 10000;
-
-static bool
-is_equal(struct mu_span a, struct mu_span b)
-{
-    return a.size == b.size &&
-           (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
 
 static bool
 is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
@@ -33,12 +24,12 @@ is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
         if (revision->index == index &&
             mu_revision_content(state, revision, &core->scratch, &content) ==
                 0 &&
-            is_equal(content, xml)) {
+            mu_span_is_equal(content, xml)) {
             return true;
         }
     }
-    return is_equal(xml, state->config_xml) ||
-           (state->proposal.is_present && is_equal(xml, state->proposal.xml));
+    return mu_span_is_equal(xml, state->config_xml) ||
+           (state->proposal.is_present && mu_span_is_equal(xml, state->proposal.xml));
 }
 
 void
@@ -59,7 +50,7 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
     if (is_in_history(core, xml, newest->index)) {
         return false;
     }
-    if (!is_equal(xml, core->conflict.xml)) {
+    if (!mu_span_is_equal(xml, core->conflict.xml)) {
         core->conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
             .message =
@@ -96,7 +87,7 @@ mu_conflict_consider(struct mu_core *core)
         return;
     }
     if (mu_state_find_request(state, core->incarnation, conflict->request) ||
-        is_equal(conflict->xml, state->config_xml)) {
+        mu_span_is_equal(conflict->xml, state->config_xml)) {
         *conflict = (struct mu_core_conflict){0};
         return;
     }

@@ -193,6 +193,8 @@ merge_awaited(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_config_options *options = &state->config->options;
+    int64_t rejoin_ms =
+        state->is_quorate && options->fencing_enabled ? rejoin_wait_ms(core) : 0;
     bool is_harmful = state->is_quorate ? is_torn(core)
                                         : options->quorum_policy != MU_QUORUM_IGNORE &&
                                               options->quorum_policy != MU_QUORUM_FREEZE;
@@ -200,8 +202,8 @@ merge_awaited(const struct mu_core *core)
     if (!state->is_quorate && core->is_unblocked) {
         return mu_instant_after(core->quorum_lost, UNBLOCK_MS);
     }
-    if (state->is_quorate && options->fencing_enabled && rejoin_wait_ms(core) > 0) {
-        return mu_instant_after(core->now, rejoin_wait_ms(core));
+    if (rejoin_ms > 0) {
+        return mu_instant_after(core->now, rejoin_ms);
     }
     if (!is_harmful || !options->fencing_enabled) {
         return core->ring_begun;

@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "core/core_private.h"
+#include "core/fence.h"
 #include "core/runner.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
@@ -318,11 +319,8 @@ mu_core_is_idle(const struct mu_core *core)
         (state->proposal.is_present && !state->proposal.is_jobs)) {
         return false;
     }
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        if (state->fences[i].state == MU_FENCE_RUNNING ||
-            state->fences[i].state == MU_FENCE_PAUSING) {
-            return false;
-        }
+    if (mu_fence_any_pending(state)) {
+        return false;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         if (state->nodes[i].state == MU_NODE_STATE_PENDING ||

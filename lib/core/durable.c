@@ -423,12 +423,6 @@ is_proposal_open(const struct mu_state *state)
     return state->proposal.is_present && !state->proposal.is_refused;
 }
 
-static bool
-is_equal(struct mu_span a, struct mu_span b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
-
 /* The table of jobs as it will be once the proposal is accepted. */
 static struct mu_jobs
 proposal_jobs(struct mu_core *core)
@@ -491,10 +485,10 @@ is_proposal(struct mu_core *core)
     }
     if (steps > 0) {
         is_same = proposal->is_jobs &&
-                  is_equal(core->record.steps.items[steps - 1].batch, proposal->xml);
+                  mu_span_is_equal(core->record.steps.items[steps - 1].batch, proposal->xml);
     } else {
         record = proposal_record(core, core->record.place.epoch);
-        is_same = is_equal(core->record.bytes,
+        is_same = mu_span_is_equal(core->record.bytes,
                            mu_body_encode(&core->scratch, record_visit, &record));
     }
     if (!is_same) {

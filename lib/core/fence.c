@@ -674,6 +674,17 @@ is_pending(const struct mu_state_fence *fence)
            fence->state == MU_FENCE_PAUSING;
 }
 
+bool
+mu_fence_any_pending(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        if (is_pending(&state->fences[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int64_t
 mu_fence_late_ms(const struct mu_state *state, uint32_t target_id)
 {

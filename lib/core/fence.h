@@ -37,6 +37,9 @@ void mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
  * the life that is over. */
 void mu_fence_end_unfencing(struct mu_apply *apply, uint32_t target_id);
 
+/* Tells whether any fencing has not ended yet. */
+bool mu_fence_any_pending(const struct mu_state *state);
+
 /* Returns for how long a device may still do to 'target_id' what it was told by an
  * attempt that was called off; 0: not any more. The node is given no work meanwhile. */
 int64_t mu_fence_late_ms(const struct mu_state *state, uint32_t target_id);

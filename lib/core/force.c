@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "core/core_private.h"
+#include "core/fence.h"
 
 /* How long a confirmation waits for quorum: "pcs quorum unblock" confirms
  * first. */
@@ -208,18 +209,6 @@ mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
                     : "confirmed; the cluster still waits for other nodes");
 }
 
-static bool
-is_fencing_pending(const struct mu_state *state)
-{
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        if (state->fences[i].state == MU_FENCE_RUNNING ||
-            state->fences[i].state == MU_FENCE_PAUSING) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void
 mu_force_prepare(struct mu_core *core, struct mu_span xml)
 {
@@ -235,7 +224,7 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
      * with one. */
     is_wanted = mu_apply_are_others_down(state)
                     ? 2 * core->ring_nodes_count < core->nodelist_count
-                    : xml.size > 0 && is_fencing_pending(state) &&
+                    : xml.size > 0 && mu_fence_any_pending(state) &&
                           mu_apply_is_fencing_change(state, xml);
     if (is_wanted) {
         (void)force_enqueue(core, (struct mu_event_request){.user = "musterd"},

@@ -85,15 +85,17 @@ stayed_count(const struct mu_core *core, const struct mu_event_ring *event)
 void
 mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
 {
+    uint32_t stayed = stayed_count(core, event);
+
     mu_assert(event->ring_nodes_count <= MU_NODES_COUNT_MAX);
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
     }
-    if (stayed_count(core, event) < core->ring_nodes_count ||
+    if (stayed < core->ring_nodes_count ||
         event->ring_nodes_count >= core->nodelist_count) {
         core->is_unblocked = false;
     }
-    if (stayed_count(core, event) != core->ring_nodes_count ||
+    if (stayed != core->ring_nodes_count ||
         event->ring_nodes_count != core->ring_nodes_count) {
         mu_force_cancel(core);
     }
