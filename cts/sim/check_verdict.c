@@ -3,7 +3,7 @@
  *
  * A cluster that is well may first lose its quorum device, its fencing or a
  * state disk. Then nodes crash for good, for as long as the verdict allows it,
- * and nobody helps. */
+ * without an administrator. */
 
 #include <inttypes.h>
 
@@ -131,7 +131,7 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
 
     (void)event;
     if (!mu_sim_node_is_active(sim, judge)) {
-        sim->is_finished = true; /* Nobody gives a verdict. */
+        sim->is_finished = true; /* No node gives a verdict. */
         return;
     }
     mu_arena_reset(arena);
