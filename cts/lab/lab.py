@@ -280,16 +280,21 @@ class Lab:
         return re.findall(r" inet ([\d.]+)/", out)
 
     def processes(self, name, pattern="."):
-        """{host pid: (start, command line)} of a node, from /proc."""
+        """{host pid: (start, command line)} of a node, from /proc.
+
+        A child has its parent's command line until it executes a program. It is
+        part of the parent and is not listed."""
         namespace = self.node(name)["pid_namespace"]
         if not namespace:
             return {}
         found = {}
         for pid in kernel.pids_in(namespace):
-            command = kernel.read_text(f"/proc/{pid}/cmdline")
-            command = command.replace("\0", " ").strip()
-            if command and re.search(pattern, command):
-                found[pid] = (kernel.process_start(pid), command)
+            command = kernel.command_line(pid)
+            if not command or not re.search(pattern, command):
+                continue
+            start, parent = kernel.process_start(pid), kernel.process_parent(pid)
+            if parent is not None and kernel.command_line(parent) != command:
+                found[pid] = (start, command)
         return found
 
     def membership_at(self, since, observer, gone):

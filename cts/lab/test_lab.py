@@ -83,6 +83,21 @@ except ConnectionRefusedError:
         self.assertEqual(self.lab.shell("node2", "hostname").strip(),
                          "node2")
 
+    def test_a_forked_child_is_listed_only_without_its_parent(self):
+        """The daemon forks at any time; a second daemon must still be seen."""
+        lab = self.lab
+        for name in ("a", "b"):
+            lab.shell("node2", f"setsid sh -c '(touch /run/{name}; sleep 777; :) & wait'"
+                      " forks >/dev/null 2>&1 &")
+        lab.wait(lambda: len(lab.files("node2", "/run/[ab]")) == 2, "both have forked")
+        parents = lab.processes("node2", " forks$")
+        self.assertEqual(len(parents), 2)
+        for pid in parents:
+            os.kill(pid, signal.SIGKILL)
+        lab.wait(lambda: len(lab.processes("node2", " forks$").keys() - parents) == 2,
+                 "the orphans are listed")
+        lab.shell("node2", "pkill -fx 'sleep 777'")
+
     def test_power_cut_takes_all_processes_and_peers_notice(self):
         """A cut that leaves a process behind would prove nothing."""
         lab = self.lab

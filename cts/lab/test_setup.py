@@ -160,7 +160,8 @@ class Setup(unittest.TestCase):
         alpha.run("muster configure primitive any ocf:heartbeat:anything"
                   " params binfile=/bin/sleep cmdline_options=54321")
         alpha.wait("muster wait --timeout 1 && pgrep -fx '/bin/sleep 54321'", "it runs")
-        before = alpha.run("pgrep -fx '/bin/sleep 54321'; pgrep -x musterd")
+        processes = "pgrep -fx '/bin/sleep 54321'; pgrep -P 1 -x musterd"
+        before = alpha.run(processes)
 
         self.refused(beta, first, "does not take this code")
         second = command_in(again)
@@ -172,8 +173,7 @@ class Setup(unittest.TestCase):
         self.refused(gamma, second, "does not take this code")
         gamma.run(third)
         self.assertIn("already", gamma.run(third))
-        self.assertEqual(alpha.run("pgrep -fx '/bin/sleep 54321'; pgrep -x musterd"), before,
-                         "neither service nor daemon noticed")
+        self.assertEqual(alpha.run(processes), before, "neither service nor daemon noticed")
         self.assertEqual(len({each.run(f"cat {CONF}") for each in (alpha, beta, gamma)}), 1)
 
         self.refused(beta, "muster cluster remove alpha", "runs any")

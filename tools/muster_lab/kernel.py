@@ -117,6 +117,16 @@ def process_start(pid):
         return None
 
 
+def process_parent(pid):
+    """None for a process that has exited."""
+    fields = read_text(f"/proc/{pid}/stat").rpartition(")")[2].split()
+    return int(fields[1]) if fields else None
+
+
+def command_line(pid):
+    return read_text(f"/proc/{pid}/cmdline").replace("\0", " ").strip()
+
+
 def pid_namespace(pid):
     try:
         return os.readlink(f"/proc/{pid}/ns/pid")
