@@ -69,6 +69,7 @@ class Cluster:
         self.deeds: dict[str, Callable[[Any], tuple[int, Any, str]]] = {}
         self.asked: list[Any] = []  # What was to be done.
         self.may_change = True
+        self.hello_lock = threading.Lock()  # Held by a test to delay the permissions.
         self.followers: list[socket.socket] = []
         self.folder = tempfile.mkdtemp(prefix="muster-web.")
         self.serve("musterd", self.play_daemon)
@@ -119,9 +120,11 @@ class Cluster:
         name = question["request"]
         if name == "timeline":
             return self.timelines[question["id"]]
+        if name == "hello":
+            with self.hello_lock:
+                return {"may_change": self.may_change}
         return {
             "status": self.status, "history": self.history, "events": {},
-            "hello": {"may_change": self.may_change},
             "nodes": {"local": self.status["nodes"][0]["name"]},
         }[name]
 

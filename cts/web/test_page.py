@@ -87,10 +87,13 @@ class Page(unittest.TestCase):
     def test_plan_comes_first(self):
         """A service is moved by keyboard alone: first to look, then for real."""
         browser, cluster = self.browser, self.cluster(example("degraded"))
-        self.enter(cluster)
-        browser.value("document.querySelector('#services [data-name=cache]').focus()")
-        browser.press("Enter", 13, "\r")
-        browser.wait_text("#why", "because it runs there")
+        with cluster.hello_lock:  # The permissions arrive after the page is drawn.
+            self.enter(cluster)
+            browser.value("document.querySelector('#services [data-name=cache]').focus()")
+            browser.press("Enter", 13, "\r")
+            browser.wait_text("#why", "because it runs there")
+            self.assertNotIn("change nothing", browser.read("#panel"))
+        browser.wait("!!document.querySelector('[data-do=move]')")
         browser.value("document.querySelector('[data-do=move]').focus()")
         browser.press("Enter", 13, "\r")
         browser.wait_text("#plan", "cache: down for 2 s")
@@ -138,6 +141,17 @@ class Page(unittest.TestCase):
         self.assertEqual(browser.value(forged % "application/json"), 403)
         self.assertEqual(browser.value(forged % "text/plain"), 415)
         self.assertEqual(cluster.asked, [])
+
+    def test_late_401_keeps_the_focus(self):
+        """Otherwise the password is typed into the name field."""
+        browser, cluster = self.browser, self.cluster(example("degraded"))
+        browser.open(f"http://{cluster.address}/")
+        browser.wait("document.activeElement.name == 'user'")
+        browser.type("anna")
+        browser.press("Tab", 9)
+        self.assertEqual(browser.value("ask('/api/status').catch(error => error.message)"),
+                         "log in first")
+        self.assertEqual(browser.value("document.activeElement.name"), "password")
 
     def test_guessing_is_slow(self):
         browser, cluster = self.browser, self.cluster(example("degraded"))
