@@ -15,9 +15,10 @@ ADDRESSES = "config/dlm/cluster/comms/1/addr_list"
 PROGRAMS = {
     "dlm_controld": 'sleep 1000 >/dev/null 2>&1 & echo $! >"$TOP/pid"; echo "$*" >"$TOP/args"',
     "pidof": 'kill -0 "$(cat "$TOP/pid" 2>/dev/null)" 2>/dev/null && cat "$TOP/pid"',
-    # Like the real one, it exits with 0 and prints nothing without a daemon.
-    "dlm_tool": 'test -e "$TOP/mute" || printf "our_nodeid 1\\nquorate=1\\n'
-                'stateful_merge_wait=%s\\n" "$(grep -cs . "$TOP/merged")"',
+    # As "status -v" of dlm_tool 4.2.0, which exits with 0 even without a daemon.
+    "dlm_tool": 'test -e "$TOP/mute" && echo "cannot connect to dlm_controld" ||'
+                ' printf "our_nodeid 1\\n    quorate=1\\n    stateful_merge_wait=%s\\n"'
+                ' "$(grep -cs . "$TOP/merged")"',
     "crm_attribute": 'cat "$TOP/fencing" 2>/dev/null || echo true',
     "modprobe": "true",
     "mountpoint": "true",
