@@ -4,6 +4,7 @@
 resources, and musterd as a service of its own unit file."""
 
 import glob
+import json
 import os
 import re
 import shutil
@@ -36,6 +37,9 @@ UNITS = {
                  "-c 'sleep 1; systemd-notify --ready; exec sleep 100000'\n",
     "test-fails": "[Service]\nType=oneshot\nExecStart=/bin/false\n",
     "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\nTimeoutStopSec=150\n",
+    # Longer than the 20 s that other resources get, shorter than systemd's 90 s.
+    "test-lingers": "[Service]\nExecStart=/bin/sleep 100000\n"
+                    "ExecStop=/bin/sh -c 'sleep 22; touch /run/stopped-cleanly'\n",
 }
 
 COROSYNC = """totem {
@@ -400,6 +404,54 @@ class Systemd(unittest.TestCase):
         with open(machine.path("var/log/order"), encoding="ascii") as file:
             self.assertEqual(file.read().split(),
                              ["unit", "musterd", "corosync", "network"])
+
+
+class UnitWithSlowStop(unittest.TestCase):
+    """The stop begins in setUpModule(), so that it overlaps the other tests."""
+
+    machine = None
+
+    @classmethod
+    def begin(cls):
+        machine = Machine()
+        unittest.addModuleCleanup(machine.end)
+        try:
+            machine.make()
+        except (OSError, subprocess.SubprocessError):
+            return
+        if not Systemd.install_into(machine) or not machine.boot():
+            return
+        machine.run("systemctl start musterd", timeout=300)
+        machine.wait("muster status --format json | grep -q '\"quorate\": *true'",
+                     "a cluster of one")
+        machine.run("muster configure primitive power stonith:fence_dummy "
+                    "params pcmk_host_list=solo")
+        machine.run("muster configure primitive lingers systemd:test-lingers "
+                    "op monitor interval=600s")
+        machine.wait("muster wait --timeout 1 && systemctl is-active test-lingers", "it runs")
+        machine.run("muster resource stop lingers")
+        cls.machine = machine
+
+    def test_a_unit_that_stops_slowly_is_not_fenced(self):
+        """No stop timeout is configured; check warns once a short one is."""
+        if not self.machine:
+            self.skipTest("systemd does not boot here, or musterd is not built")
+        run = self.machine.run
+        self.machine.wait("test -e /run/stopped-cleanly", "the unit's stop command ends")
+        run(f"muster wait --timeout {WAIT_S}")
+        status = json.loads(run("muster status --format json", check=False))
+        self.assertTrue(status["cluster"]["fencing_enabled"])
+        self.assertEqual((status["fencing"], status["problems"]), ([], []))
+        self.assertEqual([(one["state"], one["failed"]) for one in status["resources"]
+                          if one["id"] == "lingers"], [("stopped", False)])
+        self.assertNotIn("TimeoutStopSec", run("muster check", check=False))
+        run("muster configure op_defaults timeout=20s")
+        self.assertIn("of 20 s is below the unit's TimeoutStopSec (90 s)",
+                      run("muster check", check=False))
+
+
+def setUpModule():
+    UnitWithSlowStop.begin()
 
 
 if __name__ == "__main__":
