@@ -82,4 +82,12 @@ int mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
  * an exit code. */
 MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 
+/* Runs muster-setup with the command in 'tool->datum'. */
+mu_tool_function mu_muster_setup_program;
+
+/* Runs a command that acts on this machine and only prints messages, and
+ * implements --format json and --message for it. Returns its exit code. */
+int mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
+                         char **argv);
+
 #endif /* MU_TOOLS_COMMANDS_COMMANDS_H */

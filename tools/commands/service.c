@@ -14,8 +14,10 @@
 
 enum { STARTUP_MS = 60000, PAUSE_US = 200000 };
 
-int
-mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
+static mu_tool_function startup_wait;
+
+static int
+service_control(struct mu_tool *tool, int argc, char **argv)
 {
     const char *verb = tool->datum;
     bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
@@ -24,7 +26,7 @@ mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
     pid_t child;
 
     if (mu_tool_take_option(&argc, argv, "--all", NULL)) {
-        return mu_muster_setup_run(tool, argc, argv);
+        return mu_muster_setup_program(tool, argc, argv);
     }
     if (argc > 0) {
         return mu_tool_fail(tool,
@@ -57,14 +59,20 @@ mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
                             verb);
     }
     if (tool->is_waiting && strstr(verb, "start")) {
-        code = mu_muster_service_wait(tool, 0, argv);
+        code = startup_wait(tool, 0, argv);
         return code ? code : mu_client_settle(tool);
     }
     return MU_TOOL_OK;
 }
 
 int
-mu_muster_service_wait(struct mu_tool *tool, int argc, char **argv)
+mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, service_control, argc, argv);
+}
+
+static int
+startup_wait(struct mu_tool *tool, int argc, char **argv)
 {
     int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : STARTUP_MS;
     int64_t end_ms;
@@ -95,4 +103,10 @@ mu_muster_service_wait(struct mu_tool *tool, int argc, char **argv)
                         "the cluster does not answer after %lld s; look at: "
                         "systemctl status musterd corosync",
                         (long long)(wait_ms / 1000));
+}
+
+int
+mu_muster_service_wait(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, startup_wait, argc, argv);
 }

@@ -7,10 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 
 enum { PATH_SIZE = 1024 };
 
@@ -37,7 +39,7 @@ static int
 program_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *program = program_find(tool);
-    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 10);
+    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 11);
     void (*before)(int) = signal(SIGINT, SIG_IGN);
     int status = 0;
     int count = 0;
@@ -63,6 +65,10 @@ program_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->is_waiting) {
         words[count++] = mu_arena_strdup(&tool->arena, "--wait");
     }
+    if (tool->message) {
+        words[count++] =
+            mu_text_make(&tool->arena, "--message=%s", tool->message);
+    }
     if (tool->timeout_ms >= 0) {
         words[count++] = mu_text_make(&tool->arena, "--timeout=%lldms",
                                       (long long)tool->timeout_ms);
@@ -85,7 +91,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
 }
 
 int
-mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
+mu_muster_setup_program(struct mu_tool *tool, int argc, char **argv)
 {
     if ((tool->file || tool->shadow) && !tool->is_dry_run) {
         return mu_tool_usage(tool, "this command acts on the live cluster; "
@@ -93,4 +99,28 @@ mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
                                    "CIB_shadow");
     }
     return program_run(tool, argc, argv);
+}
+
+/* The system log has the message even where no configuration or daemon is left
+ * to record it. */
+int
+mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
+                     char **argv)
+{
+    int code = tool->is_json ? mu_json_result_run(tool, run, argc, argv)
+                             : run(tool, argc, argv);
+
+    if (tool->message && !tool->is_dry_run) {
+        openlog("muster", 0, LOG_DAEMON);
+        syslog(LOG_NOTICE, "user %u ran \"%s\" (exit status %d): %s",
+               (unsigned)getuid(), tool->command, code, tool->message);
+        closelog();
+    }
+    return code;
+}
+
+int
+mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, mu_muster_setup_program, argc, argv);
 }

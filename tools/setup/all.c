@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
 #include "tools/lib/outlet.h"
@@ -192,5 +191,5 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
                             missing);
     }
     mu_outlet_line("All nodes are online.");
-    return mu_client_settle(tool);
+    return MU_TOOL_OK;
 }

@@ -277,7 +277,9 @@ set_up(struct mu_tool *tool, struct init *init)
     /* From the first configuration on a node can leave in order. */
     if (!code && !init->is_again &&
         mu_setup_machine_run(
-            (const char *[]){"muster", "configure", "property",
+            (const char *[]){"muster",
+                             mu_setup_message(tool, "muster cluster init"),
+                             "configure", "property",
                              mu_text_make(&tool->arena, "cluster-name=%s",
                                           init->conf.cluster_name),
                              NULL},

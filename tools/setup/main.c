@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
+#include "tools/lib/client.h"
 #include "tools/setup/setup.h"
 
 #define ARENA_SIZE_MAX ((size_t)1024 << 20)
@@ -14,17 +15,18 @@ static const struct {
     const char *name;
     const char *command;
     mu_tool_function *run;
+    bool settles; /* The daemon runs afterwards, so --wait waits for it. */
 } commands[] = {
-    {"init", "cluster init", mu_setup_init_run},
-    {"join", "cluster join", mu_setup_join_run},
-    {"add", "cluster add", mu_setup_admit_run},
-    {"remove", "cluster remove", mu_setup_remove_run},
-    {"adopt", "cluster adopt", mu_setup_adopt_run},
-    {"destroy", "cluster destroy", mu_setup_destroy_run},
-    {"backup", "cluster backup", mu_setup_backup_run},
-    {"restore", "cluster restore", mu_setup_restore_run},
-    {"start", "cluster start", mu_setup_all_start},
-    {"stop", "cluster stop", mu_setup_all_stop},
+    {"init", "cluster init", mu_setup_init_run, true},
+    {"join", "cluster join", mu_setup_join_run, true},
+    {"add", "cluster add", mu_setup_admit_run, true},
+    {"remove", "cluster remove", mu_setup_remove_run, true},
+    {"adopt", "cluster adopt", mu_setup_adopt_run, false},
+    {"destroy", "cluster destroy", mu_setup_destroy_run, false},
+    {"backup", "cluster backup", mu_setup_backup_run, true},
+    {"restore", "cluster restore", mu_setup_restore_run, true},
+    {"start", "cluster start", mu_setup_all_start, true},
+    {"stop", "cluster stop", mu_setup_all_stop, false},
 };
 
 int
@@ -43,6 +45,7 @@ main(int argc, char **argv)
     tool.is_forced = mu_tool_take_option(&argc, argv, "--force", NULL);
     tool.is_quiet = mu_tool_take_option(&argc, argv, "--quiet", NULL);
     tool.is_waiting = mu_tool_take_option(&argc, argv, "--wait", NULL);
+    (void)mu_tool_take_option(&argc, argv, "--message", &tool.message);
     if (mu_tool_take_option(&argc, argv, "--timeout", &timeout) &&
         mu_text_parse_duration(timeout, &tool.timeout_ms)) {
         argc = 0;
@@ -51,6 +54,9 @@ main(int argc, char **argv)
         if (argc > 1 && strcmp(commands[i].name, argv[1]) == 0) {
             tool.command = commands[i].command;
             code = commands[i].run(&tool, argc - 2, argv + 2);
+            if (!code && commands[i].settles) {
+                code = mu_client_settle(&tool);
+            }
             mu_arena_done(&tool.arena);
             return fflush(stdout) && !code ? MU_TOOL_FAILED : code;
         }

@@ -191,11 +191,14 @@ static int
 node_remove(struct mu_tool *tool, struct removal *removal)
 {
     char *name = removal->name;
+    const char *message = mu_setup_message(
+        tool, mu_text_make(&tool->arena, "muster cluster remove %s", name));
     struct mu_errbuf err;
 
     if (removal->is_online && removal->is_moving &&
         mu_setup_machine_run(
-            (const char *[]){"muster", "node", "drain", name, NULL}, true)) {
+            (const char *[]){"muster", message, "node", "drain", name, NULL},
+            true)) {
         return mu_tool_fail(tool,
                             "%s: its services do not all leave; see why "
                             "with: muster node drain %s",
@@ -215,7 +218,8 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     /* The cluster would add a node again that is deleted too early. */
     if (!wait_until(tool, RELOAD_MS, is_unlisted, name) ||
         mu_setup_machine_run(
-            (const char *[]){"muster", "node", "delete", name, NULL}, true)) {
+            (const char *[]){"muster", message, "node", "delete", name, NULL},
+            true)) {
         mu_tool_warn(tool,
                      "if \"muster configure show\" still has the node, run "
                      "\"muster node delete %s\"",

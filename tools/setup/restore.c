@@ -239,13 +239,13 @@ static int
 configuration_load(struct mu_tool *tool, const struct restore *restore)
 {
     char path[] = "/run/muster/restore.XXXXXX";
+    const char *message = mu_setup_message(
+        tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
     int fd = mkstemp(path);
     int rc = fd < 0 || close(fd) < 0 ||
              mu_tool_write_file(path, restore->cib->data, restore->cib->size) ||
              mu_setup_machine_run(
-                 (const char *[]){"muster", "--force", "-m",
-                                  mu_text_make(&tool->arena, "restored from %s",
-                                               restore->path),
+                 (const char *[]){"muster", "--force", message,
                                   "configure", "load", "replace", path, NULL},
                  false);
 

@@ -15,6 +15,13 @@ mu_setup_confirm(const struct mu_tool *tool, const char *question)
     return MU_TOOL_USAGE;
 }
 
+const char *
+mu_setup_message(struct mu_tool *tool, const char *fallback)
+{
+    return mu_text_make(&tool->arena, "--message=%s",
+                        tool->message ? tool->message : fallback);
+}
+
 static bool
 is_on(const json_t *resource, const char *node)
 {

@@ -27,6 +27,10 @@ mu_tool_function mu_setup_all_stop;
 MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool,
                                   const char *question);
 
+/* Returns the --message option for a muster command that this command runs: the
+ * user's message, else 'fallback'. */
+const char *mu_setup_message(struct mu_tool *tool, const char *fallback);
+
 /* Returns the managed or the unmanaged resources of 'status' that run on 'node'
  * (null: on any), with commas between them; "" for none. */
 const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
