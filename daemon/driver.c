@@ -34,6 +34,7 @@
 #include "daemon/request_queue.h"
 #include "daemon/retire.h"
 #include "daemon/ring.h"
+#include "daemon/ring_contest.h"
 #include "daemon/ring_facts.h"
 #include "daemon/ring_unblock.h"
 #include "daemon/store.h"
@@ -90,7 +91,7 @@ struct mu_driver {
     char cluster_name[MU_NAME_SIZE_MAX]; /* Corosync's; empty when none. */
     struct mu_identity identity; /* Of the cluster, since BOOT. */
     uint32_t device_votes;       /* Taken from the quorum device by a forced start. */
-    bool is_ring_contested;      /* As in the newest RING event. */
+    struct mu_ring_contest contest;
     bool is_booted;
     bool is_ring_missed; /* Events came before BOOT: join anew after it. */
     bool is_stepping;
@@ -1032,6 +1033,17 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
 }
 
 static void
+quorum_step(struct mu_driver *driver, struct mu_event_quorum quorum)
+{
+    struct mu_event event = {.type = MU_EVENT_QUORUM, .quorum = quorum};
+
+    if (mu_ring_contest_quorum(&driver->contest, &quorum)) {
+        mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event.quorum);
+    }
+    driver_step(driver, &event);
+}
+
+static void
 on_ring_event(void *context, struct mu_event *event)
 {
     struct mu_driver *driver = context;
@@ -1040,15 +1052,15 @@ on_ring_event(void *context, struct mu_event *event)
         driver->is_ring_missed = true;
         return;
     }
-    if (event->type == MU_EVENT_RING) {
-        driver->is_ring_contested = event->ring.is_contested;
-    }
-    /* Asking for the links takes time, which an ordinary failover must not spend. */
-    if (event->type == MU_EVENT_QUORUM &&
-        (!event->quorum.is_quorate || driver->is_ring_contested)) {
-        mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event->quorum);
+    if (event->type == MU_EVENT_QUORUM) {
+        quorum_step(driver, event->quorum);
+        return;
     }
     driver_step(driver, event);
+    if (event->type == MU_EVENT_RING &&
+        mu_ring_contest_ring(&driver->contest, &event->ring)) {
+        quorum_step(driver, driver->contest.quorum);
+    }
 }
 
 static int

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "daemon/ring_contest.h"
 #include "daemon/ring_queue.h"
 #include "daemon/ring_view.h"
 
@@ -195,6 +196,30 @@ START_TEST(a_loss_that_took_several_attempts_is_contested)
 }
 END_TEST
 
+START_TEST(a_contested_ring_gets_the_links_in_either_order)
+{
+    const struct mu_event_ring rings[] = {{.ring = {1, 21}, .is_contested = true},
+                                          {.ring = {1, 33}, .is_contested = true},
+                                          {.ring = {1, 37}}};
+    struct mu_event_quorum quorum = {.ring = rings[0].ring, .is_quorate = true};
+    struct mu_ring_contest contest = {0};
+
+    ck_assert(!mu_ring_contest_ring(&contest, &rings[0]));
+    ck_assert(mu_ring_contest_quorum(&contest, &quorum));
+
+    quorum.ring = rings[1].ring;
+    ck_assert(!mu_ring_contest_quorum(&contest, &quorum));
+    ck_assert(mu_ring_contest_ring(&contest, &rings[1]));
+    ck_assert(mu_ring_contest_quorum(&contest, &contest.quorum));
+
+    quorum.ring = rings[2].ring;
+    ck_assert(!mu_ring_contest_quorum(&contest, &quorum));
+    ck_assert(!mu_ring_contest_ring(&contest, &rings[2]));
+    quorum.is_quorate = false;
+    ck_assert(mu_ring_contest_quorum(&contest, &quorum));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -209,6 +234,7 @@ main(void)
     tcase_add_test(tcase, process_that_dies_is_told_with_its_reason);
     tcase_add_test(tcase, rings_differ_by_either_half_of_their_id);
     tcase_add_test(tcase, a_loss_that_took_several_attempts_is_contested);
+    tcase_add_test(tcase, a_contested_ring_gets_the_links_in_either_order);
     tcase_add_test(tcase, higher_lanes_overtake_and_keep_their_order);
     tcase_add_test(tcase, messages_for_another_ring_are_dropped);
     tcase_add_test(tcase, queue_has_an_end);
