@@ -328,16 +328,6 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     }
 }
 
-/* A key that is replaced while this node is a member is the same cluster's. */
-static void
-identity_refresh(struct mu_driver *driver)
-{
-    if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE) {
-        mu_identity_read_key(&driver->identity);
-        mu_identity_store(driver->config.settings->state_folder, &driver->identity);
-    }
-}
-
 /* Gives the core one event at the present time and does what it wants. */
 static void
 driver_step(struct mu_driver *driver, struct mu_event *event)
@@ -355,7 +345,6 @@ driver_step(struct mu_driver *driver, struct mu_event *event)
     if (mu_instant_is_due(driver->zone_due, driver->now)) {
         mu_zone_here(event->wall_ms, &driver->zone);
         driver->zone_due = mu_instant_after(driver->now, ZONE_MS);
-        identity_refresh(driver);
     }
     event->zone = &driver->zone;
     driver->is_stepping = true;
@@ -931,7 +920,7 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
                          VIEW_DELAY_MS + (int64_t)before * AGAIN_DELAY_MS));
 }
 
-/* Moves the state aside; the daemon then starts again with an empty directory. */
+/* Retires the state; the daemon then starts again with an empty directory. */
 static void
 state_retire(struct mu_driver *driver, const char *why)
 {
@@ -939,7 +928,7 @@ state_retire(struct mu_driver *driver, const char *why)
     static char path[PATH_MAX]; /* Too large for the stack. */
 
     if (mu_retire_state(driver->config.settings->state_folder, path, &err) < 0) {
-        mu_log(MU_TRACE_ERROR, "%s, and cannot be moved aside: %s", why, err.text);
+        mu_log(MU_TRACE_ERROR, "%s, and cannot be retired: %s", why, err.text);
         driver_exit(driver, MU_DRIVER_EXIT_FAILED);
         return;
     }
@@ -947,34 +936,13 @@ state_retire(struct mu_driver *driver, const char *why)
     driver_exit(driver, MU_DRIVER_EXIT_RETIRED);
 }
 
-/* Returns whether the stored state belongs to the cluster of 'map'. */
-static bool
-identity_check(struct mu_driver *driver, const struct mu_ring_map *map)
+static void
+identity_refresh(struct mu_driver *driver)
 {
-    const char *directory = driver->config.settings->state_folder;
-    struct mu_identity identity = map->identity;
-    struct mu_identity stored;
-    char why[2 * MU_NAME_SIZE_MAX];
-
-    if (mu_retire_is_interrupted(directory)) {
-        state_retire(driver, "the stored state is left over from a former cluster");
-        return false;
+    if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE &&
+        driver->exit_code == MU_DRIVER_EXIT_OK) {
+        mu_identity_refresh(driver->config.settings->state_folder, &driver->identity);
     }
-    identity_refresh(driver);
-    mu_identity_read_key(&identity);
-    if (mu_identity_load(directory, &stored) &&
-        !mu_identity_is_same(&stored, &identity, mu_identity_has_mark())) {
-        mu_text_format(why, sizeof(why),
-                       "the stored state belongs to another cluster (\"%s\", with another "
-                       "name, UUID or key)",
-                       stored.name);
-        state_retire(driver, why);
-        return false;
-    }
-    driver->identity = identity;
-    mu_identity_mark();
-    mu_identity_store(directory, &identity);
-    return true;
 }
 
 static void
@@ -982,8 +950,13 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
 {
     struct mu_driver *driver = context;
     const char *name = mu_ring_map_find(map, node_id);
+    struct mu_errbuf why;
 
-    if (!identity_check(driver, map)) {
+    identity_refresh(driver);
+    driver->identity = map->identity;
+    mu_digest_to_text(map_digest(map), driver->identity.nodes);
+    if (mu_identity_bind(driver->config.settings->state_folder, &driver->identity, &why)) {
+        state_retire(driver, why.text);
         return;
     }
     if (driver->is_booted &&

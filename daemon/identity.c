@@ -13,18 +13,22 @@
 
 #include "base/text.h"
 #include "daemon/log.h"
+#include "daemon/retire.h"
 #include "daemon/store_file.h"
 
-/* So much of a key tells it from any other. */
+/* This many bytes distinguish a key from any other. */
 enum { KEY_SIZE_MAX = 256, LINE_SIZE = MU_NAME_SIZE_MAX + 16 };
 
+/* "pcs cluster destroy" deletes /var/lib/pacemaker/cib/cib*. An empty file of
+ * that pattern therefore distinguishes an edited cluster from one that was
+ * destroyed and set up again. */
 #define MARK_TOP  "/var/lib/pacemaker"
 #define MARK_FILE MARK_TOP "/cib/cib.muster"
 
 static const char file_name[] = "identity";
 
-void
-mu_identity_read_key(struct mu_identity *identity)
+static void
+key_read(struct mu_identity *identity)
 {
     unsigned char key[KEY_SIZE_MAX];
     int fd = open(identity->key_file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -41,7 +45,7 @@ mu_identity_read_key(struct mu_identity *identity)
 
 bool
 mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b,
-                    bool may_be_renamed)
+                    bool is_marked)
 {
     bool has_uuids = *a->uuid && *b->uuid;
     bool has_keys = *a->key && *b->key;
@@ -49,20 +53,19 @@ mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b,
     if (has_uuids && strcmp(a->uuid, b->uuid) == 0) {
         return true;
     }
-    if (strcmp(a->name, b->name) != 0 && (has_uuids || !may_be_renamed)) {
-        return false;
+    if (strcmp(a->name, b->name) != 0) {
+        if (has_uuids || !is_marked) {
+            return false;
+        }
+    } else if (is_marked && !*a->uuid && !*b->uuid && *a->nodes &&
+               strcmp(a->nodes, b->nodes) == 0) {
+        return true;
     }
     return has_keys ? strcmp(a->key, b->key) == 0 : !has_uuids;
 }
 
-bool
-mu_identity_has_mark(void)
-{
-    return access(MARK_FILE, F_OK) == 0;
-}
-
-void
-mu_identity_mark(void)
+static void
+mark_create(void)
 {
     int fd;
 
@@ -108,6 +111,8 @@ mu_identity_load(const char *directory, struct mu_identity *ret_identity)
         line_read(file, "name=", ret_identity->name,
                   sizeof(ret_identity->name)) &&
         line_read(file, "key=", ret_identity->key, sizeof(ret_identity->key));
+    (void)line_read(file, "nodes=", ret_identity->nodes,
+                    sizeof(ret_identity->nodes));
     (void)fclose(file);
     return is_read;
 }
@@ -116,18 +121,20 @@ void
 mu_identity_store(const char *directory, const struct mu_identity *identity)
 {
     struct mu_identity stored;
-    char text[3 * LINE_SIZE];
+    char text[4 * LINE_SIZE];
     int error;
     int fd;
 
     if (mu_identity_load(directory, &stored) &&
         strcmp(stored.uuid, identity->uuid) == 0 &&
         strcmp(stored.name, identity->name) == 0 &&
-        strcmp(stored.key, identity->key) == 0) {
+        strcmp(stored.key, identity->key) == 0 &&
+        strcmp(stored.nodes, identity->nodes) == 0) {
         return;
     }
-    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\n",
-                   identity->uuid, identity->name, identity->key);
+    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\nnodes=%s\n",
+                   identity->uuid, identity->name, identity->key,
+                   identity->nodes);
     fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     error =
         fd < 0
@@ -142,4 +149,36 @@ mu_identity_store(const char *directory, const struct mu_identity *identity)
         mu_log(MU_TRACE_WARNING, "cannot write %s/%s: %s", directory, file_name,
                strerror(-error));
     }
+}
+
+void
+mu_identity_refresh(const char *directory, struct mu_identity *identity)
+{
+    key_read(identity);
+    mu_identity_store(directory, identity);
+}
+
+int
+mu_identity_bind(const char *directory, struct mu_identity *identity,
+                 struct mu_errbuf *err)
+{
+    struct mu_identity stored;
+
+    if (mu_retire_is_interrupted(directory)) {
+        mu_errbuf_set(err,
+                      "the stored state is left over from a former cluster");
+        return -ESTALE;
+    }
+    key_read(identity);
+    if (mu_identity_load(directory, &stored) &&
+        !mu_identity_is_same(&stored, identity, access(MARK_FILE, F_OK) == 0)) {
+        mu_errbuf_set(err,
+                      "the stored state belongs to another cluster (\"%s\", "
+                      "with another name, UUID or key)",
+                      stored.name);
+        return -ESTALE;
+    }
+    mark_create();
+    mu_identity_store(directory, identity);
+    return 0;
 }

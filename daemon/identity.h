@@ -4,37 +4,42 @@
 
 /* Identity: binds a state directory to the cluster that wrote it.
  *
- * The file "identity" holds totem.cluster_uuid, the cluster's name and a digest
- * of Corosync's key. A directory without that file adopts the cluster that it
- * finds. */
+ * The file "identity" holds totem.cluster_uuid, the cluster's name, and digests
+ * of Corosync's key and nodelist. A directory without that file adopts the
+ * cluster that it finds. */
 
 #include <stdbool.h>
 
+#include "base/attr.h"
 #include "base/digest.h"
+#include "base/errbuf.h"
 #include "base/limits.h"
 
-struct mu_identity { /* A text is empty when the cluster has no such thing. */
+struct mu_identity { /* A string is empty when it is not configured. */
     char uuid[MU_NAME_SIZE_MAX];
     char name[MU_NAME_SIZE_MAX];
     char key_file[MU_NAME_SIZE_MAX]; /* Where the key is; not part of the
                                         identity. */
     char key[MU_DIGEST_TEXT_SIZE];
+    char nodes[MU_DIGEST_TEXT_SIZE]; /* Of the node ids and names. */
 };
 
-/* Fills in 'key' from 'key_file'. */
-void mu_identity_read_key(struct mu_identity *identity);
+/* Fills in the key of 'identity' and binds 'directory' to that cluster. Returns
+ * -ESTALE, with the reason, if the state in it must be retired instead. */
+MU_NODISCARD int mu_identity_bind(const char *directory,
+                                  struct mu_identity *identity,
+                                  struct mu_errbuf *err);
 
-/* The same UUID proves the same cluster, whatever else was changed. Otherwise
- * another key proves another cluster; so does another UUID, unless name and key
- * are the same; and so does another name, unless 'may_be_renamed'. */
+/* Rereads and stores the key. Call it only on a member of the cluster, where a
+ * replaced key is still that cluster's. */
+void mu_identity_refresh(const char *directory, struct mu_identity *identity);
+
+/* The same UUID proves the same cluster. Without it, the key must be the same,
+ * or the name if there is neither a key nor a pair of UUIDs. If 'is_marked' (pcs
+ * has not destroyed the cluster since), the name can change; so can the key of
+ * a cluster without a UUID that keeps its name and nodes. */
 bool mu_identity_is_same(const struct mu_identity *a,
-                         const struct mu_identity *b, bool may_be_renamed);
-
-/* "pcs cluster destroy" deletes /var/lib/pacemaker/cib/cib*. An empty file of
- * that pattern therefore tells a renamed cluster from one that was destroyed
- * and set up again. */
-void mu_identity_mark(void);
-bool mu_identity_has_mark(void);
+                         const struct mu_identity *b, bool is_marked);
 
 /* Reads the identity of 'directory'; false when it has none. */
 bool mu_identity_load(const char *directory, struct mu_identity *ret_identity);

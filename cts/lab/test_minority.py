@@ -186,8 +186,12 @@ class TwoNodes(Minority):
     def test_state_follows_a_renamed_node_but_not_into_a_new_cluster(self):
         self.good("node", "attribute", "node2", "set", "site", "north")
         self.good("configure", "location", "away", "web", "-inf:", "node2")
-        self.restart_with("sed -i 's/ name: node2/ name: beta/' corosync.conf")
+        self.restart_with("sed -i 's/ name: node2/ name: beta/' corosync.conf; "
+                          "printf %0256d 1 >authkey")
         self.lab.wait(lambda: "node2" not in self.good("configure", "show", "away"), "the rename")
+        self.assertIn("north", self.good("node", "attribute", "beta", "show", "site"))
+
+        self.restart_with("printf %0256d 2 >authkey")
         self.assertIn("north", self.good("node", "attribute", "beta", "show", "site"))
 
         self.restart_with("rm /var/lib/pacemaker/cib/cib*; "

@@ -10,25 +10,29 @@
 static const struct {
     struct mu_identity stored;
     struct mu_identity found;
-    bool may_be_renamed;
+    bool is_marked;
     bool is_same;
 } cases[] = {
-    {{"u", "web", "", "k"}, {"u", "shop", "", "new"}, false, true},
-    {{"u", "web", "", "k"}, {"v", "web", "", "new"}, true, false},
-    {{"u", "web", "", "k"}, {"v", "web", "", "k"}, true, true},
-    {{"u", "web", "", "k"}, {"v", "shop", "", "k"}, true, false},
-    {{"u", "web", "", ""}, {"v", "web", "", ""}, true, false},
-    {{"", "web", "", "k"}, {"u", "web", "", "k"}, false, true},
-    {{"", "web", "", "k"}, {"", "web", "", "new"}, true, false},
-    {{"", "web", "", "k"}, {"", "shop", "", "k"}, true, true},
-    {{"", "web", "", "k"}, {"", "shop", "", "k"}, false, false},
-    {{"", "web", "", ""}, {"", "web", "", "k"}, false, true},
+    {{"u", "web", "", "k", "n"}, {"u", "shop", "", "new", "n"}, false, true},
+    {{"u", "web", "", "k", "n"}, {"v", "web", "", "new", "n"}, true, false},
+    {{"u", "web", "", "k", "n"}, {"v", "web", "", "k", "n"}, true, true},
+    {{"u", "web", "", "k", "n"}, {"v", "shop", "", "k", "n"}, true, false},
+    {{"u", "web", "", "", "n"}, {"v", "web", "", "", "n"}, true, false},
+    {{"", "web", "", "k", "n"}, {"u", "web", "", "k", "n"}, false, true},
+    {{"", "web", "", "k", "n"}, {"", "web", "", "new", "n"}, true, true},
+    {{"", "web", "", "k", "n"}, {"", "web", "", "new", "n"}, false, false},
+    {{"", "web", "", "k", "n"}, {"", "web", "", "new", "m"}, true, false},
+    {{"", "web", "", "k", "n"}, {"", "shop", "", "new", "n"}, true, false},
+    {{"", "web", "", "k", "n"}, {"u", "web", "", "new", "n"}, true, false},
+    {{"", "web", "", "k", "n"}, {"", "shop", "", "k", "n"}, true, true},
+    {{"", "web", "", "k", "n"}, {"", "shop", "", "k", "n"}, false, false},
+    {{"", "web", "", "", "n"}, {"", "web", "", "k", "n"}, false, true},
 };
 
 START_TEST(clusters_are_told_apart)
 {
     ck_assert_int_eq(mu_identity_is_same(&cases[_i].stored, &cases[_i].found,
-                                         cases[_i].may_be_renamed),
+                                         cases[_i].is_marked),
                      cases[_i].is_same);
 }
 END_TEST
@@ -45,6 +49,7 @@ START_TEST(an_identity_is_read_back)
     ck_assert_str_eq(identity.uuid, "u");
     ck_assert_str_eq(identity.name, "web");
     ck_assert_str_eq(identity.key, "k");
+    ck_assert_str_eq(identity.nodes, "n");
     mu_stage_close(&stage);
 }
 END_TEST
