@@ -63,11 +63,22 @@ class Lifecycle(LabTest):
             cmp corosync.conf {CONF}; tar cf ../again.tar .
             echo >>cib.xml; tar cf ../changed.tar .; head -c 1500 ../b.tar >../short.tar""")
         self.define("d")
+        self.refused("already exists", "cluster", "backup", "/run/b.tar")
+        failed = json.loads(self.tool("cluster", "backup", "/run/b.tar", "--format", "json").stdout)
+        self.assertEqual((failed["ok"], failed["messages"], failed["warnings"]), (False, [], []))
+        self.assertRegex(failed["error"], "^cannot write .* --force")
+        self.lab.shell("node1", "echo old >/run/c.tar")
+        self.good("cluster", "backup", "/run/c.tar", "--force")
+        self.lab.run("node1", "tar", "tf", "/run/c.tar", "cib.xml")
         self.refused("does not match", "cluster", "restore", "/run/changed.tar", "--yes")
         self.refused("truncated", "cluster", "restore", "/run/short.tar", "--yes")
         self.refused("confirmation required", "cluster", "restore", "/run/b.tar")
         self.assertNotEqual(self.configuration(), before)
-        self.good("cluster", "restore", "/run/again.tar", "--yes")
+        result = json.loads(self.good("cluster", "restore", "/run/again.tar", "--yes",
+                                      "--format", "json", "-m", "ticket 4711"))
+        self.assertTrue(result["ok"])
+        self.assertIn("The configuration is restored.", result["messages"])
+        self.assertEqual(self.status()["cluster"]["changed"]["message"], "ticket 4711")
         self.assertEqual(self.configuration(), before)
 
     def check_fence_history(self):

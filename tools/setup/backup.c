@@ -113,13 +113,22 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
     struct mu_setup_archive archive = {0};
     struct mu_setup_machine machine = {0};
     struct stat about;
+    bool exists;
     int code;
 
     if (argc != 1 || strcmp(argv[0], "-") == 0) {
         return mu_tool_usage(tool, "expected the name of one file");
     }
-    if (stat(argv[0], &about) == 0 && !S_ISREG(about.st_mode)) {
+    exists = stat(argv[0], &about) == 0;
+    if (exists && !S_ISREG(about.st_mode)) {
         return mu_tool_fail(tool, "cannot write \"%s\": not a regular file",
+                            argv[0]);
+    }
+    /* An empty file is what mktemp(1) leaves. */
+    if (exists && about.st_size > 0 && !tool->is_forced) {
+        return mu_tool_fail(tool,
+                            "cannot write \"%s\": the file already exists; "
+                            "choose another name, or use --force to replace it",
                             argv[0]);
     }
     code = mu_setup_machine_begin(tool, &machine);
