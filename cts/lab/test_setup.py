@@ -28,6 +28,7 @@ nodelist {
 \t}
 }
 """
+SECRETS = "/var/lib/pacemaker/lrm/secrets"
 FAILS = "/run/systemd/system/corosync.service.d/fails.conf"
 
 
@@ -212,7 +213,8 @@ class Setup(unittest.TestCase):
         alpha.wait("muster configure property stonith-enabled=false", "it takes changes")
         alpha.run("muster configure primitive old ocf:heartbeat:Dummy")
         alpha.wait(runs, "it runs")
-        alpha.run("muster cluster backup /root/b.tar")
+        alpha.run(f"mkdir -p {SECRETS}/old; echo secret >{SECRETS}/old/password;"
+                  f" muster cluster backup /root/b.tar; rm -r {SECRETS}")
         beta.run(f"echo {alpha.run('base64 -w0 /root/b.tar')} | base64 -d >/root/b.tar")
 
         beta.run("muster cluster stop --all")
@@ -230,11 +232,16 @@ class Setup(unittest.TestCase):
         for machine in alpha, beta:
             self.wait_destroyed(machine)
         self.refused(alpha, "muster cluster restore /root/b.tar", "confirmation required")
+        self.corosync_does(alpha, "/bin/false")
+        self.refused(alpha, "muster cluster restore /root/b.tar --yes", "as it was before")
+        alpha.run(f"! ls {SECRETS} && ! ls {CONF} && ! ls /etc/corosync/authkey")
+        self.corosync_does(alpha, None)
         self.assertIn("not online yet", alpha.run("muster cluster restore /root/b.tar --yes"
                                                   " --timeout 1"))
         self.assertIn("configuration is restored",
                       beta.run("muster cluster restore /root/b.tar --yes --timeout 120"))
         alpha.wait(runs, "it is restored")
+        self.assertEqual(beta.run(f"cat {SECRETS}/old/password"), "secret")
 
         alpha.run(f"muster cluster stop --all; systemctl stop corosync; rm {CONF}")
         self.assertIn("Moved the state", alpha.run("muster cluster init --name web --yes"))

@@ -2,6 +2,7 @@
 /* Restore: makes a machine a node of the cluster in a backup, and loads the
  * configuration once all nodes are there. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -28,6 +29,7 @@ struct restore {
     const struct mu_setup_archive_file *key; /* Null: the cluster has none. */
     struct mu_ringconf conf;                 /* Of the backup. */
     bool is_node; /* The machine has a corosync.conf of that cluster. */
+    MU_VEC(const char *) created; /* Secrets and their directories, in order. */
 };
 
 static int
@@ -83,7 +85,7 @@ backup_read(struct mu_tool *tool, struct restore *restore)
                : MU_TOOL_OK;
 }
 
-/* Without a UUID the key tells apart two clusters of the same name. */
+/* Without a UUID the key distinguishes two clusters of the same name. */
 static bool
 is_same_cluster(const struct restore *restore)
 {
@@ -163,26 +165,45 @@ plan_print(const struct restore *restore)
 }
 
 static int
-secret_write(struct mu_tool *tool, char *path,
+secret_write(struct mu_tool *tool, struct restore *restore, char *path,
              const struct mu_setup_archive_file *file)
 {
     int error;
 
     for (char *at = strchr(path + 1, '/'); at; at = strchr(at + 1, '/')) {
         *at = '\0';
-        (void)mkdir(path, 0700);
+        if (mkdir(path, 0700) == 0) {
+            *mu_vec_add(&tool->arena, &restore->created) =
+                mu_arena_strdup(&tool->arena, path);
+        }
         *at = '/';
     }
     error = mu_tool_write_file(path, file->data, file->size);
-    return error ? mu_tool_fail(tool, "cannot write %s: %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    if (error) {
+        return mu_tool_fail(tool, "cannot write %s: %s", path,
+                            strerror(-error));
+    }
+    *mu_vec_add(&tool->arena, &restore->created) = path;
+    return MU_TOOL_OK;
+}
+
+static void
+secrets_remove(struct mu_tool *tool, struct restore *restore)
+{
+    while (restore->created.count > 0) {
+        const char *path = restore->created.items[--restore->created.count];
+
+        if (remove(path) < 0 && errno != ENOTEMPTY) {
+            mu_tool_warn(tool, "cannot delete %s: %s", path, strerror(errno));
+        }
+    }
 }
 
 /* Files that exist stay: they may be newer than the backup. */
 static int
-secrets_write(struct mu_tool *tool, const struct mu_setup_archive *archive)
+secrets_write(struct mu_tool *tool, struct restore *restore)
 {
+    const struct mu_setup_archive *archive = &restore->archive;
     int code = MU_TOOL_OK;
 
     for (size_t i = 0; i < archive->files.count; i++) {
@@ -199,7 +220,7 @@ secrets_write(struct mu_tool *tool, const struct mu_setup_archive *archive)
                     : NULL;
 
             if (path && access(path, F_OK) < 0) {
-                code = secret_write(tool, path, file);
+                code = secret_write(tool, restore, path, file);
             }
         }
     }
@@ -214,10 +235,11 @@ node_start(struct mu_tool *tool, struct restore *restore)
         restore->is_node && machine->files[1].before ? NULL : restore->key;
     json_t *status = mu_setup_machine_status(tool);
     bool is_running = restore->is_node && status;
-    int code = secrets_write(tool, &restore->archive);
+    int code = secrets_write(tool, restore);
 
     json_decref(status);
     if (code) {
+        secrets_remove(tool, restore);
         return code;
     }
     machine->retires_state = !restore->is_node;
@@ -231,6 +253,7 @@ node_start(struct mu_tool *tool, struct restore *restore)
     }
     if (code) {
         mu_setup_machine_undo(machine);
+        secrets_remove(tool, restore);
     }
     return code;
 }
@@ -266,6 +289,11 @@ finish(struct mu_tool *tool, struct restore *restore)
     const char *missing = mu_setup_machine_wait_nodes(
         &restore->machine, tool->timeout_ms >= 0 ? tool->timeout_ms : NODES_MS);
 
+    if (mu_setup_machine_is_interrupted()) {
+        return mu_tool_fail(tool, "interrupted: this node runs, but the "
+                                  "configuration was not loaded; run this "
+                                  "command again");
+    }
     if (!restore->is_node && mu_setup_machine_has_services(tool)) {
         mu_outlet_line("This node has joined the running cluster, which keeps "
                        "its configuration. To replace that with the backup's, "
@@ -314,5 +342,12 @@ mu_setup_restore_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = node_start(tool, &restore);
     }
-    return code ? code : finish(tool, &restore);
+    if (!code) {
+        code = finish(tool, &restore);
+    }
+    /* A node that this command has started keeps running, and needs them. */
+    if (code && !restore.machine.is_started) {
+        secrets_remove(tool, &restore);
+    }
+    return code;
 }
