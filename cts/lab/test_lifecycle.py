@@ -9,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import Lab, LabTest, run_tests  # noqa: E402
+from lab import GATE, GATE_AGENT, Lab, LabTest, run_tests  # noqa: E402
 
 CONF = "/etc/corosync/corosync.conf"
 STATES = "/run/resource-agents/Dummy-*.state"
@@ -30,6 +30,8 @@ class Lifecycle(LabTest):
 
     def test_lifecycle(self):
         self.good("configure", "property", "stonith-enabled=false")
+        self.lab.install_agent("Gate", GATE_AGENT)
+        self.good("configure", "primitive", "slow", GATE)
         self.define("a", "b", "c")
         self.check_stop_all()
         self.check_backup()
@@ -41,7 +43,13 @@ class Lifecycle(LabTest):
         before = self.configuration()
         self.refused("unexpected argument", "cluster", "stop", "--all", "node2")
         since = self.lab.events()[-1]["monotonic"]
-        self.good("cluster", "stop", "--all")
+        for node in self.lab.nodes:
+            self.lab.run(node, "touch", "/run/gate-slow-stop-shut")
+        self.refused("still stopping resources on node", "cluster", "stop", "--all",
+                     "--timeout", "2")
+        self.open("slow", "stop")
+        self.lab.wait(lambda: "runs on no node" in self.tool("cluster", "stop", "--all").stdout,
+                      "the stop finishes by itself")
         self.assertEqual(self.lab.both(STATES), {})
         actions = [event["command"][-1] for event in self.lab.events("exit", since)
                    if any("Dummy" in word for word in event["command"])]

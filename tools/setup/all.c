@@ -27,7 +27,7 @@ cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
                                     "node of the cluster");
 }
 
-/* Says what the stop leaves running. Returns false if that is unknown. */
+/* Reports what the stop leaves running. Returns false if that is unknown. */
 static bool
 leftovers_report(struct mu_tool *tool, const json_t *status)
 {
@@ -56,6 +56,65 @@ leftovers_report(struct mu_tool *tool, const json_t *status)
     return is_known;
 }
 
+static bool
+is_in_list(struct mu_tool *tool, const char *list, const char *name)
+{
+    return list && strstr(mu_text_make(&tool->arena, ", %s,", list),
+                          mu_text_make(&tool->arena, ", %s,", name));
+}
+
+/* Reports the state after a stop that has not finished. 'is_accepted': all
+ * daemons have received the request. */
+static int
+progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
+                bool is_accepted)
+{
+    const char *running = mu_setup_peers_running(tool, conf, true);
+    struct mu_text_buffer others;
+
+    if (!running) {
+        return mu_tool_fail(tool, "the state of the nodes is unknown: Corosync "
+                                  "does not answer; run \"muster cluster stop\" "
+                                  "on each node");
+    }
+    if (!*running) {
+        return MU_TOOL_OK;
+    }
+    mu_text_buffer_init(&others, &tool->arena);
+    for (uint32_t i = 0; i < conf->nodes_count; i++) {
+        if (!is_in_list(tool, running, conf->nodes[i].name)) {
+            mu_text_buffer_add(&others, "%s%s",
+                               others.length ? ", " : ", and is down or unreachable on ",
+                               conf->nodes[i].name);
+        }
+    }
+    return mu_tool_fail(
+        tool,
+        "the cluster has not stopped: musterd is %s on %s%s; %s; to undo the "
+        "stop, run \"muster cluster start --all\" once it has finished",
+        is_accepted ? "still stopping resources" : "running", running,
+        others.length ? others.data : "",
+        is_accepted ? "the stop continues by itself and cannot be cancelled; "
+                      "\"muster status\" there shows what it waits for"
+                    : "unless \"muster status\" there shows a stop in "
+                      "progress, run \"muster cluster stop --all\" there");
+}
+
+/* One message asks all daemons to stop, so either all receive it or none. */
+static int
+stop_run(struct mu_tool *tool, const struct mu_ringconf *conf)
+{
+    if (mu_setup_machine_is_interrupted()) {
+        return mu_tool_fail(tool, "interrupted; nothing was stopped");
+    }
+    if (mu_setup_members_stop(tool, NULL)) {
+        return progress_report(tool, conf, false);
+    }
+    return mu_setup_peers_wait_stopped(tool, conf)
+               ? MU_TOOL_OK
+               : progress_report(tool, conf, true);
+}
+
 int
 mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
 {
@@ -78,14 +137,15 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_live_status(tool, &status);
     if (code) {
-        return code;
+        return progress_report(tool, &machine.conf, false) ? code : MU_TOOL_OK;
     }
     is_known = leftovers_report(tool, status);
     json_decref(status);
     if (mu_setup_members_can_stop(tool, &err)) {
         return mu_tool_fail(tool,
-                            "cannot stop all nodes at once: %s; run \"muster "
-                            "cluster stop\" on each node",
+                            "cannot stop all nodes at once: %s; this command "
+                            "has stopped nothing; run \"muster cluster stop\" "
+                            "on each node",
                             err.text);
     }
     running = running ? running : "all nodes";
@@ -94,23 +154,13 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
                          running);
         return MU_TOOL_OK;
     }
-    code = mu_setup_members_stop(tool, NULL);
-    if (!code) {
-        code = mu_setup_peers_wait_stopped(tool, &machine.conf);
-    }
+    code = stop_run(tool, &machine.conf);
     if (!code) {
         mu_outlet_format("musterd has stopped on %s. To start it again, run: "
                          "muster cluster start --all\n",
                          running);
     }
     return code || is_known ? code : MU_TOOL_FAILED;
-}
-
-static bool
-is_in_list(struct mu_tool *tool, const char *list, const char *name)
-{
-    return list && strstr(mu_text_make(&tool->arena, ", %s,", list),
-                          mu_text_make(&tool->arena, ", %s,", name));
 }
 
 /* Runs 'command' on the other nodes whose daemon is down, except those marked

@@ -146,8 +146,12 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         (const char *[]){"systemctl", "disable", "musterd", NULL}, true);
     code = mu_setup_state_stop_daemon(tool);
     /* The other nodes need our vote until their resources have stopped. */
-    if (!code && destroy->is_after_all) {
-        code = mu_setup_peers_wait_stopped(tool, &machine->conf);
+    if (!code && destroy->is_after_all &&
+        !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
+        code = mu_tool_fail(tool, "musterd has stopped here, but might still "
+                                  "run on other nodes; no file was retired; run "
+                                  "\"muster status\" there, then this command "
+                                  "again");
     }
     if (!code && !destroy->keeps_corosync) {
         code = corosync_stop(tool, &machine->conf);
@@ -168,7 +172,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     return code;
 }
 
-/* The nodes that no daemon could tell are tried by ssh. */
+/* The nodes that no daemon could notify are tried by ssh. */
 static int
 others_finish(struct mu_tool *tool, const struct destroy *destroy)
 {

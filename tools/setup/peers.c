@@ -84,7 +84,7 @@ mu_setup_peers_check_alone(struct mu_tool *tool)
                : MU_TOOL_OK;
 }
 
-int
+bool
 mu_setup_peers_wait_stopped(struct mu_tool *tool,
                             const struct mu_ringconf *conf)
 {
@@ -94,18 +94,11 @@ mu_setup_peers_wait_stopped(struct mu_tool *tool,
 
     while ((running = mu_setup_peers_running(tool, conf, true)) && *running) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
-            return mu_tool_fail(tool,
-                                "musterd is still stopping on %s, and goes on "
-                                "with it; run \"muster status\" there",
-                                running);
+            return false;
         }
         (void)usleep(PAUSE_US);
     }
-    return running
-               ? MU_TOOL_OK
-               : mu_tool_fail(tool, "cannot tell whether all nodes have "
-                                    "stopped: Corosync does not answer; run "
-                                    "\"muster status\" on each");
+    return running != NULL;
 }
 
 bool

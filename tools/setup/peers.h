@@ -4,7 +4,7 @@
 
 /* Setup peers: finds and reaches the other nodes without the local daemon.
  *
- * Corosync knows on which nodes musterd runs. A node without a daemon can only
+ * Corosync reports on which nodes musterd runs. A node without a daemon can only
  * be reached by ssh, as root and without a password. */
 
 #include <stdbool.h>
@@ -25,9 +25,10 @@ const char *mu_setup_peers_running(struct mu_tool *tool,
 MU_NODISCARD int mu_setup_peers_check_alone(struct mu_tool *tool);
 
 /* Waits until musterd runs on no node: at most for --timeout, by default as
- * long as systemd waits for the daemon. Returns an exit code. */
-MU_NODISCARD int mu_setup_peers_wait_stopped(struct mu_tool *tool,
-                                             const struct mu_ringconf *conf);
+ * long as systemd waits for the daemon. False after a timeout or a signal, or
+ * if Corosync does not answer. */
+MU_NODISCARD bool mu_setup_peers_wait_stopped(struct mu_tool *tool,
+                                              const struct mu_ringconf *conf);
 
 /* Tells whether the node 'id' is in Corosync's membership. */
 bool mu_setup_peers_is_member(uint32_t id);
