@@ -82,6 +82,11 @@ int mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
  * an exit code. */
 MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 
+/* The refusal of a command that cannot act on a file. */
+#define MU_MUSTER_LIVE_ONLY \
+    "this command acts on the live cluster; leave out --file, --shadow, " \
+    "CIB_file and CIB_shadow"
+
 /* Runs muster-setup with the command in 'tool->datum'. */
 mu_tool_function mu_muster_setup_program;
 

@@ -94,9 +94,7 @@ int
 mu_muster_setup_program(struct mu_tool *tool, int argc, char **argv)
 {
     if ((tool->file || tool->shadow) && !tool->is_dry_run) {
-        return mu_tool_usage(tool, "this command acts on the live cluster; "
-                                   "leave out --file, --shadow, CIB_file and "
-                                   "CIB_shadow");
+        return mu_tool_usage(tool, MU_MUSTER_LIVE_ONLY);
     }
     return program_run(tool, argc, argv);
 }
