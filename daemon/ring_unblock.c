@@ -5,6 +5,10 @@
 
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "daemon/log.h"
 
@@ -73,13 +77,42 @@ mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
     }
 }
 
+/* corosync-qdevice has exited when it lost its votes, often enough to reach
+ * systemd's start limit. The shell returns at once: the event loop must not wait
+ * for systemd. */
+static bool
+device_restart(void)
+{
+    char shell[] = "/bin/sh";
+    char option[] = "-c";
+    char script[] = "{ systemctl reset-failed corosync-qdevice; "
+                    "systemctl restart --no-block corosync-qdevice; } &";
+    posix_spawnattr_t attributes;
+    sigset_t none;
+    pid_t child;
+    int error;
+
+    if (access("/run/systemd/system", F_OK) < 0) {
+        return false;
+    }
+    (void)sigemptyset(&none);
+    (void)posix_spawnattr_init(&attributes);
+    (void)posix_spawnattr_setsigmask(&attributes, &none);
+    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+    error = posix_spawn(&child, shell, NULL, &attributes,
+                        (char *[]){shell, option, script, NULL}, environ);
+    (void)posix_spawnattr_destroy(&attributes);
+    return !error && waitpid(child, NULL, 0) == child;
+}
+
 void
 mu_ring_unblock_end(uint32_t *device_votes)
 {
     if (*device_votes > 0 && device_votes_set(*device_votes) == CS_OK) {
         mu_log(MU_TRACE_WARNING,
-               "the quorum device has its votes back after a forced start; run "
-               "\"systemctl restart corosync-qdevice\" on this node");
+               "the quorum device has its votes back after a forced start; %s",
+               device_restart() ? "restarting corosync-qdevice"
+                                : "restart corosync-qdevice on this node");
         *device_votes = 0;
     }
 }

@@ -14,7 +14,8 @@
  * '*device_votes'. A failure is logged. 'node_id' is this node's. */
 void mu_ring_unblock(uint32_t node_id, uint32_t *device_votes);
 
-/* All nodes are back: returns the saved votes, if any, to the quorum device. */
+/* Returns the saved votes, if any, to the quorum device and restarts its unit.
+ * Call it when all nodes are back: they have quorum with or without its vote. */
 void mu_ring_unblock_end(uint32_t *device_votes);
 
 #endif /* MU_DAEMON_RING_UNBLOCK_H */

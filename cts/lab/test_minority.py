@@ -106,7 +106,8 @@ class DeadQuorumDevice(Minority):
     def test_the_survivor_starts_without_it(self):
         self.lab.cut("qnetd")
         self.boot_alone("node1", "node2")
-        self.good("cluster", "force-start", "--yes")
+        self.assertIn("systemctl restart corosync-qdevice",
+                      self.done("cluster", "force-start", "--yes").stderr)
         self.wait_running("node1")
         self.lab.boot("qnetd")
         self.lab.boot("node2")

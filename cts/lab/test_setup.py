@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Plain Debian machines, booted, become a cluster by one command on each."""
 
+import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -224,7 +226,7 @@ class Setup(unittest.TestCase):
         # In place of ssh, the test carries the command to the other machine.
         alpha.run("printf '#!/bin/sh\\nshift 5; echo \"$1\" >>/run/ssh\\n' >/usr/local/bin/ssh;"
                   " chmod +x /usr/local/bin/ssh; muster cluster start --all >/run/said 2>&1 &")
-        alpha.wait("grep systemctl /run/ssh", "beta is told")
+        alpha.wait("grep systemctl /run/ssh", "the command for beta is recorded")
         beta.run(alpha.run("cat /run/ssh"))
         alpha.wait(f"grep 'All nodes are online' /run/said && {runs}", "it runs again")
 
@@ -246,6 +248,44 @@ class Setup(unittest.TestCase):
         alpha.run(f"muster cluster stop --all; systemctl stop corosync; rm {CONF}")
         self.assertIn("Moved the state", alpha.run("muster cluster init --name web --yes"))
         self.assertNotIn("old", alpha.run("muster configure show"))
+
+    def start_qnetd(self):
+        qnetd = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "--", "nsenter", "-t",
+             str(self.network.process.pid), "-n", "unshare", "-m", "sh", "-c",
+             "mount -t tmpfs run /run && mkdir /run/corosync-qnetd"
+             " && exec corosync-qnetd -f -s off"], stderr=subprocess.DEVNULL)
+        self.addCleanup(qnetd.wait)
+        self.addCleanup(qnetd.kill)
+        return qnetd
+
+    @unittest.skipUnless(shutil.which("corosync-qnetd"), "corosync-qnetd is not installed")
+    def test_cluster_with_a_quorum_device(self):
+        """It gets its own name, and the device votes again after a forced start."""
+        alpha, beta = self.boot("alpha", 1), self.boot("beta", 2)
+        self.network.run("sh", "-c", "ip link set lo up; ip address add 192.0.2.20/24 dev ring")
+        qnetd = self.start_qnetd()
+        init = "muster cluster init --quorum-device 192.0.2.20 --format json"
+        voting = "muster cluster status | grep ': voting'"
+        other = "\n".join(json.loads(beta.run(f"{init} --failover fast --dry-run"))["messages"])
+        result = json.loads(alpha.run(f"{init} --yes"))
+        self.assertIn("--name", result["warnings"][0])
+        printed = "\n".join(result["messages"])
+        self.assertEqual(len(set(re.findall(r'"(muster-\w+)"', printed + other))), 2)
+        for plan in printed, other:
+            # qnetd declares a node lost after 1.5 heartbeats of 8 s.
+            self.assertGreaterEqual(int(re.search(r"after up to (\d+) ms", plan)[1]), 12000)
+        beta.run(command_in(printed))
+        alpha.wait(voting, "the device votes")
+
+        beta.run("systemctl stop corosync")
+        qnetd.kill()
+        alpha.wait("muster cluster status | grep 'Quorum: *no'", "quorum is lost")
+        alpha.run("muster cluster force-start --yes")
+        alpha.wait("systemctl is-failed corosync-qdevice", "the service gives up")
+        self.start_qnetd()
+        beta.run("systemctl start musterd corosync-qdevice")
+        alpha.wait(voting, "the device votes again")
 
     def plug_in(self, machines):
         """All get their power from a strip that the agent in them can reach."""
