@@ -139,7 +139,13 @@ class Lifecycle(LabTest):
         for node in "node1", "node2":
             self.wait_retired(node)
         self.assertEqual(self.lab.both(STATES), {})
-        self.good("cluster", "destroy", "--yes")
+        self.assertIn("nothing was changed", self.good("cluster", "destroy", "--yes"))
+        self.refused("muster cluster init", "cluster", "start", "--all")
+        for content in "first", "second":
+            self.lab.shell("node1", f"echo {content} >{CONF}")
+            self.good("cluster", "destroy", "--yes")
+        self.assertEqual(self.lab.shell("node1", f"cat {CONF}.retired*").split(),
+                         ["first", "second"])
 
 
 if __name__ == "__main__":

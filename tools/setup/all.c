@@ -20,6 +20,11 @@ cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
 {
     int code = mu_setup_machine_begin(tool, ret_machine);
 
+    if (!code && !mu_setup_machine_conf(ret_machine)) {
+        return mu_tool_fail(tool, "this machine belongs to no cluster; run "
+                                  "\"muster cluster init\", or run the command "
+                                  "on a node of the cluster");
+    }
     return code || mu_setup_peers_local(&ret_machine->conf)
                ? code
                : mu_tool_fail(tool, "this machine is not in the nodelist of "

@@ -124,6 +124,9 @@ file_retire(struct mu_tool *tool, const struct mu_setup_file *file,
         rc = unlink(file->path);
     } else {
         path = mu_text_make(&tool->arena, "%s.retired", file->path);
+        for (unsigned n = 1; access(path, F_OK) == 0; n++) {
+            path = mu_text_make(&tool->arena, "%s.retired.%u", file->path, n);
+        }
         rc = rename(file->path, path);
     }
     if (rc < 0) {
@@ -209,6 +212,22 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
     return code;
 }
 
+static bool
+is_empty(struct mu_tool *tool, const struct destroy *destroy)
+{
+    const struct mu_setup_machine *machine = &destroy->machine;
+
+    for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT; i++) {
+        if (machine->services[i].was_enabled ||
+            machine->services[i].was_active) {
+            return false;
+        }
+    }
+    return !machine->files[0].before && !machine->files[1].before &&
+           !mu_setup_state_has_config(tool) && !destroy->status &&
+           !mu_setup_peers_running(tool, &machine->conf, true);
+}
+
 static int
 run(struct mu_tool *tool, struct destroy *destroy)
 {
@@ -217,6 +236,10 @@ run(struct mu_tool *tool, struct destroy *destroy)
 
     if (code) {
         return code;
+    }
+    if (is_empty(tool, destroy)) {
+        mu_outlet_line("This machine belongs to no cluster; nothing was changed.");
+        return MU_TOOL_OK;
     }
     plan_print(tool, destroy);
     if (tool->is_dry_run) {
