@@ -634,7 +634,7 @@ api_alert_test(void *context, const char *id, uint64_t test)
 
 /* Without Corosync's votes there is no verdict. */
 static const struct mu_snapshot *
-look(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
+snapshot_take(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
 {
     const struct mu_driver *driver = user;
     const struct mu_sight sight = {.state = mu_core_get_state(driver->core),
@@ -751,7 +751,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .alert_test = api_alert_test,
     };
     const struct mu_outlook_config outlook = {
-        driver->config.loop, MU_OUTLOOK_QUIET_MS, look, on_changed, driver};
+        driver->config.loop, MU_OUTLOOK_QUIET_MS, snapshot_take, on_changed, driver};
     char path[MU_SETTINGS_VALUE_SIZE + 16];
 
     driver->ring_facts = mu_ring_facts_new();

@@ -138,19 +138,19 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
 static int
 destroy_spawn(bool is_with_all, struct mu_errbuf *err)
 {
-    char words[][24] = {"systemd-run", "--collect", "--unit=muster-destroy",
-                        "muster",      "cluster",   "destroy",
-                        "--yes",       "--force",   "--after-all"};
+    char args[][24] = {"systemd-run", "--collect", "--unit=muster-destroy",
+                       "muster",      "cluster",   "destroy",
+                       "--yes",       "--force",   "--after-all"};
     size_t first = access("/run/systemd/system", F_OK) == 0 ? 0 : 3;
-    size_t count = sizeof(words) / sizeof(words[0]) - (is_with_all ? 0 : 1);
-    char *argv[sizeof(words) / sizeof(words[0]) + 1] = {NULL};
+    size_t count = sizeof(args) / sizeof(args[0]) - (is_with_all ? 0 : 1);
+    char *argv[sizeof(args) / sizeof(args[0]) + 1] = {NULL};
     posix_spawnattr_t how;
     sigset_t none;
     pid_t child;
     int error;
 
     for (size_t i = first; i < count; i++) {
-        argv[i - first] = words[i];
+        argv[i - first] = args[i];
     }
     (void)sigemptyset(&none);
     (void)posix_spawnattr_init(&how);

@@ -9,7 +9,7 @@
  * a dedicated file system stay. The lock is on the directory, so it stays too.
  *
  * Invariant: after a power cut every entry is in exactly one of the two places,
- * and if only some have moved, mu_retire_is_interrupted() says so. */
+ * and if only some have moved, mu_retire_is_interrupted() reports it. */
 
 #include <limits.h>
 #include <stdbool.h>
@@ -25,7 +25,7 @@ MU_NODISCARD int mu_retire_state(const char *directory,
                                  char ret_path[static PATH_MAX],
                                  struct mu_errbuf *err);
 
-/* Tells whether an earlier call did not finish. What is left in 'directory' is
+/* Returns whether an earlier call did not finish. What is left in 'directory' is
  * then a fragment: call mu_retire_state() before reading any of it. */
 bool mu_retire_is_interrupted(const char *directory);
 

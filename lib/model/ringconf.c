@@ -500,7 +500,7 @@ is_off(const struct lines *lines, const char *quorum_option)
            !is_on(lines, quorum_option);
 }
 
-/* What the file says about votes. */
+/* The vote settings of the file. */
 struct votes {
     uint32_t nodes_count;
     uint32_t of_nodes;
@@ -628,7 +628,7 @@ tie_breaker_fit(struct mu_arena *arena, const struct lines *lines,
     return 0;
 }
 
-/* Corosync ends on a node that joins with a lower version than the others. */
+/* Corosync exits on a node that joins with a lower version than the others. */
 static void
 version_raise(struct mu_arena *arena, const struct lines *lines,
               struct edit *edit)

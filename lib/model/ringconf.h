@@ -82,16 +82,16 @@ MU_NODISCARD int mu_ringconf_remove(struct mu_arena *arena, const char *text,
                                     const char *name, char **ret_text,
                                     struct mu_errbuf *err);
 
-/* Tells whether the other nodes keep quorum between the time at which the node
+/* Returns whether the other nodes keep quorum between the time at which the node
  * 'name' stops and the reload, provided that a quorum device votes for them. */
 bool mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
                                     const char *name);
 
-/* Tells whether an edit of 'text' changes no more than the nodelist, two_node
+/* Returns whether an edit of 'text' changes no more than the nodelist, two_node
  * and a count of nodes in expected_votes, which is all that release 0.2 does. */
 bool mu_ringconf_is_plain(struct mu_arena *arena, const char *text);
 
-/* Returns what the user should know about the quorum options of 'text' after
+/* Returns a warning about the quorum options of 'text' after
  * its nodelist has changed, or null. */
 const char *mu_ringconf_warning(struct mu_arena *arena, const char *text);
 

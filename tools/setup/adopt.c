@@ -689,7 +689,7 @@ go(const struct adopt *adopt, bool *ret_is_enough)
         say_plan(adopt, mark_find(cib));
         *ret_is_enough = adopt->tool->is_dry_run;
         if (!*ret_is_enough) {
-            code = mu_setup_confirm(adopt->tool, "Go on?");
+            code = mu_setup_confirm(adopt->tool, "Continue?");
         }
     }
     if (!code && !*ret_is_enough) {

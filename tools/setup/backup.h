@@ -13,13 +13,13 @@
 
 /* A directory whose files are members, if it exists. */
 struct mu_setup_backup_directory {
-    const char *member;  /* What their names in the archive begin with. */
+    const char *member;  /* Prefix of their names in the archive. */
     const char *path;    /* The directory; both end with a slash. */
     const char *pattern; /* The files in it, for glob(3). */
 };
 
-/* The secrets of cibsecret(8), and the certificates of the quorum device. Ended
- * by a null member. */
+/* The secrets of cibsecret(8), and the certificates of the quorum device. The
+ * list ends with a null member. */
 extern const struct mu_setup_backup_directory mu_setup_backup_directories[];
 
 #endif /* MU_TOOLS_SETUP_BACKUP_H */

@@ -118,7 +118,7 @@ device_check(struct mu_tool *tool, const char *host)
                : mu_setup_machine_check_device(tool);
 }
 
-/* One qnetd tells its clusters apart by their names alone, so the default name
+/* One qnetd distinguishes its clusters by their names alone, so the default name
  * is made unique. */
 static const char *
 name_ask(struct mu_tool *tool, const char *uuid)
@@ -150,7 +150,7 @@ identity_make(struct mu_tool *tool, struct init *init)
     unsigned long long random[2];
 
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
-        return mu_tool_fail(tool, "the kernel gives no random numbers");
+        return mu_tool_fail(tool, "cannot get random numbers for the UUID");
     }
     conf->cluster_uuid =
         mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
@@ -210,8 +210,8 @@ say_pace(const struct mu_ringconf *conf)
     uint32_t token_ms = mu_pace_token_ms(&conf->pace, nodes);
 
     if (conf->device_host) {
-        mu_outlet_format("  failover %s: a lost node is known after up to %u "
-                         "ms, as the quorum device must give it up too\n",
+        mu_outlet_format("  failover %s: a lost node is detected after up to %u "
+                         "ms, which includes the quorum device's timeout\n",
                          conf->pace.name, mu_pace_device_lost_ms(&conf->pace, nodes));
         return;
     }
@@ -317,7 +317,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->is_dry_run) {
         return MU_TOOL_OK;
     }
-    if (!init.is_again && mu_setup_confirm(tool, "Go on?")) {
+    if (!init.is_again && mu_setup_confirm(tool, "Continue?")) {
         return MU_TOOL_USAGE;
     }
     code = set_up(tool, &init);

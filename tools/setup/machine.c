@@ -346,7 +346,7 @@ mu_setup_machine_check_device(struct mu_tool *tool)
                                     "each node: apt install corosync-qdevice");
 }
 
-/* What corosync.conf says now, after it was written. */
+/* Rereads corosync.conf after it was written. */
 static struct mu_ringconf
 conf_read(struct mu_tool *tool)
 {

@@ -83,7 +83,7 @@ MU_NODISCARD int mu_setup_machine_write(struct mu_setup_machine *machine,
                                         size_t key_size);
 
 /* Returns the status of the local daemon, a new reference; null when there is
- * none, or it does not know yet. Prints nothing. */
+ * none, or it has no status yet. Prints nothing. */
 json_t *mu_setup_machine_status(struct mu_tool *tool);
 
 /* Waits until all nodes of corosync.conf are online. Returns those that are not

@@ -100,7 +100,7 @@ survey_of(struct mu_tool *tool, const json_t *change)
     return survey;
 }
 
-/* Asks all; '*ret_machines' is what they say. */
+/* Queries all nodes; '*ret_machines' has their replies. */
 static int
 ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
 {

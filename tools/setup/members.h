@@ -32,7 +32,7 @@ MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool,
 MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool,
                                            struct mu_errbuf *err);
 
-/* Has all members begin to stop. With 'destroy_except' all but that node destroy
+/* Makes all members shut down. With 'destroy_except' all but that node destroy
  * themselves afterwards. Returns an exit code. */
 MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool,
                                        const char *destroy_except);

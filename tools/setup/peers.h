@@ -30,7 +30,7 @@ MU_NODISCARD int mu_setup_peers_check_alone(struct mu_tool *tool);
 MU_NODISCARD bool mu_setup_peers_wait_stopped(struct mu_tool *tool,
                                               const struct mu_ringconf *conf);
 
-/* Tells whether the node 'id' is in Corosync's membership. */
+/* Returns whether the node 'id' is in Corosync's membership. */
 bool mu_setup_peers_is_member(uint32_t id);
 
 /* Waits until the node 'id' has left Corosync's membership. False if it has not

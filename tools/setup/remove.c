@@ -54,13 +54,13 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
     if (*unmanaged) {
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it runs unmanaged "
-                            "resources, which cannot move: %s; end their "
-                            "maintenance first",
+                            "resources, which cannot move: %s; make them "
+                            "managed first",
                             name, unmanaged);
     }
     if (*services && !is_moving) {
         return mu_tool_fail(tool,
-                            "%s: runs %s; move that away first, or say "
+                            "%s: runs %s; move these resources first, or use "
                             "--move",
                             name, services);
     }
@@ -98,7 +98,7 @@ wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough,
 
 /* Corosync does not lower the expected votes below those of its members, so the
  * node must have left before the reload. A node without a daemon cannot be
- * asked to, and runs nothing: its Corosync is told to exit. */
+ * asked to, and runs nothing: its Corosync is shut down. */
 static int
 ring_leave(struct mu_tool *tool, const struct removal *removal,
            struct mu_errbuf *err)
@@ -121,7 +121,7 @@ ring_leave(struct mu_tool *tool, const struct removal *removal,
     return -EIO;
 }
 
-/* Only when all members have accepted the change is the node told to go. */
+/* Only when all members have accepted the change is the node asked to leave. */
 static int
 node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
 {
@@ -167,7 +167,7 @@ edit_check(struct mu_tool *tool, struct removal *removal)
     if (!removal->node) {
         return mu_tool_fail(tool,
                             "%s: is not in the nodelist of " MU_SETUP_CONF
-                            "; to forget it: muster node delete %s",
+                            "; to delete it, run: muster node delete %s",
                             removal->name, removal->name);
     }
     if (mu_ringconf_remove(&tool->arena, text, removal->name, &after, &err) ||

@@ -15,7 +15,7 @@
 /* Returns the state directory, as muster.conf sets it. */
 const char *mu_setup_state_directory(struct mu_tool *tool);
 
-/* Tells whether the directory holds a stored configuration. */
+/* Returns whether the directory holds a stored configuration. */
 bool mu_setup_state_has_config(struct mu_tool *tool);
 
 /* Stops musterd, under systemd or not, and waits for it. Returns an exit code.
