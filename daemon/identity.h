@@ -35,9 +35,9 @@ MU_NODISCARD int mu_identity_bind(const char *directory,
 void mu_identity_refresh(const char *directory, struct mu_identity *identity);
 
 /* The same UUID proves the same cluster. Without it, the key must be the same,
- * or the name if there is neither a key nor a pair of UUIDs. If 'is_marked' (pcs
- * has not destroyed the cluster since), the name can change; so can the key of
- * a cluster without a UUID that keeps its name and nodes. */
+ * or the name if there is neither a key nor a pair of UUIDs. If 'is_marked'
+ * (pcs has not destroyed the cluster since), the name can change; so can the
+ * key of a cluster without a UUID that keeps its name and nodes. */
 bool mu_identity_is_same(const struct mu_identity *a,
                          const struct mu_identity *b, bool is_marked);
 

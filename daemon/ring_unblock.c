@@ -13,7 +13,8 @@
 #include "daemon/log.h"
 
 static cs_error_t
-key_set(const char *key, const void *value, size_t size, cmap_value_types_t type)
+key_set(const char *key, const void *value, size_t size,
+        cmap_value_types_t type)
 {
     cmap_handle_t map;
     cs_error_t error = cmap_initialize(&map);
@@ -71,15 +72,16 @@ mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
         error = expected_votes_lower(node_id, device_votes);
     }
     if (error != CS_OK) {
-        mu_log(MU_TRACE_ERROR,
-               "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
-               cs_strerror(error));
+        mu_log(
+            MU_TRACE_ERROR,
+            "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
+            cs_strerror(error));
     }
 }
 
 /* corosync-qdevice has exited when it lost its votes, often enough to reach
- * systemd's start limit. The shell returns at once: the event loop must not wait
- * for systemd. */
+ * systemd's start limit. The shell returns at once: the event loop must not
+ * wait for systemd. */
 static bool
 device_restart(void)
 {

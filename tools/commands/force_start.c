@@ -72,10 +72,11 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
     json_decref(result);
     if (takes_device_votes) {
         mu_tool_warn(
-            tool, "the quorum device does not vote, and is disabled on this node "
-                  "until all nodes are back; if \"muster status\" does not show "
-                  "it as voting then, run \"corosync-cfgtool -R\" and "
-                  "\"systemctl restart corosync-qdevice\" here");
+            tool,
+            "the quorum device does not vote, and is disabled on this node "
+            "until all nodes are back; if \"muster status\" does not show "
+            "it as voting then, run \"corosync-cfgtool -R\" and "
+            "\"systemctl restart corosync-qdevice\" here");
     }
     return mu_client_settle(tool);
 }
@@ -95,15 +96,15 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     (void)argc;
     (void)argv;
     if (!code) {
-        code =
-            mu_client_ask(tool, json_pack("{s:s}", "request", "counts"), &counts);
+        code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"),
+                             &counts);
     }
     missing = missing_list(tool, status, counts);
     cluster = json_object_get(status, "cluster");
     takes_device_votes =
         !mu_field_is_true(cluster, "quorate") &&
-        json_is_false(
-            json_object_get(json_object_get(cluster, "quorum_device"), "voting"));
+        json_is_false(json_object_get(json_object_get(cluster, "quorum_device"),
+                                      "voting"));
     json_decref(counts);
     json_decref(status);
     if (code) {

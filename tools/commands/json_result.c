@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#define _GNU_SOURCE /* pipe2 */
 #include "tools/commands/json_result.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -115,14 +113,17 @@ mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
     int error;
 
     (void)fflush(stdout);
-    if (pipe2(streams[OUT].pipe, O_CLOEXEC) == 0 &&
-        pipe2(streams[ERR].pipe, O_CLOEXEC) == 0) {
+    if (pipe(streams[OUT].pipe) == 0 && pipe(streams[ERR].pipe) == 0) {
         child = fork();
     }
     error = errno;
     if (child == 0) {
         (void)dup2(streams[OUT].pipe[1], STDOUT_FILENO);
         (void)dup2(streams[ERR].pipe[1], STDERR_FILENO);
+        for (size_t i = 0; i < STREAMS_COUNT; i++) {
+            (void)close(streams[i].pipe[0]);
+            (void)close(streams[i].pipe[1]);
+        }
         tool->is_json = false;
         tool->is_color = false;
         status = run(tool, argc, argv);

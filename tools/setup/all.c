@@ -78,9 +78,10 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
     struct mu_text_buffer others;
 
     if (!running) {
-        return mu_tool_fail(tool, "the state of the nodes is unknown: Corosync "
-                                  "does not answer; run \"muster cluster stop\" "
-                                  "on each node");
+        return mu_tool_fail(tool,
+                            "the state of the nodes is unknown: Corosync "
+                            "does not answer; run \"muster cluster stop\" "
+                            "on each node");
     }
     if (!*running) {
         return MU_TOOL_OK;
@@ -88,9 +89,10 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
     mu_text_buffer_init(&others, &tool->arena);
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         if (!is_in_list(tool, running, conf->nodes[i].name)) {
-            mu_text_buffer_add(&others, "%s%s",
-                               others.length ? ", " : ", and is down or unreachable on ",
-                               conf->nodes[i].name);
+            mu_text_buffer_add(
+                &others, "%s%s",
+                others.length ? ", " : ", and is down or unreachable on ",
+                conf->nodes[i].name);
         }
     }
     return mu_tool_fail(

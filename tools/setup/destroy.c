@@ -151,10 +151,11 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     /* The other nodes need our vote until their resources have stopped. */
     if (!code && destroy->is_after_all &&
         !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
-        code = mu_tool_fail(tool, "musterd has stopped here, but might still "
-                                  "run on other nodes; no file was retired; run "
-                                  "\"muster status\" there, then this command "
-                                  "again");
+        code =
+            mu_tool_fail(tool, "musterd has stopped here, but might still "
+                               "run on other nodes; no file was retired; run "
+                               "\"muster status\" there, then this command "
+                               "again");
     }
     if (!code && !destroy->keeps_corosync) {
         code = corosync_stop(tool, &machine->conf);
@@ -238,7 +239,8 @@ run(struct mu_tool *tool, struct destroy *destroy)
         return code;
     }
     if (is_empty(tool, destroy)) {
-        mu_outlet_line("This machine belongs to no cluster; nothing was changed.");
+        mu_outlet_line(
+            "This machine belongs to no cluster; nothing was changed.");
         return MU_TOOL_OK;
     }
     plan_print(tool, destroy);

@@ -4,8 +4,8 @@
 
 /* Setup peers: finds and reaches the other nodes without the local daemon.
  *
- * Corosync reports on which nodes musterd runs. A node without a daemon can only
- * be reached by ssh, as root and without a password. */
+ * Corosync reports on which nodes musterd runs. A node without a daemon can
+ * only be reached by ssh, as root and without a password. */
 
 #include <stdbool.h>
 #include <stdint.h>

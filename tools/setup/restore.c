@@ -267,10 +267,10 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
     int fd = mkstemp(path);
     int rc = fd < 0 || close(fd) < 0 ||
              mu_tool_write_file(path, restore->cib->data, restore->cib->size) ||
-             mu_setup_machine_run(
-                 (const char *[]){"muster", "--force", message,
-                                  "configure", "load", "replace", path, NULL},
-                 false);
+             mu_setup_machine_run((const char *[]){"muster", "--force", message,
+                                                   "configure", "load",
+                                                   "replace", path, NULL},
+                                  false);
 
     (void)unlink(path);
     if (rc) {
