@@ -875,6 +875,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .incarnation = driver->config.incarnation,
                 .nodelist = map->nodes,
                 .nodelist_count = map->nodes_count,
+                .allows_minority = map->allows_minority,
                 .cluster_name =
                     map->cluster_name[0] == '\0' ? NULL : map->cluster_name,
                 .epoch = driver->content.epoch,
@@ -894,14 +895,19 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
     free(moved);
 }
 
+static void
+map_tell(struct mu_driver *driver, const struct mu_ring_map *map)
+{
+    driver_step(driver, &(struct mu_event){
+                            .type = MU_EVENT_NODELIST,
+                            .nodelist = {map->nodes, map->nodes_count, map->allows_minority}});
+}
+
 /* The coordinator announces the nodes at once. One of an older version waits for the
  * next view; if there is none, a new start brings it: one node after the other. */
 static void
 map_change(struct mu_driver *driver, const struct mu_ring_map *map)
 {
-    struct mu_event event = {
-        .type = MU_EVENT_NODELIST,
-        .nodelist = {.nodes = map->nodes, .nodes_count = map->nodes_count}};
     uint32_t before = 0; /* Nodes that start anew before us. */
 
     for (uint32_t i = 0; i < map->nodes_count; i++) {
@@ -913,7 +919,7 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
     if (mu_ring_map_find(map, driver->node_id)) {
         mu_exec_node_set(driver->exec, mu_ring_map_find(map, driver->node_id), driver->node_id);
     }
-    driver_step(driver, &event);
+    map_tell(driver, map);
     mu_loop_timer_arm(
         &driver->again,
         mu_instant_after(mu_clock_now(),
@@ -1000,6 +1006,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
     if (!driver->is_renamed &&
         mu_digest_is_equal(map_digest(map), driver->map_digest)) {
         mu_log(MU_TRACE_INFO, "Corosync's nodelist is as it was");
+        map_tell(driver, map); /* The quorum options may have changed. */
         return;
     }
     map_change(driver, map);

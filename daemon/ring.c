@@ -416,6 +416,10 @@ ring_watch(struct mu_ring *ring, int fd, mu_loop_fd_function *function)
 static cs_error_t
 open_cmap(struct mu_ring *ring)
 {
+    /* Not all of "quorum.": Corosync 3.1.7 dies when cancel_wait_for_all is set while a
+     * client tracks that key. */
+    static const char *const prefixes[] = {"nodelist.", "quorum.device.net.algorithm",
+                                           "quorum.last_man_standing"};
     cs_error_t error = cmap_initialize(&ring->cmap);
 
     if (error == CS_OK && cmap_fd_get(ring->cmap, &ring->cmap_fd) != CS_OK) {
@@ -426,10 +430,10 @@ open_cmap(struct mu_ring *ring)
     if (error == CS_OK && ring_watch(ring, ring->cmap_fd, cmap_is_ready) < 0) {
         error = CS_ERR_NO_MEMORY;
     }
-    if (error == CS_OK) {
+    for (size_t i = 0; error == CS_OK && i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         cmap_track_handle_t track;
 
-        error = cmap_track_add(ring->cmap, "nodelist.",
+        error = cmap_track_add(ring->cmap, prefixes[i],
                                CMAP_TRACK_ADD | CMAP_TRACK_DELETE |
                                    CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX,
                                on_map, ring, &track);

@@ -115,6 +115,17 @@ text_read(cmap_handle_t handle, const char *key, const char *fallback,
     free(text);
 }
 
+static bool
+allows_minority(cmap_handle_t handle)
+{
+    char algorithm[MU_NAME_SIZE_MAX];
+    uint8_t is_on = 0;
+
+    text_read(handle, "quorum.device.net.algorithm", "", algorithm);
+    (void)cmap_get_uint8(handle, "quorum.last_man_standing", &is_on);
+    return is_on || strcmp(algorithm, "lms") == 0;
+}
+
 int
 mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
 {
@@ -130,6 +141,7 @@ mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
     memcpy(map.identity.name, map.cluster_name, sizeof(map.identity.name));
     text_read(handle, "totem.cluster_uuid", "", map.identity.uuid);
     text_read(handle, "totem.keyfile", "/etc/corosync/authkey", map.identity.key_file);
+    map.allows_minority = allows_minority(handle);
     *ret_map = map;
     return 0;
 }
@@ -137,7 +149,7 @@ mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
 bool
 mu_ring_map_is_equal(const struct mu_ring_map *a, const struct mu_ring_map *b)
 {
-    if (a->nodes_count != b->nodes_count ||
+    if (a->nodes_count != b->nodes_count || a->allows_minority != b->allows_minority ||
         strcmp(a->cluster_name, b->cluster_name) != 0 ||
         strcmp(a->identity.uuid, b->identity.uuid) != 0) {
         return false;

@@ -24,6 +24,7 @@ struct mu_ring_map {
     struct mu_identity identity;
     struct mu_node_id_name *nodes; /* On the heap, with their names. */
     uint32_t nodes_count;
+    bool allows_minority; /* Fewer than half of the nodes can have quorum. */
 };
 
 /* Reads everything into '*ret_map', which is released by

@@ -7,7 +7,7 @@
  * command that made something happen. With REWRITE=1 in the environment the
  * expectations are written anew instead of compared.
  *
- *   nodes N [two_node|cloned|watchdog]
+ *   nodes N [two_node|lms|cloned|watchdog]
  *                          a cluster of N machines without power; what runs there
  *                          may run on all of them; each has a watchdog
  *   boot NODE...|all       they get power
@@ -334,6 +334,9 @@ make_nodes(struct script *script, char **words, unsigned count)
     sim->options.nodes_count = (uint32_t)strtoul(words[1], NULL, 10);
     if (count > 2 && strcmp(words[2], "two_node") == 0) {
         sim->options.ring.votes.kind = MU_SIM_QUORUM_TWO_NODE;
+    }
+    if (count > 2 && strcmp(words[2], "lms") == 0) {
+        sim->options.ring.votes.kind = MU_SIM_QUORUM_LMS;
     }
     sim->options.is_cloned = count > 2 && strcmp(words[2], "cloned") == 0;
     if (count > 2 && strcmp(words[2], "watchdog") == 0) {

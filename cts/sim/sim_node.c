@@ -180,6 +180,8 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     event.boot.incarnation = self->generation << 8 | node;
     event.boot.nodelist = nodelist;
     event.boot.nodelist_count = sim->options.nodes_count;
+    event.boot.allows_minority = sim->options.ring.votes.kind == MU_SIM_QUORUM_LMS ||
+                                 sim->options.ring.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING;
     event.boot.cluster_name = "sim";
     event.boot.watchdog_ms = sim->options.watchdog_ms;
     event.boot.feature_level = self->feature_level;

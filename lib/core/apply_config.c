@@ -470,7 +470,8 @@ incomplete_explain(const struct mu_state *state, const char *what,
 {
     if (!mu_apply_may_complete(state) && mu_apply_are_others_down(state)) {
         mu_errbuf_set(err, "cannot change %s: musterd runs on only %u of %u nodes; run "
-                           "\"muster cluster start\" on more of them",
+                           "\"muster cluster start\" on more of them, or \"muster cluster "
+                           "force-start\" if the others stay off",
                       what, state->members_count, state->nodes_count);
         return -EPROTO;
     }

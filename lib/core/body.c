@@ -69,11 +69,11 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
     mu_archive_bool(archive, &body->is_damaged);
     mu_archive_bool(archive, &body->is_quorate);
     visit_nodelist(archive, &body->nodelist, &body->nodelist_count);
-    if (mu_archive_more(archive, body->is_outvoted || body->is_forced || body->has_linked_peer)) {
+    if (mu_archive_more(archive, body->is_outvoted || body->wants_force || body->has_linked_peer)) {
         mu_archive_bool(archive, &body->is_outvoted);
     }
-    if (mu_archive_more(archive, body->is_forced || body->has_linked_peer)) {
-        mu_archive_bool(archive, &body->is_forced);
+    if (mu_archive_more(archive, body->wants_force || body->has_linked_peer)) {
+        mu_archive_bool(archive, &body->wants_force);
         mu_archive_bool(archive, &body->has_linked_peer);
     }
 }

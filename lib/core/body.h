@@ -51,7 +51,7 @@ struct mu_body_hello {
     bool is_quorate;        /* As Corosync says for this ring. */
     struct mu_body_node *nodelist;
     uint32_t nodelist_count;
-    bool is_forced;         /* A user has confirmed that the missing nodes are off. */
+    bool wants_force;       /* A user has confirmed that the missing nodes are off. */
     bool has_linked_peer;   /* A node outside the ring answers on the sender's links. */
 };
 

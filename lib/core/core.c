@@ -110,6 +110,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     core->processors = event->processors > 0 ? event->processors : 1;
     core->has_watchdog = event->watchdog_ms > 0;
     nodelist_set(core, event->nodelist, event->nodelist_count);
+    core->allows_minority = event->allows_minority;
     for (uint32_t i = 0; i < event->moved_count; i++) {
         mu_local_note_move(core, event->moved[i]);
     }
@@ -161,6 +162,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         break;
     case MU_EVENT_NODELIST:
         nodelist_set(core, event->nodelist.nodes, event->nodelist.nodes_count);
+        core->allows_minority = event->nodelist.allows_minority;
         break;
     case MU_EVENT_JOB:
         mu_jobs_request(core, &event->job);

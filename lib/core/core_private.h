@@ -217,6 +217,7 @@ struct mu_core {
     struct mu_arena nodelist_arena;
     struct mu_body_node *nodelist;
     uint32_t nodelist_count;
+    bool allows_minority; /* As in struct mu_event_boot. */
     bool is_damaged;
 
     /* The disk (durable.c). */

@@ -50,6 +50,8 @@ struct mu_event_boot {
     uint64_t incarnation;     /* Random, drawn by the daemon at its start. */
     const struct mu_node_id_name *nodelist; /* Corosync's nodelist. */
     uint32_t nodelist_count;
+    bool allows_minority;     /* Corosync can grant quorum to fewer than half of the
+                                 nodes (lms, last_man_standing). */
     const char *cluster_name; /* totem.cluster_name, or null. */
     struct mu_span epoch;     /* Content of the epoch record, empty if none. */
     struct mu_span config;    /* Content of the newest sound configuration
@@ -70,6 +72,7 @@ struct mu_event_boot {
 struct mu_event_nodelist {
     const struct mu_node_id_name *nodes;
     uint32_t nodes_count;
+    bool allows_minority; /* As in struct mu_event_boot. */
 };
 
 struct mu_ring_id {

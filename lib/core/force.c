@@ -209,6 +209,15 @@ mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
                     : "confirmed; the cluster still waits for other nodes");
 }
 
+/* Quorum that rests on nodes without a daemon is no mandate for the few with one. Nor is
+ * quorum that Corosync gives back unasked: the others might have made changes meanwhile. */
+static bool
+has_mandate(const struct mu_core *core)
+{
+    return 2 * core->ring_nodes_count < core->nodelist_count &&
+           (!core->allows_minority || !core->is_outvoted || core->is_unblocked);
+}
+
 void
 mu_force_prepare(struct mu_core *core, struct mu_span xml)
 {
@@ -220,10 +229,8 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
         mu_state_level(state) < MU_FEATURE_FORCE || mu_force_is_pending(core)) {
         return;
     }
-    /* Quorum that rests on nodes without a daemon is no mandate for the few
-     * with one. */
     is_wanted = mu_apply_are_others_down(state)
-                    ? 2 * core->ring_nodes_count < core->nodelist_count
+                    ? has_mandate(core)
                     : xml.size > 0 && mu_fence_any_pending(state) &&
                           mu_apply_is_fencing_change(state, xml);
     if (is_wanted) {

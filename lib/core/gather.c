@@ -73,7 +73,7 @@ mu_gather_hello(struct mu_core *core)
         .is_quorate = core->has_quorum_news && core->is_quorate,
         .nodelist = core->nodelist,
         .nodelist_count = core->nodelist_count,
-        .is_forced = !core->is_decided && mu_force_is_pending(core),
+        .wants_force = !core->is_decided && mu_force_is_pending(core),
         .has_linked_peer = has_linked_peer(core),
     };
 
@@ -265,7 +265,7 @@ static bool
 is_anybody_forced(const struct mu_core *core)
 {
     for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].body.is_forced) {
+        if (core->hellos[i].body.wants_force) {
             return true;
         }
     }
@@ -286,12 +286,14 @@ is_anybody_damaged(const struct mu_core *core)
 /* Without a living state that had quorum to the last, the newest acknowledged
  * configuration must be known to one of those who are here: surely so when a
  * majority has lost nothing, or when everybody is here with whom the newest
- * promise was made. When all nodes are here, there is nobody to wait for. */
+ * promise was made. When all nodes are here, there is nobody to wait for.
+ * Where a quorate minority can acknowledge changes, a majority is not enough. */
 static bool
 is_newest_here(const struct mu_core *core)
 {
     const struct mu_core_hello *promise = NULL;
     uint32_t sound = 0;
+    bool has_majority;
 
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         const struct mu_core_hello *at = &core->hellos[i];
@@ -305,12 +307,14 @@ is_newest_here(const struct mu_core *core)
     if (!promise) {
         return false;
     }
-    if (sound >= core->nodelist_count / 2 + 1 ||
+    has_majority = sound >= core->nodelist_count / 2 + 1;
+    if ((has_majority && (!core->allows_minority || promise->body.promised_epoch == 0 ||
+                          hellos_level(core) < MU_FEATURE_FORCE)) ||
         (sound > 0 && core->hellos_count >= core->nodelist_count)) {
         return true;
     }
     if (promise->body.promised_epoch == 0 ||
-        (hellos_level(core) >= 4 &&
+        (!has_majority && hellos_level(core) >= 4 &&
          are_few(core, promise->body.promised_count))) {
         return false; /* So few could change nothing, and know of no change. */
     }
