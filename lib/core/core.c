@@ -317,8 +317,11 @@ mu_core_is_idle(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (core->phase != MU_CORE_ACTIVE || state->flights_count > 0 ||
-        (state->proposal.is_present && !state->proposal.is_jobs)) {
+    if (core->phase != MU_CORE_ACTIVE || state->flights_count > 0) {
+        return false;
+    }
+    /* A proposal that these members cannot commit waits for an administrator. */
+    if (state->proposal.is_present && !state->proposal.is_jobs && mu_apply_may_complete(state)) {
         return false;
     }
     if (mu_fence_any_pending(state)) {
