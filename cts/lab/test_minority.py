@@ -58,7 +58,8 @@ class ThreeNodes(Minority):
         self.assertEqual(self.resource("web", "node3")["nodes"], [])
         self.lab.wait(lambda: "force-start" in self.tool("check", node="node3").stderr, "check")
         self.assertNotEqual(self.tool("cluster", "force-start", node="node3").returncode, 0)
-        self.good("cluster", "force-start", "--yes", node="node3")
+        self.assertRegex(self.good("cluster", "force-start", "--yes", node="node3"),
+                         "powered off: node1, node2$")
         self.wait_running("node3")
         self.good("configure", "primitive", "forced", DUMMY, node="node3")
         running = self.lab.files("node3", "/run/resource-agents/Dummy-web.state")
@@ -81,6 +82,7 @@ class ThreeNodes(Minority):
         self.assertIn("newer", self.lab.shell("node1", "cat /var/lib/muster/conflict/*.xml"))
         self.good("rollback", kept, "--yes", "--force")
         self.assertIn("newer", self.good("configure", "show"))
+        self.assertRegex(self.good("cluster", "force-start", "--yes"), "powered off: node2$")
 
 
 class LastManStanding(Minority):

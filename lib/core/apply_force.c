@@ -129,6 +129,7 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
                struct mu_errbuf *err)
 {
     struct mu_state *state = apply->state;
+    struct mu_text_buffer confirmed;
 
     if (mu_state_level(state) < MU_FEATURE_FORCE) {
         mu_errbuf_set(err,
@@ -142,15 +143,21 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
                  "log of musterd and \"corosync-quorumtool -s\"");
         return -EAGAIN;
     }
+    mu_text_buffer_init(&confirmed, apply->scratch);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
-        if (node->state != MU_NODE_STATE_DOWN &&
-            !mu_state_find_member(state, node->id) &&
-            strstr(body->value,
-                   mu_text_make(apply->scratch, " %u ", node->id))) {
+        if (mu_state_find_member(state, node->id) ||
+            !strstr(body->value,
+                    mu_text_make(apply->scratch, " %u ", node->id))) {
+            continue;
+        }
+        if (node->state != MU_NODE_STATE_DOWN) {
             mu_apply_confirm(apply, node, body->user);
         }
+        mu_text_buffer_add(
+            &confirmed, "%s%s",
+            confirmed.length ? ", " : "; treated as powered off: ", node->name);
     }
     if (!mu_apply_may_complete(state)) {
         state->is_forced = true;
@@ -161,7 +168,8 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
                        "%u of %u nodes accept changes without a majority",
                        state->members_count, state->nodes_count);
     }
-    mu_errbuf_set(err, "the cluster runs on %u of %u nodes",
-                  state->members_count, state->nodes_count);
+    mu_errbuf_set(err, "the cluster runs on %u of %u nodes%s",
+                  state->members_count, state->nodes_count,
+                  confirmed.length ? confirmed.data : "");
     return 0;
 }
