@@ -96,6 +96,7 @@ struct mu_driver {
     bool is_ring_missed; /* Events came before BOOT: join anew after it. */
     bool is_stepping;
     bool is_shutting_down;
+    bool has_cluster_shutdown; /* The core has yet to get it. */
     int exit_code;
     char status[160]; /* What systemd was told last. */
 };
@@ -227,6 +228,7 @@ survey_answer(struct mu_driver *driver, const struct mu_effect_survey *survey)
         text = mu_api_missed(driver->api, survey->facts, own_name(driver));
     } else if (survey->facts && strncmp(survey->facts, MU_NODELIST_SURVEY,
                                         strlen(MU_NODELIST_SURVEY)) == 0) {
+        driver->has_cluster_shutdown |= mu_nodelist_is_stop(survey->facts);
         text = mu_nodelist_change(survey->facts, own_name(driver));
     } else {
         text = mu_survey_make(&context);
@@ -1040,6 +1042,12 @@ on_ring_event(void *context, struct mu_event *event)
     if (event->type == MU_EVENT_RING &&
         mu_ring_contest_ring(&driver->contest, &event->ring)) {
         quorum_step(driver, driver->contest.quorum);
+    }
+    /* Ahead of the signal: the next message can be another node's request to leave. */
+    if (driver->has_cluster_shutdown) {
+        driver->has_cluster_shutdown = false;
+        driver_step(driver, &(struct mu_event){.type = MU_EVENT_SHUTDOWN,
+                                               .is_cluster_shutdown = true});
     }
 }
 

@@ -165,8 +165,7 @@ destroy_spawn(bool is_with_all, struct mu_errbuf *err)
     return -error;
 }
 
-/* All daemons get here by the same message, so all ask to leave before a
- * resource has stopped and could start elsewhere. */
+/* All daemons get here by the same message. */
 static int
 stop(const json_t *change, const char *name, struct mu_errbuf *err)
 {
@@ -215,6 +214,16 @@ edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
     }
     newest.before = error ? NULL : strdup(before);
     return error;
+}
+
+bool
+mu_nodelist_is_stop(const char *survey)
+{
+    json_t *change = json_loads(survey + strlen(MU_NODELIST_SURVEY), 0, NULL);
+    bool is_stop = json_is_true(json_object_get(change, "stop"));
+
+    json_decref(change);
+    return is_stop;
 }
 
 char *

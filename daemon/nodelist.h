@@ -8,6 +8,8 @@
  * order that they share, and each changes its own file. Corosync is told by who
  * asked, when all have answered. */
 
+#include <stdbool.h>
+
 #include "base/attr.h"
 
 /* What a survey begins with that is a change of the nodelist and no question. A
@@ -36,5 +38,8 @@ char *mu_nodelist_failover(void);
  * answer as JSON text on the heap, or null without memory: {"nodelist": true}, or
  * false with a "problem"; and "retires": true, which release 0.2 lacks. */
 char *mu_nodelist_change(const char *survey, const char *name);
+
+/* Returns whether 'survey' asks all daemons to shut down. */
+bool mu_nodelist_is_stop(const char *survey);
 
 #endif /* MU_DAEMON_NODELIST_H */

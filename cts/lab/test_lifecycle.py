@@ -6,6 +6,7 @@ import json
 import os
 import re
 import sys
+import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -33,21 +34,35 @@ class Lifecycle(LabTest):
         self.lab.install_agent("Gate", GATE_AGENT)
         self.good("configure", "primitive", "slow", GATE)
         self.define("a", "b", "c")
-        self.check_stop_all()
+        self.check_stop_all(self.stop_with_a_timeout)
+        self.check_stop_all(self.stop_with_a_slow_node)
         self.check_backup()
         self.check_fence_history()
         self.check_remove()
         self.check_destroy()
 
-    def check_stop_all(self):
-        before = self.configuration()
+    def stop_with_a_timeout(self):
         self.refused("unexpected argument", "cluster", "stop", "--all", "node2")
-        since = self.lab.events()[-1]["monotonic"]
         for node in self.lab.nodes:
             self.lab.run(node, "touch", "/run/gate-slow-stop-shut")
         self.refused("still stopping resources on node", "cluster", "stop", "--all",
-                     "--timeout", "2")
+                     "--timeout", "4")
         self.open("slow", "stop")
+
+    def stop_with_a_slow_node(self):
+        """The request of "stop --all" reaches one daemon after the others could have stopped."""
+        slow = next(node for node in ("node3", "node2")
+                    if node != self.status()["cluster"]["coordinator"])
+        self.lab.freeze(slow, "musterd")
+        self.good("api", "survey", 'name=nodelist {"stop":true}')
+        time.sleep(1)
+        self.lab.thaw(slow, "musterd")
+
+    def check_stop_all(self, stop):
+        self.settle()
+        before = self.configuration()
+        since = self.lab.events()[-1]["monotonic"]
+        stop()
         self.lab.wait(lambda: "runs on no node" in self.tool("cluster", "stop", "--all").stdout,
                       "the stop finishes by itself")
         self.assertEqual(self.lab.both(STATES), {})

@@ -22,6 +22,8 @@ static const int64_t DECIDE_LOST_MS = 2000;
 static const int64_t TORN_MS = 5000;
 /* A forced quorum that a reload has ended is restored within this time. */
 static const int64_t UNBLOCK_MS = 2000;
+/* How long a shutdown of all members waits for the slowest to ask to leave. */
+static const int64_t CLUSTER_SHUTDOWN_MS = 10000;
 /* Further ahead no clock is that somebody looks after. */
 static const int64_t CLOCK_AHEAD_MS = 60000;
 
@@ -212,6 +214,24 @@ merge_awaited(const struct mu_core *core)
                              : mu_view_quorum_awaited(core);
 }
 
+/* A plan would move resources to the members that have not asked to leave yet. */
+static bool
+is_cluster_shutdown_partial(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (core->cluster_shutdown.ms == 0 ||
+        core->now.ms - core->cluster_shutdown.ms >= CLUSTER_SHUTDOWN_MS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_plan_due(const struct mu_core *core)
 {
@@ -224,6 +244,7 @@ is_plan_due(const struct mu_core *core)
 
     if (!state->config || core->decide_sequence != 0 ||
         is_waiting_for_nodes(state) || has_other_zone(core) ||
+        is_cluster_shutdown_partial(core) ||
         !mu_instant_is_due(merge_awaited(core), core->now)) {
         return false;
     }
@@ -482,7 +503,7 @@ mu_coordinate_deadline(const struct mu_core *core)
             deadline, mu_instant_after(core->decide_sent, DECIDE_LOST_MS));
     }
     if (!core->state.config || is_waiting_for_nodes(&core->state) ||
-        has_other_zone(core)) {
+        has_other_zone(core) || is_cluster_shutdown_partial(core)) {
         return deadline; /* The next TICK looks again. */
     }
     if (!mu_instant_is_due(merge_awaited(core), core->now)) {

@@ -171,6 +171,9 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         mu_jobs_ended(core, &event->job_end);
         break;
     case MU_EVENT_SHUTDOWN:
+        if (event->is_cluster_shutdown) {
+            core->cluster_shutdown = core->now;
+        }
         if (!core->is_shutting) {
             mu_client_shutdown(core);
         }

@@ -205,6 +205,7 @@ struct mu_core {
     bool is_changed;          /* Readers may look again. */
     bool is_shutting;         /* Asked to stop. */
     struct mu_instant shutdown_deadline;
+    struct mu_instant cluster_shutdown; /* When all members were asked to stop; or 0. */
 
     /* Who we are (core.c, from BOOT). */
     struct mu_arena boot_arena;

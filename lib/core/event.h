@@ -226,6 +226,7 @@ struct mu_event {
         struct mu_event_op_result op_result;
         struct mu_event_stored stored;
         struct mu_event_request request;
+        bool is_cluster_shutdown; /* SHUTDOWN: all members were asked to stop. */
         uint64_t client_gone; /* Which client. */
         const char *check_resource; /* As in the effect that ran it. */
         struct mu_event_nodelist nodelist;
