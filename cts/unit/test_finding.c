@@ -351,6 +351,24 @@ START_TEST(the_configuration_is_judged_without_any_machine)
 }
 END_TEST
 
+START_TEST(a_fence_device_is_not_blamed_for_what_delays_its_start)
+{
+    snapshot->is_quorate = true;
+    view.plan = mu_sched_plan(&arena, snapshot, 0);
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("f", "its start is pending"), 1);
+    ck_assert_int_eq(told("quorum", ""), 0);
+
+    findings.list.count = 0;
+    snapshot->is_quorate = false;
+    view.plan = mu_sched_plan(&arena, snapshot, 0);
+    view.lacks_quorum = true;
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("quorum", "no quorum"), 1);
+    ck_assert_int_eq(told("f", "runs nowhere"), 0);
+}
+END_TEST
+
 /* A leftover move of a promoted role costs data when its node comes back; one that
  * the cluster ends is nobody's concern. */
 START_TEST(a_promoted_role_that_is_moved_for_good_is_found)
@@ -397,6 +415,7 @@ main(void)
     tcase_add_test(tcase, a_promoted_role_that_is_moved_for_good_is_found);
     tcase_add_test(tcase, a_finding_that_nodes_share_is_reported_once);
     tcase_add_test(tcase, a_full_disk_is_a_high_risk);
+    tcase_add_test(tcase, a_fence_device_is_not_blamed_for_what_delays_its_start);
     tcase_add_test(tcase, two_nodes_without_a_delay_are_warned_of_a_fence_race);
     tcase_add_test(tcase, a_stop_timeout_is_compared_with_the_unit_of_each_node);
     tcase_add_test(tcase, a_missing_program_is_found_unless_the_cluster_mounts_it);

@@ -235,6 +235,46 @@ judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
     }
 }
 
+/* A device is not at fault if quorum or an unclean node delays its start. */
+static void
+judge_device_state(const struct mu_finding_view *view, uint32_t device,
+                   struct mu_findings *findings)
+{
+    const struct mu_plan *plan = view->plan;
+    const struct mu_config *config = view->snapshot->config;
+    const char *id = config->resources[device].id;
+    bool has_failed = false;
+    bool is_placed = false;
+
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        const struct mu_plan_placement *one = &plan->before[i];
+
+        if (one->primitive == device && one->node != MU_PLAN_NONE && !one->is_failed) {
+            return;
+        }
+        has_failed |= one->primitive == device && one->is_failed;
+    }
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        is_placed |= plan->after[i].primitive == device &&
+                     plan->after[i].role > MU_ROLE_STOPPED;
+    }
+    if (!has_failed && view->lacks_quorum &&
+        config->options.quorum_policy != MU_QUORUM_IGNORE) {
+        return;
+    }
+    if (!has_failed && is_placed) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, id,
+                       mu_text_make(findings->arena, "muster why %s", id),
+                       "this fence device runs nowhere yet: its start is pending");
+        return;
+    }
+    mu_finding_add(findings, MU_RISK_HIGH, id,
+                   mu_text_make(findings->arena,
+                                "muster why %s; muster resource cleanup %s", id, id),
+                   "this fence device runs nowhere: it has failed, is disabled, or "
+                   "is allowed on no online node");
+}
+
 static void
 judge_device(const struct mu_finding_view *view, uint32_t device,
              struct mu_findings *findings)
@@ -245,21 +285,8 @@ judge_device(const struct mu_finding_view *view, uint32_t device,
         params_of(findings->arena, view->snapshot, device);
     const char *own = param_of(params, "pcmk_reboot_timeout");
     int64_t own_ms = 0;
-    bool is_running = false;
 
-    for (uint32_t i = 0; i < view->plan->before_count; i++) {
-        is_running |= view->plan->before[i].primitive == device &&
-                      view->plan->before[i].node != MU_PLAN_NONE &&
-                      !view->plan->before[i].is_failed;
-    }
-    if (!is_running) {
-        mu_finding_add(findings, MU_RISK_HIGH, id,
-                       mu_text_make(findings->arena,
-                                    "muster why %s; muster resource cleanup %s",
-                                    id, id),
-                       "this fence device runs nowhere: its monitor has "
-                       "failed, or it is disabled");
-    }
+    judge_device_state(view, device, findings);
     if (own && mu_text_parse_duration(own, &own_ms) == 0 &&
         own_ms > config->options.fencing_timeout_ms) {
         mu_finding_add(findings, MU_RISK_MEDIUM, id,
@@ -310,6 +337,13 @@ mu_finding_judge_config(const struct mu_finding_view *view,
 {
     const struct mu_config *config = view->snapshot->config;
 
+    if (view->lacks_quorum) {
+        mu_finding_add(findings, MU_RISK_HIGH, "quorum",
+                       "bring more nodes back; see \"muster status\" and "
+                       "muster-recovery(7)",
+                       "this partition has no quorum: no-quorum-policy decides "
+                       "whether resources and fence devices run");
+    }
     judge_fencing(view, findings);
     judge_race(view, findings);
     judge_shifts(view, findings);

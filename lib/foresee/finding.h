@@ -107,6 +107,7 @@ struct mu_finding_view {
     const char *const *addresses; /* Which IP address a resource brings; as
                                      many as resources, null for most. */
     const struct mu_machine_quorum *quorum; /* Of any machine; null: unknown. */
+    bool lacks_quorum; /* The running cluster has no quorum; false for a file. */
 };
 
 /* Looks at 'snapshot' with 'plan', the plan for it. Both are borrowed, the rest

@@ -320,6 +320,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
     view = mu_finding_look(&tool->arena, snapshot,
                            mu_sched_plan(&tool->arena, snapshot, 0));
     if (!tool->file) {
+        view.lacks_quorum = !snapshot->is_quorate;
         code = survey(check);
     }
     for (uint32_t i = 0; i < check->machines_count && !view.quorum; i++) {
