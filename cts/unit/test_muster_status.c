@@ -227,6 +227,44 @@ START_TEST(one_line_names_the_first_problem)
 }
 END_TEST
 
+static const char *
+heading_of(const json_t *status)
+{
+    struct mu_muster_status_view view = {.width = 300};
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    mu_muster_status_render(status, &view, &text);
+    return mu_arena_strndup(&arena, text.data, strcspn(text.data, "\n"));
+}
+
+START_TEST(a_healthy_cluster_that_tolerates_nothing_is_at_risk)
+{
+    json_t *status = load("healthy");
+    json_t *cluster = json_object_get(status, "cluster");
+
+    ck_assert_ptr_null(strstr(heading_of(status), "at risk"));
+    json_object_set_new(cluster, "tolerates", json_integer(0));
+    json_object_set_new(cluster, "verdict", json_string("web is not recovered"));
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "healthy but at risk"));
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "web is not recovered"));
+    ck_assert_int_eq(mu_muster_status_exit(status), 0);
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(a_node_that_waits_does_not_deny_quorum)
+{
+    json_t *status = load("outage");
+
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "NO QUORUM"));
+    json_object_set_new(json_object_get(status, "cluster"), "waiting_for", json_string("b, c"));
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "waiting for b, c"));
+    ck_assert_ptr_null(strstr(heading_of(status), "NO QUORUM"));
+    json_decref(status);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -244,6 +282,8 @@ main(void)
     tcase_add_loop_test(tcase, strange_answers_are_shown_as_far_as_they_go, 0,
                         6);
     tcase_add_test(tcase, one_line_names_the_first_problem);
+    tcase_add_test(tcase, a_healthy_cluster_that_tolerates_nothing_is_at_risk);
+    tcase_add_test(tcase, a_node_that_waits_does_not_deny_quorum);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -706,6 +706,51 @@ START_TEST(a_daemon_that_is_too_old_is_named)
 }
 END_TEST
 
+/* Returns a field of the problem about 'what'. */
+static const char *
+problem_field(const char *what, const char *field)
+{
+    json_t *answer = mu_show_status(&sight, &arena);
+    const char *text = mu_arena_strdup(
+        &arena, text_of(find(json_object_get(answer, "problems"), "what", what), field));
+
+    json_decref(answer);
+    return text;
+}
+
+START_TEST(a_forced_start_is_advised_only_if_it_can_work)
+{
+    json_t *votes = json_pack("{s:[{s:i, s:b}, {s:i, s:b}]}", "nodes", "id", 1, "member", 1,
+                              "id", 3, "member", 1);
+
+    sight.phase = MU_CORE_GATHERING;
+    sight.is_quorate = false;
+    sight.readings.votes = votes;
+    sight.awaited = "node2";
+    ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster force-start");
+    sight.awaited = "node2, node3";
+    ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster start --all");
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "runs on node3, but"));
+    json_decref(votes);
+}
+END_TEST
+
+START_TEST(an_unseen_node_is_shown_with_the_time_until_it_is_fenced)
+{
+    struct mu_config config = *state.config;
+
+    nodes[1].state = MU_NODE_STATE_UNKNOWN;
+    ck_assert_str_eq(problem_field("node2", "next"), "joins when musterd runs there");
+    config.options.fencing_enabled = true;
+    state.config = &config;
+    state.time_ms = MU_STATE_UNSEEN_GRACE_MS - 7000;
+    ck_assert_ptr_nonnull(
+        strstr(problem_field("node2", "next"), "is fenced unless it joins within 7 s"));
+    state.time_ms = MU_STATE_UNSEEN_GRACE_MS;
+    ck_assert_ptr_nonnull(strstr(problem_field("node2", "next"), "must be fenced"));
+}
+END_TEST
+
 START_TEST(without_quorum_it_is_an_outage)
 {
     json_t *answer;
@@ -795,6 +840,8 @@ main(void)
     tcase_add_test(tcase, only_a_node_that_is_to_end_may_be_called_off);
     tcase_add_test(tcase, members_are_those_that_are_documented);
     tcase_add_test(tcase, what_is_not_survived_is_a_notice);
+    tcase_add_test(tcase, a_forced_start_is_advised_only_if_it_can_work);
+    tcase_add_test(tcase, an_unseen_node_is_shown_with_the_time_until_it_is_fenced);
     tcase_add_test(tcase, what_devices_answered_is_told_before_it_matters);
     tcase_add_test(tcase, clone_instances_are_entries_of_their_own);
     tcase_add_test(tcase, what_is_not_where_it_is_wanted_has_a_reason);

@@ -118,6 +118,18 @@ class Page(unittest.TestCase):
         browser.wait_text("#health", "Outage")
         browser.wait_text("#news", "no quorum")
 
+    def test_heading_claims_only_what_is_true(self):
+        browser, cluster = self.browser, self.cluster(example("healthy"))
+        cluster.status["cluster"].update(tolerates=0, verdict="web is not recovered")
+        self.enter(cluster)
+        self.assertRegex(browser.read("#health"), "(?s)at risk.*web is not recovered")
+        waiting = example("outage")
+        waiting["cluster"]["waiting_for"] = "beta"
+        cluster.status = waiting
+        cluster.tell()
+        browser.wait_text("#health", "waiting for beta")
+        self.assertNotIn("no quorum", browser.read("#health"))
+
     def test_who_may_look_is_offered_nothing(self):
         browser, cluster = self.browser, self.cluster(example("degraded"))
         cluster.may_change = False

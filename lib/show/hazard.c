@@ -197,6 +197,21 @@ unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
 
 /* ---- Answers ------------------------------------------------------------- */
 
+bool
+mu_hazard_is_in_ring(const struct mu_sight *sight, uint32_t node_id)
+{
+    const json_t *rows = json_object_get(sight->readings.votes, "nodes");
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+
+        if (number_get(row, "id") == node_id) {
+            return json_is_true(json_object_get(row, "member"));
+        }
+    }
+    return false;
+}
+
 struct mu_hazard_list
 mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
 {

@@ -35,4 +35,7 @@ json_t *mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena);
 struct mu_audit_facts mu_hazard_read(const json_t *object,
                                      struct mu_arena *arena);
 
+/* Returns whether Corosync is known to list the node as a member. */
+bool mu_hazard_is_in_ring(const struct mu_sight *sight, uint32_t node_id);
+
 #endif /* MU_SHOW_HAZARD_H */

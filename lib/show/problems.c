@@ -66,10 +66,32 @@ add(struct report *report, const struct problem *problem)
                   "since", mu_show_time(problem->since_ms)));
 }
 
+/* Returns the awaited nodes that run Corosync without musterd, or null. */
+static const char *
+daemonless_names(const struct report *report)
+{
+    const struct mu_sight *sight = report->sight;
+    const char *awaited = mu_text_make(report->arena, ", %s,", sight->awaited);
+    struct mu_text_buffer names;
+
+    mu_text_buffer_init(&names, report->arena);
+    for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
+        const struct mu_state_node *node = &sight->state->nodes[i];
+
+        if (mu_hazard_is_in_ring(sight, node->id) &&
+            strstr(awaited, mu_text_make(report->arena, ", %s,", node->name))) {
+            mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", node->name);
+        }
+    }
+    return names.data;
+}
+
+/* A forced start is refused while a missing node runs Corosync. */
 static void
 add_waiting(struct report *report)
 {
     const struct mu_sight *sight = report->sight;
+    const char *daemonless = daemonless_names(report);
     const char *nodes = *sight->awaited ? sight->awaited : "quorum or an intact state disk";
 
     add(report,
@@ -80,9 +102,15 @@ add_waiting(struct report *report)
                                  "have a newer configuration%s",
                                  nodes,
                                  sight->snapshot ? "; the stored configuration is shown" : ""),
-            .next = "starts when enough nodes are back; if the missing nodes are powered off "
-                    "and stay off, run: muster cluster force-start",
-            .clear = "muster cluster force-start"});
+            .next = daemonless
+                        ? mu_text_make(report->arena,
+                                       "Corosync runs on %s, but musterd does not; start it "
+                                       "there, or power the missing nodes off and run: "
+                                       "muster cluster force-start",
+                                       daemonless)
+                        : "starts when enough nodes are back; if the missing nodes are "
+                          "powered off and stay off, run: muster cluster force-start",
+            .clear = daemonless ? "muster cluster start --all" : "muster cluster force-start"});
 }
 
 /* A change that hangs, and a configuration that lost a conflict. */
@@ -211,6 +239,26 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             .since_ms = node->since_ms});
 }
 
+/* Returns what happens to a node that has not joined since the cluster started. */
+static const char *
+unseen_next(const struct report *report)
+{
+    const struct mu_state *state = report->sight->state;
+    int64_t left_ms = MU_STATE_UNSEEN_GRACE_MS - (state->time_ms - state->quorate_since_ms);
+
+    if (!report->sight->is_quorate || !state->config ||
+        !state->config->options.fencing_enabled || !state->config->options.startup_fencing) {
+        return "joins when musterd runs there";
+    }
+    if (left_ms <= 0) {
+        return "must be fenced before resources start, because it might run some";
+    }
+    return mu_text_make(report->arena,
+                        "is fenced unless it joins within %" PRId64 " s, because it might "
+                        "run resources; run \"muster cluster start\" there",
+                        (left_ms + 999) / 1000);
+}
+
 static void
 add_nodes(struct report *report)
 {
@@ -227,8 +275,11 @@ add_nodes(struct report *report)
             add_unclean(report, node);
             continue;
         case MU_NODE_STATE_UNKNOWN:
-            problem.text = "has not been seen since the cluster started";
-            problem.next = "joins when musterd runs there";
+            problem.text = mu_hazard_is_in_ring(report->sight, node->id)
+                               ? "runs Corosync, but its musterd has not joined since the "
+                                 "cluster started"
+                               : "has not been seen since the cluster started";
+            problem.next = unseen_next(report);
             break;
         case MU_NODE_STATE_PENDING:
             problem.text = "joins and receives the state of the cluster";
@@ -589,6 +640,19 @@ is_excused(const struct report *report, const struct mu_tree_item *instance)
            !(instance->after && instance->after->role == MU_ROLE_PROMOTED);
 }
 
+static const char *
+fencing_wait(const struct report *report, const struct mu_action *fencing)
+{
+    const char *name = report->sight->snapshot->status->nodes[fencing->node].name;
+    const struct mu_state_node *node = mu_state_find_node_by_name(report->sight->state, name);
+
+    if (node && node->state == MU_NODE_STATE_UNKNOWN) {
+        return mu_text_make(report->arena, "waits until %s joins or is fenced", name);
+    }
+    return mu_text_make(report->arena, "waits for the %s of %s",
+                        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
+}
+
 /* What a person can do about an instance that is not as wanted. */
 static const char *
 remedy_of(const struct report *report, const struct mu_tree_item *instance)
@@ -613,9 +677,7 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
         const struct mu_action *one = &plan->actions[i];
 
         if (one->kind == MU_ACTION_FENCE) {
-            return mu_text_make(report->arena, "waits for the %s of %s",
-                                one->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing",
-                                report->sight->snapshot->status->nodes[one->node].name);
+            return fencing_wait(report, one);
         }
     }
     return mu_text_make(report->arena,

@@ -515,7 +515,10 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
             struct mu_tree_item *one = build.tree.instances[i];
 
             qsort(one->nodes, one->nodes_count, sizeof(one->nodes[0]), place_cmp);
-            one->is_unknown = one->is_unknown || is_waiting(sight);
+            if (is_waiting(sight)) {
+                one->is_unknown = true;
+                one->reason = one->is_disabled ? one->reason : "the cluster has not started";
+            }
         }
     }
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);

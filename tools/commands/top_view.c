@@ -92,9 +92,10 @@ add_header(struct screen *screen)
     }
     mu_text_buffer_init(&text, screen->arena);
     mu_text_buffer_add(
-        &text, "cluster %s  %s %s   %s", name ? name : "?",
+        &text, "cluster %s  %s %s%s   %s", name ? name : "?",
         screen->view->is_ascii ? "*" : "●", health ? health : "unknown",
-        mu_field_is_true(cluster, "quorate") ? "quorate" : "NO QUORUM");
+        mu_muster_status_is_at_risk(status) ? " but at risk" : "",
+        mu_muster_status_quorum(status, "NO QUORUM", screen->arena));
     if (json_is_integer(json_object_get(cluster, "tolerates"))) {
         int64_t count = mu_field_number(cluster, "tolerates");
 
@@ -124,6 +125,7 @@ add_header(struct screen *screen)
     }
     line_add(screen,
              !health || strcmp(health, "outage") == 0 ? MU_TABLE_RED
+             : mu_muster_status_is_at_risk(status)    ? MU_TABLE_YELLOW
              : strcmp(health, "healthy") == 0         ? MU_TABLE_GREEN
                                                       : MU_TABLE_YELLOW,
              text.data);

@@ -157,6 +157,7 @@ write_header(const struct page *page)
         {"healthy", MU_TABLE_GREEN},
         {"degraded", MU_TABLE_YELLOW},
         {"OUTAGE", MU_TABLE_RED},
+        {"healthy but at risk", MU_TABLE_YELLOW},
     };
     const json_t *cluster = json_object_get(page->status, "cluster");
     const json_t *nodes = json_object_get(page->status, "nodes");
@@ -164,7 +165,8 @@ write_header(const struct page *page)
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *revision = mu_field_text(cluster, "revision");
     size_t problems = problems_count(json_object_get(page->status, "problems"));
-    int health = mu_muster_status_exit(page->status);
+    int health =
+        mu_muster_status_is_at_risk(page->status) ? 3 : mu_muster_status_exit(page->status);
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
     const json_t *node;
@@ -185,8 +187,7 @@ write_header(const struct page *page)
     add_piece(page, &column,
               mu_text_make(arena, "%zu of %zu nodes up, %s", online,
                            json_array_size(nodes),
-                           mu_field_is_true(cluster, "quorate") ? "quorate"
-                                                                : "NO QUORUM"));
+                           mu_muster_status_quorum(page->status, "NO QUORUM", arena)));
     if (coordinator) {
         add_piece(page, &column,
                   mu_text_make(arena, "coordinator %s", coordinator));
@@ -820,6 +821,28 @@ mu_muster_status_render(const json_t *status,
     }
     write_resources(&page);
     write_jobs(&page);
+}
+
+const char *
+mu_muster_status_quorum(const json_t *status, const char *lacking, struct mu_arena *arena)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const char *awaited = mu_field_text(cluster, "waiting_for");
+
+    if (awaited) {
+        return *awaited ? mu_text_make(arena, "waiting for %s", awaited) : "waiting to start";
+    }
+    return mu_field_is_true(cluster, "quorate") ? "quorate" : lacking;
+}
+
+bool
+mu_muster_status_is_at_risk(const json_t *status)
+{
+    const json_t *count = json_object_get(json_object_get(status, "cluster"), "tolerates");
+
+    return mu_field_is(status, "health", "healthy") && json_is_integer(count) &&
+           json_integer_value(count) == 0 &&
+           json_array_size(json_object_get(status, "nodes")) > 1;
 }
 
 const char *

@@ -40,6 +40,14 @@ void mu_muster_status_line_write(const json_t *status,
 /* Exit status of muster status: 0 healthy, 1 degraded, 2 outage. */
 int mu_muster_status_exit(const json_t *status);
 
+/* Returns "quorate" or 'lacking'. Before a cold start, when Corosync might well have
+ * quorum, returns "waiting for n2, n3". */
+const char *mu_muster_status_quorum(const json_t *status, const char *lacking,
+                                    struct mu_arena *arena);
+
+/* Returns whether a healthy cluster of several nodes tolerates no node failure. */
+bool mu_muster_status_is_at_risk(const json_t *status);
+
 /* Returns the failure tolerance as text, or null if it is unknown. */
 const char *mu_muster_status_verdict(const json_t *status);
 

@@ -24,8 +24,10 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
                        words[mu_muster_status_exit(status)], name ? name : "",
                        name ? ": " : "", online,
                        json_array_size(json_object_get(status, "nodes")),
-                       mu_field_is_true(cluster, "quorate") ? "quorate"
-                                                            : "NO quorum");
+                       mu_muster_status_quorum(status, "NO quorum", text->arena));
+    if (mu_muster_status_is_at_risk(status)) {
+        mu_text_buffer_add(text, ", at risk");
+    }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_text_buffer_add(text, ", fencing is off");
     }
