@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/time.h"
+#include "core/revision.h"
 #include "tools/commands/commands.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
@@ -31,6 +32,12 @@ when_text(struct mu_tool *tool, const json_t *one)
     }
     mu_time_span(mu_tool_now_ms() - at_ms, span);
     return mu_text_make(&tool->arena, "%s ago", span);
+}
+
+static bool
+is_from_conflict(const json_t *revision)
+{
+    return mu_field_is(revision, "program", MU_REVISION_KEPT);
 }
 
 static const char *
@@ -70,8 +77,10 @@ write_table(struct mu_tool *tool, const json_t *revisions)
         row->cells[1].text = when_text(tool, one);
         row->cells[2].text = who_text(tool, one);
         row->cells[3].text =
-            mu_text_make(&tool->arena, "%lld %s", (long long)objects,
-                         objects == 1 ? "object" : "objects");
+            is_from_conflict(one)
+                ? "not applied"
+                : mu_text_make(&tool->arena, "%lld %s", (long long)objects,
+                               objects == 1 ? "object" : "objects");
         row->cells[4].text =
             mu_text_make(&tool->arena, "%s%s", mu_field_text(one, "message"),
                          is_kept ? "" : " (content no longer kept)");
@@ -169,7 +178,15 @@ mu_muster_revisions_diff(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = fetch(tool, argc > 1 ? argv[1] : "current", &to);
     }
-    if (!code) {
+    if (!code && argc == 1 && is_from_conflict(from.json)) {
+        /* It was never in force, so there is no change since then to show. */
+        if (!tool->is_json) {
+            mu_outlet_format("revision %s was kept from a conflict and is not in force;\n"
+                             "\"muster rollback %s\" would make these changes:\n",
+                             from.name, from.name);
+        }
+        code = show_difference(tool, &to, &from);
+    } else if (!code) {
         code = show_difference(tool, &from, &to);
     }
     json_decref(from.json);
