@@ -186,6 +186,15 @@ mu_timeline_start(struct mu_timeline *timeline, int64_t wall_ms)
     }
 }
 
+static bool
+is_node_off(const json_t *one, const struct mu_state *state)
+{
+    const char *name = json_string_value(json_object_get(one, "node"));
+    const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
+
+    return node && node->state == MU_NODE_STATE_DOWN && node->was_fenced;
+}
+
 void
 mu_timeline_look(struct mu_timeline *timeline,
                  const struct mu_sight *sight, json_t *ended)
@@ -199,6 +208,10 @@ mu_timeline_look(struct mu_timeline *timeline,
 
         if (!is_open(one)) {
             continue;
+        }
+        /* A forced start confirms a node without a fencing operation. */
+        if (!is_recovering(one) && is_node_off(one, sight->state)) {
+            set(one, "fence_done_after_ms", sight->wall_ms);
         }
         if (sight->is_idle && is_recovering(one) &&
             (has_steps || sight->wall_ms - begun_ms(one) >= QUIET_MS)) {
