@@ -92,5 +92,37 @@ alert log {PROGRAM}
         self.expect(1, "tolerates 1 node failure")
 
 
+class SplitBrain(LabTest):
+    def follow(self, node):
+        """The two sides cannot catch up with each other."""
+
+    def test_a_wrong_confirmation_is_reported(self):
+        self.good("configure", "load", "update", "-", text=f"""\
+primitive power stonith:fence_lab
+primitive web {DUMMY}
+property stonith-enabled=true
+""")
+        self.settle()
+        self.lab.fence_mode("fail")
+        self.lab.isolate("node3")
+        self.lab.wait(lambda: self.lab.online("node3") == ["node3"], "node3 is alone")
+        self.lab.wait(lambda: self.lab.online("node1") == ["node1", "node2"], "node3 is lost")
+        self.lab.wait(lambda: self.resource("power", "node3")["state"] != "started",
+                      "node3 runs no fence device")
+        findings = json.loads(self.tool("check", "--format", "json", node="node3").stdout)
+        self.assertEqual([one["what"] for one in findings["findings"]
+                          if one["risk"] == "high"], ["quorum"])
+        self.good("node", "clearstate", "node3", "--yes")
+        self.good("configure", "primitive", "majority", DUMMY)
+        self.good("cluster", "force-start", "--yes", node="node3")
+        self.good("configure", "primitive", "minority", DUMMY, node="node3")
+        self.lab.wait(lambda: "fencing done" in self.good("timeline", node="node3"),
+                      "the timeline has the confirmation")
+        self.lab.rejoin("node3")
+
+        self.lab.wait(lambda: "split brain: node" in self.lab.log("node3", "musterd.log"),
+                      "the log line")
+
+
 if __name__ == "__main__":
     run_tests()

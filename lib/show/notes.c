@@ -365,14 +365,33 @@ compare_fences(struct pass *pass)
 }
 
 static void
+note_kept(struct pass *pass, const struct mu_revision *kept)
+{
+    struct link link =
+        link_make(NULL, "r%" PRId64 ".%" PRId64, kept->admin_epoch, kept->config_epoch);
+    char text[512];
+
+    mu_text_format(text, sizeof(text),
+                   "%s returned with a conflicting configuration; it is kept as revision "
+                   "%" PRId64 ".%" PRId64 " and not applied; see muster-recovery(7)",
+                   kept->author.node, kept->admin_epoch, kept->config_epoch);
+    note(pass, &(struct about){.kind = "configuration", .node = kept->author.node}, &link,
+         text);
+}
+
+static void
 compare_config(struct pass *pass)
 {
     const struct mu_state *state = pass->state;
     const struct mu_revision *newest = mu_revision_newest(state);
+    const struct mu_revision *kept = mu_show_kept_revision(state);
     char text[512];
 
     if (state->config_index == pass->history->config_index || !newest) {
         return;
+    }
+    if (kept) {
+        note_kept(pass, kept);
     }
     mu_text_format(text, sizeof(text),
                    "configuration %" PRId64 ".%" PRId64 " by %s%s%s",

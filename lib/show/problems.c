@@ -119,8 +119,7 @@ add_changes(struct report *report)
 {
     const struct mu_state *state = report->sight->state;
     const struct mu_state_proposal *proposal = &state->proposal;
-    const struct mu_revisions *log = &state->revisions;
-    const struct mu_revision *kept = log->count > 1 ? &log->items[log->count - 2] : NULL;
+    const struct mu_revision *kept = mu_show_kept_revision(state);
 
     if (proposal->is_present && !proposal->is_jobs &&
         state->wall_ms - proposal->author.wall_ms >= CHANGE_SLOW_MS) {
@@ -138,7 +137,7 @@ add_changes(struct report *report)
                         "of musterd on each node",
                 .since_ms = proposal->author.wall_ms});
     }
-    if (kept && strcmp(kept->author.program, MU_REVISION_KEPT) == 0) {
+    if (kept) {
         const char *name = mu_text_make(report->arena, "%" PRId64 ".%" PRId64,
                                         kept->admin_epoch, kept->config_epoch);
 
@@ -151,7 +150,8 @@ add_changes(struct report *report)
                                      "have; they are kept as revision %s and not applied",
                                      kept->author.node, name),
                 .next = mu_text_make(report->arena,
-                                     "compare: muster diff %s; apply: muster rollback %s",
+                                     "see ONE NODE LEFT in muster-recovery(7); compare: "
+                                     "muster diff %s; apply: muster rollback %s",
                                      name, name),
                 .since_ms = kept->author.wall_ms});
     }

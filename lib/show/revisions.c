@@ -34,6 +34,15 @@ revision_build(const struct mu_state *state, const struct mu_revision *revision)
         mu_revision_has_content(state, revision) ? 1 : 0);
 }
 
+const struct mu_revision *
+mu_show_kept_revision(const struct mu_state *state)
+{
+    const struct mu_revisions *log = &state->revisions;
+    const struct mu_revision *kept = log->count > 1 ? &log->items[log->count - 2] : NULL;
+
+    return kept && strcmp(kept->author.program, MU_REVISION_KEPT) == 0 ? kept : NULL;
+}
+
 json_t *
 mu_show_revisions(const struct mu_state *state)
 {

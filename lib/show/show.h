@@ -47,6 +47,9 @@ struct mu_show_jobs_call {
 json_t *mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
                      int64_t wall_ms, struct mu_arena *scratch);
 
+/* Returns the revision that the newest change has kept from a conflict, or null. */
+const struct mu_revision *mu_show_kept_revision(const struct mu_state *state);
+
 /* All revisions that are known, newest first. */
 json_t *mu_show_revisions(const struct mu_state *state);
 
