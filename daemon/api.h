@@ -89,7 +89,7 @@ struct mu_api_host {
      * be left out. */
     const struct mu_outlook_answer *(*outlook)(void *context);
 
-    /* Brings that answer up to date if that is cheap. May be left out. */
+    /* Brings the verdict up to date if that is cheap. May be left out. */
     void (*outlook_refresh)(void *context);
 
     /* Votes, results of fence checks and state disks. May be left out. */

@@ -131,7 +131,7 @@ const struct mu_sight *mu_api_sight_look(struct mu_api *api);
 /* What the core knows now; the plan in it may be an older one. */
 const struct mu_sight *mu_api_sight_facts(struct mu_api *api);
 
-/* Brings the verdict up to date for the next look, if the cluster is idle. */
+/* Brings the verdict up to date for the next request, if the cluster is idle. */
 void mu_api_sight_refresh(struct mu_api *api);
 
 /* The same without a plan, which is dropped: the next look makes one. */

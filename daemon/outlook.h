@@ -28,7 +28,7 @@ struct mu_outlook_config {
     int64_t quiet_ms; /* So long nothing must have changed. */
 
     /* Returns the cluster as it is now, on 'arena', or null when there is
-     * nothing to ask about. Fills in 'facts'. Usually called in the child. */
+     * nothing to ask about. Fills in 'facts'. Normally called in the child. */
     const struct mu_snapshot *(*snapshot)(void *user, struct mu_arena *arena,
                                           struct mu_audit_facts *facts);
 
@@ -48,8 +48,8 @@ void mu_outlook_free(struct mu_outlook *outlook);
 /* Something has changed that may matter. */
 void mu_outlook_changed(struct mu_outlook *outlook);
 
-/* Brings the answer up to date at once if the cluster is small enough for the
- * daemon to spend the time. Returns whether there is a new answer. */
+/* Brings the verdict up to date at once if the cluster is small enough for the
+ * daemon to spend the time. Returns whether there is a new verdict. */
 bool mu_outlook_refresh(struct mu_outlook *outlook);
 
 /* Returns the newest answer, or null while there is none. */

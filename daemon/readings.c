@@ -61,7 +61,7 @@ disk_announce(void *user)
 {
     struct mu_readings_keeper *keeper = user;
     const char *name = own_name(keeper);
-    const char *heard =
+    const char *announced =
         name ? json_string_value(json_object_get(keeper->disks, name)) : NULL;
     const char *fault =
         json_string_value(json_object_get(keeper->local, "disk"));
@@ -72,8 +72,8 @@ disk_announce(void *user)
         fault = strerror(-keeper->store_error);
     }
     if (!name ||
-        (fault && heard ? strcmp(fault, heard) == 0 && !keeper->must_repeat
-                        : fault == heard)) {
+        (fault && announced ? strcmp(fault, announced) == 0 && !keeper->must_repeat
+                            : fault == announced)) {
         return;
     }
     facts = json_pack("{s:s?}", "state_disk", fault);

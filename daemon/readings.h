@@ -5,8 +5,8 @@
 /* Readings: collects what the verdict needs besides the replicated state.
  *
  * These are Corosync's votes, the results of fence checks and the state disks.
- * A node announces a fault of its disk as the answer to a survey that no node
- * has asked, which older daemons ignore, and repeats it when the membership
+ * A node announces a fault of its disk as an unsolicited reply to a survey,
+ * which older daemons ignore, and repeats it when the membership
  * changes. A disk without an announcement counts as good. */
 
 #include "core/core.h"
@@ -38,7 +38,7 @@ void mu_readings_free(struct mu_readings_keeper *keeper);
 /* Is called after the replicated state has changed. */
 void mu_readings_update(struct mu_readings_keeper *keeper);
 
-/* Takes the answer of 'node' to any survey, after the fence watch has. */
+/* Takes the reply of 'node' to any survey, after the fence watch has. */
 void mu_readings_hear(struct mu_readings_keeper *keeper, const char *node,
                       const char *facts);
 

@@ -415,7 +415,7 @@ links_build(cmap_handle_t handle, uint32_t node_id)
     return links;
 }
 
-/* How Corosync decides quorum; null if it does not answer. */
+/* How Corosync decides quorum; null if it does not respond. */
 static json_t *
 quorum_build(cmap_handle_t map, uint32_t node_id)
 {

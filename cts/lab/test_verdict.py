@@ -13,7 +13,7 @@ from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
 
 PROGRAM = "/usr/sbin/alert_test"
 AGENT = """#!/bin/sh
-echo "$CRM_alert_kind $CRM_alert_desc" >>/var/log/told
+echo "$CRM_alert_kind $CRM_alert_desc" >>/var/log/alerts
 """
 STATE = "/var/lib/muster"
 
@@ -27,8 +27,8 @@ class Verdict(LabTest):
     def prepare_lab(cls):
         for node in cls.lab.nodes:
             cls.lab.write(node, PROGRAM, AGENT)
-            cls.lab.shell(node, f"chmod 755 {PROGRAM}; touch /var/log/told;"
-                                " chmod 666 /var/log/told")
+            cls.lab.shell(node, f"chmod 755 {PROGRAM}; touch /var/log/alerts;"
+                                " chmod 666 /var/log/alerts")
 
     def setUp(self):
         super().setUp()
@@ -60,7 +60,7 @@ alert log {PROGRAM}
         self.lab.wait(lambda: any(text in problem["text"] for problem
                                   in self.status()["problems"]), text)
         self.assertEqual(self.status()["health"], "degraded")
-        self.lab.wait(lambda: text in self.lab.log("node1", "told"),
+        self.lab.wait(lambda: text in self.lab.log("node1", "alerts"),
                       f"an alert: {text}")
 
     def map_node2(self, plug):

@@ -117,7 +117,7 @@ struct mu_alert_events mu_alert_look(struct mu_alert_seen *seen,
                                      uint32_t node_id, struct mu_arena *arena);
 
 /* The same for how things stand at 'now' of the boot-time clock: a service that
- * went down for good, one of which nobody has been promoted for a minute, a new
+ * went down for good, one without a promoted instance for a minute, a new
  * hazard, and a cluster that survives less than before, are events for every node. */
 struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
                                         const struct mu_alert_stand *stand,
@@ -128,7 +128,7 @@ struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
 struct mu_instant mu_alert_next(const struct mu_alert_seen *seen);
 
 /* Write or read what was seen; see archive.h. The second is for how things stood,
- * the third for who waited for somebody to be promoted, the fourth for hazards. */
+ * the third for clones without a promoted instance, the fourth for hazards. */
 void mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_stand(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_vacant(struct mu_archive *archive, struct mu_alert_seen *seen);

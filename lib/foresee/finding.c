@@ -532,8 +532,8 @@ judge_service(const struct mu_finding_view *view,
     if (service.resource && service.stop_ms == 0) {
         mu_finding_add(findings, MU_RISK_LOW, machine->node,
                        "run \"muster check\" again",
-                       "the unit of resource \"%s\" was not checked: systemd "
-                       "did not answer in time",
+                       "the unit of resource \"%s\" was not checked: the query "
+                       "to systemd timed out",
                        id);
     }
     problem = mu_params_check_unit_stop(findings->arena, &context,

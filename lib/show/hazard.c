@@ -23,15 +23,14 @@ number_get(const json_t *object, const char *name)
 
 /* ---- Faults of nodes ----------------------------------------------------- */
 
-/* Returns why no level of devices can end the node now, or null when one can.
- */
+/* Returns why no fencing level can fence the node now, or null if one can. */
 static const char *
-defence_lack(const struct mu_state *state, const struct mu_state_node *node,
+fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
              struct mu_arena *arena)
 {
     const struct mu_fence_way *ways;
     uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
-    const char *lack = "no fence device that is enabled knows it";
+    const char *lack = "no enabled fence device covers the node";
 
     for (uint32_t i = 0; i < count;) {
         uint32_t level = ways[i].level;
@@ -47,7 +46,7 @@ defence_lack(const struct mu_state *state, const struct mu_state_node *node,
             lack = mu_text_make(arena,
                                 ways[i].executor_id == 0
                                     ? "no node may run the agent of %s"
-                                    : "%s does not answer or was not started",
+                                    : "%s does not respond or was not started",
                                 device);
         }
         if (is_good) {
@@ -57,9 +56,9 @@ defence_lack(const struct mu_state *state, const struct mu_state_node *node,
     return lack;
 }
 
-/* The same by what the devices answered when they were asked last. */
+/* The same by the results of the last fence check. */
 static const char *
-defence_fault(const json_t *answers, const char *name, struct mu_arena *arena)
+fencing_fault(const json_t *results, const char *name, struct mu_arena *arena)
 {
     const char *fault = NULL;
     const json_t *node;
@@ -67,7 +66,7 @@ defence_fault(const json_t *answers, const char *name, struct mu_arena *arena)
     size_t i;
     size_t k;
 
-    json_array_foreach(answers, i, node)
+    json_array_foreach(results, i, node)
     {
         const json_t *ways = json_object_get(node, "devices");
         const char *own = json_string_value(json_object_get(node, "node"));
@@ -102,10 +101,10 @@ fault_of(const struct mu_sight *sight, const struct mu_state_node *node,
     }
     fault.disk = text_get(sight->readings.disks, node->name, arena);
     if (config && config->options.fencing_enabled) {
-        fault.fencing = defence_lack(sight->state, node, arena);
+        fault.fencing = fencing_lack(sight->state, node, arena);
         if (!fault.fencing) {
             fault.fencing =
-                defence_fault(sight->readings.fencing, node->name, arena);
+                fencing_fault(sight->readings.fencing, node->name, arena);
         }
     }
     return fault;
@@ -195,7 +194,7 @@ unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
     return names.data;
 }
 
-/* ---- Answers ------------------------------------------------------------- */
+/* ---- Interface ----------------------------------------------------------- */
 
 bool
 mu_hazard_is_in_ring(const struct mu_sight *sight, uint32_t node_id)
@@ -240,8 +239,8 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
                 "fencing", fault.node,
                 mu_text_make(arena, "%s could not be fenced now: %s",
                              fault.node, fault.fencing),
-                "if it is lost, its work is not recovered; see: muster fence "
-                "check"};
+                "if the node fails, its resources are not recovered; see: "
+                "muster fence check"};
         }
         if (fault.disk) {
             *mu_vec_add(arena, &list) = (struct mu_hazard){

@@ -133,7 +133,7 @@ add_changes(struct report *report)
                                      proposal->is_refused ? "is being undone" : "is pending",
                                      *proposal->refusal ? proposal->refusal
                                                         : "too few nodes have stored it"),
-                .next = "ends when enough nodes can write to their state disks; see the log "
+                .next = "completes when enough nodes can write to their state disks; see the log "
                         "of musterd on each node",
                 .since_ms = proposal->author.wall_ms});
     }

@@ -1168,7 +1168,7 @@ root_find(const struct mu_why *why, uint32_t instance, bool *is_promotion)
         if (part == MU_PLAN_NONE) {
             break;
         }
-        /* An instance that runs tells more than one that found no node. */
+        /* An instance that runs explains more than one that found no node. */
         for (uint32_t k = 0; k < why->plan->instances_count &&
                              all[part].parent != MU_PLAN_NONE &&
                              part != instance;

@@ -395,7 +395,7 @@ fencing_get(struct answer *answer)
     return answer->fencing;
 }
 
-/* The scheduler begins a cause with the instance that is to blame, if one is. */
+/* The scheduler starts a cause with the instance that is to blame, if one is. */
 static bool
 is_caused_by(const json_t *fencing, const char *id)
 {
