@@ -78,6 +78,7 @@ struct mu_core_exec {
     int64_t interval_ms;
     int64_t again_ms; /* A recurring one: so long until the next run. */
     struct mu_instant began;
+    bool is_probe_for_stop; /* A probe runs in place of this stop, which may follow. */
     char params_digest[MU_CORE_DIGEST_SIZE];
 };
 

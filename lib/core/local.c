@@ -20,6 +20,8 @@ static const int64_t LEASE_MS = 3000;
 static const int64_t REPORT_MS = 2000;
 static const int64_t CHECK_AGAIN_MS = 100;
 static const int64_t REST_MS = 10 * 1000;
+/* Well within the default cluster-delay, by which a stop may exceed its timeout. */
+static const int64_t PROBE_FOR_STOP_MS = 10000;
 static const size_t MEMORY_SIZE_MIN = 1 << 20;
 
 static void
@@ -418,8 +420,26 @@ result_owe(struct mu_core *core, struct mu_body_result *result)
     owed->op_id = result->op_id;
 }
 
+/* A resource that is only presumed active is probed first, so that no stop runs where
+ * the resource does not. */
 static void
-launch(struct mu_core *core, uint64_t op_id)
+probe_substitute(const struct mu_core *core, const struct mu_state_flight *flight,
+                 struct mu_core_exec *exec, struct mu_effect_exec *effect)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(&core->state, flight->node_id, flight->resource);
+
+    if (flight->task == MU_TASK_STOP && last && mu_evidence_is_presumed(&core->state, last)) {
+        exec->is_probe_for_stop = true;
+        effect->op_name = "monitor";
+        if (effect->timeout_ms > PROBE_FOR_STOP_MS) {
+            effect->timeout_ms = PROBE_FOR_STOP_MS;
+        }
+    }
+}
+
+static void
+launch(struct mu_core *core, uint64_t op_id, bool is_probed)
 {
     const struct mu_state_flight *flight =
         mu_state_get_flight(&core->state, op_id);
@@ -455,6 +475,9 @@ launch(struct mu_core *core, uint64_t op_id)
     effect->type = flight->type;
     effect->timeout_ms = flight->timeout_ms;
     meta_add(core, effect, flight->meta, flight->meta_count);
+    if (!is_probed) {
+        probe_substitute(core, flight, exec, effect);
+    }
     if (flight->task == MU_TASK_NOTIFY) {
         mu_vacancy_hear(core, flight);
     }
@@ -478,7 +501,7 @@ mu_local_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id)
             is_move_to(core, flight, node_id)) {
             core->unheard.items[i] =
                 core->unheard.items[--core->unheard.count];
-            launch(core, op_id);
+            launch(core, op_id, false);
             return;
         }
     }
@@ -622,7 +645,7 @@ mu_local_launch(struct mu_core *core, uint64_t op_id)
     if (flight) {
         move_say(core, flight);
     }
-    launch(core, op_id);
+    launch(core, op_id, false);
 }
 
 /* Whether the fencing has to wait: its device switches as many nodes from here as it
@@ -918,6 +941,22 @@ recurring_result(struct mu_core *core, const struct mu_core_exec *exec,
         mu_body_encode(&core->scratch, mu_body_recurring, &news));
 }
 
+static void
+probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
+                      const struct mu_event_op_result *event)
+{
+    struct mu_event_op_result stopped = *event;
+
+    if (event->end != MU_OP_END_EXITED ||
+        (event->rc != MU_RC_NOT_RUNNING && event->rc != MU_RC_NOT_INSTALLED)) {
+        launch(core, exec->op_id, true);
+        return;
+    }
+    stopped.rc = MU_RC_OK;
+    stopped.exit_reason = NULL;
+    flight_result(core, exec, &stopped);
+}
+
 void
 mu_local_result(struct mu_core *core, const struct mu_event_op_result *event)
 {
@@ -933,6 +972,8 @@ mu_local_result(struct mu_core *core, const struct mu_event_op_result *event)
         end_result(core, &exec, event);
     } else if (exec.kind == MU_CORE_EXEC_RECURRING) {
         recurring_result(core, &exec, event);
+    } else if (exec.op_id != 0 && exec.is_probe_for_stop) {
+        probe_for_stop_result(core, &exec, event);
     } else if (exec.op_id != 0) {
         flight_result(core, &exec, event);
     }
@@ -1166,7 +1207,7 @@ mu_local_consider(struct mu_core *core)
 
             /* Each asks again whether it is still wanted: the target of a fencing may
              * have come back meanwhile, or somebody else have switched it. */
-            launch(core, op_id);
+            launch(core, op_id, false);
             mu_local_fence(core, op_id);
         }
         /* Some were put off again, and stand behind. */
