@@ -122,6 +122,17 @@ property stonith-enabled=true
 
         self.lab.wait(lambda: "split brain: node" in self.lab.log("node3", "musterd.log"),
                       "the log line")
+        self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "the loser exits")
+        self.lab.cut("node1")
+        self.lab.boot("node1")
+        notice = self.lab.wait(lambda: [one for one in self.status("node3")["problems"]
+                                        if "kept as revision" in one["text"]], "the notice")
+        kept = notice[0]["next"].split()[-1]
+        self.lab.wait(lambda: f"kept as revision {kept}" in self.good("events", node="node3"),
+                      "the event")
+        self.assertRegex(self.good("diff", kept, node="node3"),
+                         rf"(?ms)rollback {kept}.*^to +{kept} [^\n]*root@node1"
+                         r".*^\+ *primitive majority")
 
 
 if __name__ == "__main__":

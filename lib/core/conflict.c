@@ -7,6 +7,8 @@
  * and proposed as a revision that never comes into force. Invariant: it is
  * neither lost nor applied. */
 
+#include <string.h>
+
 #include "base/text.h"
 #include "core/core_private.h"
 
@@ -41,6 +43,20 @@ mu_conflict_reset(struct mu_core *core)
     }
 }
 
+/* Names the original author, unless that would exceed the limit of a change. */
+static const char *
+message_make(struct mu_arena *arena, const struct mu_revision *former)
+{
+    const char *brief = mu_text_make(
+        arena, "kept, not applied: formerly revision %lld.%lld",
+        (long long)former->admin_epoch, (long long)former->config_epoch);
+    const char *full =
+        mu_text_make(arena, "%s by %s@%s: %s", brief, former->author.user,
+                     former->author.node, former->author.message);
+
+    return strlen(full) <= MU_CHANGE_TEXT_SIZE_MAX / 2 ? full : brief;
+}
+
 bool
 mu_conflict_check(struct mu_core *core, struct mu_span xml,
                   const struct mu_revision *newest)
@@ -53,12 +69,7 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
     if (!mu_span_is_equal(xml, core->conflict.xml)) {
         core->conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
-            .message =
-                mu_text_make(arena,
-                             "kept, never in force here: this node's former "
-                             "revision %lld.%lld",
-                             (long long)newest->admin_epoch,
-                             (long long)newest->config_epoch),
+            .message = message_make(arena, newest),
             .request = --core->own_request};
         mu_core_trace(
             core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,

@@ -701,6 +701,11 @@ config_consider(struct mu_core *core)
         }
         return false;
     }
+    /* A fenced daemon exits before it can propose the conflict as a revision. The next
+     * one finds it only if the record stays. */
+    if (core->is_fenced && core->conflict.xml.size > 0) {
+        return false;
+    }
     if (standing == STANDING_STRAY) {
         if (!is_held) {
             stray_drop(core);
