@@ -122,6 +122,9 @@ property stonith-enabled=true
 
         self.lab.wait(lambda: "split brain: node" in self.lab.log("node3", "musterd.log"),
                       "the log line")
+        for command in ("status", "events", "timeline"):
+            self.lab.wait(lambda c=command: "split brain" in self.tool(c, node="node3").stdout,
+                          f"{command} reports it")
         self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "the loser exits")
         self.lab.cut("node1")
         self.lab.boot("node1")

@@ -304,6 +304,12 @@ mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
     return text.data;
 }
 
+const struct mu_core_splits *
+mu_core_get_splits(const struct mu_core *core)
+{
+    return &core->splits;
+}
+
 uint32_t
 mu_core_find_outdated(const struct mu_core *core)
 {

@@ -13,6 +13,7 @@
  * agents, disk, clients) never decides for others; it only proposes. */
 
 #include "base/arena.h"
+#include "base/limits.h"
 #include "core/effect.h"
 #include "core/event.h"
 #include "model/snapshot.h"
@@ -60,6 +61,15 @@ bool mu_core_is_deaf(const struct mu_core *core, struct mu_instant now);
 /* While this node cannot start the cluster: the names of the nodes that it waits for,
  * separated by commas. The state then holds the stored configuration. Else null. */
 const char *mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena);
+/* Nodes that this daemon found running with quorum although they were confirmed off. */
+struct mu_core_splits {
+    struct mu_core_split {
+        uint32_t node_id;
+        int64_t wall_ms; /* When it was last found. */
+    } items[MU_NODES_COUNT_MAX];
+    uint32_t count;
+};
+const struct mu_core_splits *mu_core_get_splits(const struct mu_core *core);
 /* Id of a node whose daemon runs, but is too old to join; 0: there is none. */
 uint32_t mu_core_find_outdated(const struct mu_core *core);
 /* True when nothing is in flight and the newest plan for the current state is

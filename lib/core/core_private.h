@@ -301,6 +301,7 @@ struct mu_core {
     uint32_t confirmed_count;
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
+    struct mu_core_splits splits;
 
     /* Messages (transfer.c). */
     uint64_t own_request;     /* Number of the newest request that no client made. */

@@ -319,6 +319,22 @@ view_remind(struct mu_core *core)
     }
 }
 
+static void
+split_record(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_core_splits *splits = &core->splits;
+    uint32_t at = 0;
+
+    while (at < splits->count && splits->items[at].node_id != node_id) {
+        at++;
+    }
+    if (at < MU_NODES_COUNT_MAX) {
+        splits->items[at] = (struct mu_core_split){node_id, core->wall_ms};
+        splits->count += at == splits->count;
+        core->is_changed = true;
+    }
+}
+
 /* A node that was fenced or confirmed off cannot have kept a quorate state. */
 static void
 split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello *hello)
@@ -331,6 +347,7 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
                       "split brain: node \"%s\" was taken to be off, but has been running with "
                       "quorum; resources might have run twice; see muster-recovery(7)",
                       node->name);
+        split_record(core, node_id);
     }
 }
 

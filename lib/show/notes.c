@@ -73,6 +73,7 @@ struct mu_notes {
     uint64_t jobs_decided;
     int64_t job_ended_ms; /* When the newest run of a job had ended. */
     int32_t next_call_id;
+    int64_t splits_ms[MU_NODES_COUNT_MAX]; /* Like sight->splits; 0: not noted. */
     struct seen_node nodes[MU_NODES_COUNT_MAX];
     struct seen_node nodes_next[MU_NODES_COUNT_MAX]; /* While remembering. */
     uint32_t nodes_count;
@@ -361,6 +362,32 @@ compare_fences(struct pass *pass)
             history->fences[history->fences_count++] =
                 (struct seen_fence){.op_id = one->op_id, .link = link};
         }
+    }
+}
+
+static void
+compare_splits(struct pass *pass)
+{
+    const struct mu_core_splits *splits = pass->sight->splits;
+
+    for (uint32_t i = 0; splits && i < splits->count; i++) {
+        const struct mu_core_split *split = &splits->items[i];
+        const char *node = mu_show_node(pass->state, split->node_id);
+        struct link link;
+        char text[512];
+
+        if (!node || split->wall_ms == pass->history->splits_ms[i]) {
+            continue;
+        }
+        pass->history->splits_ms[i] = split->wall_ms;
+        link = link_make(NULL, "s%" PRIu32 ".%" PRId64, split->node_id, split->wall_ms);
+        mu_text_format(text, sizeof(text),
+                       "split brain: %s was confirmed off, but kept running with quorum; "
+                       "resources might have run twice; see SPLIT BRAIN in "
+                       "muster-recovery(7)",
+                       node);
+        mu_timeline_split(pass->history->timeline, node);
+        note(pass, &(struct about){.kind = "node", .node = node}, &link, text);
     }
 }
 
@@ -887,6 +914,7 @@ mu_notes_update(struct mu_notes *history,
         return pass.notes;
     }
     if (history->has_seen) {
+        compare_splits(&pass);
         compare_view(&pass);
         compare_nodes(&pass);
         compare_fences(&pass);

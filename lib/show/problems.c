@@ -25,6 +25,7 @@ enum severity {
 };
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
+enum { SPLIT_SHOWN_MS = 24 * 3600 * 1000 };
 
 struct report {
     const struct mu_sight *sight;
@@ -111,6 +112,31 @@ add_waiting(struct report *report)
                         : "starts when enough nodes are back; if the missing nodes are "
                           "powered off and stay off, run: muster cluster force-start",
             .clear = daemonless ? "muster cluster start --all" : "muster cluster force-start"});
+}
+
+/* A notice, because no command could clear a warning. */
+static void
+add_splits(struct report *report)
+{
+    const struct mu_sight *sight = report->sight;
+
+    for (uint32_t i = 0; sight->splits && i < sight->splits->count; i++) {
+        const struct mu_core_split *split = &sight->splits->items[i];
+
+        if (sight->wall_ms - split->wall_ms < SPLIT_SHOWN_MS) {
+            add(report,
+                &(struct problem){
+                    .severity = NOTICE,
+                    .what = "split brain",
+                    .node = mu_show_node(sight->state, split->node_id),
+                    .text = "was confirmed off, but kept running with quorum; resources "
+                            "might have run twice",
+                    .next = "check the data of each resource, then reboot the node; a "
+                            "conflicting configuration is kept as a revision when it "
+                            "joins; see SPLIT BRAIN in muster-recovery(7)",
+                    .since_ms = split->wall_ms});
+        }
+    }
 }
 
 /* A change that hangs, and a configuration that lost a conflict. */
@@ -919,6 +945,7 @@ mu_show_problems(const struct mu_sight *sight,
     }
     add_cluster(&report);
     if (sight->state) {
+        add_splits(&report);
         add_changes(&report);
         add_nodes(&report);
         add_fencing(&report);

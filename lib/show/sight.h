@@ -52,6 +52,7 @@ struct mu_sight {
     const char *trouble;      /* What the daemon cannot do, or null. */
     uint32_t outdated_id;     /* As mu_core_find_outdated() returns it. */
     const char *awaited;      /* As mu_core_list_awaited() returns it. */
+    const struct mu_core_splits *splits; /* Or null. */
     const char *cluster_name; /* Corosync's, or null. */
     const struct mu_outlook_answer *outlook; /* Or null. */
     struct mu_readings readings;

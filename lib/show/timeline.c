@@ -164,6 +164,20 @@ mu_timeline_fence(struct mu_timeline *timeline, const char *target,
     }
 }
 
+void
+mu_timeline_split(struct mu_timeline *timeline, const char *node)
+{
+    for (size_t i = json_array_size(timeline->all); i > 0; i--) {
+        json_t *one = json_array_get(timeline->all, i - 1);
+
+        if (!json_is_string(json_object_get(one, "resource")) &&
+            mu_text_equal_or_null(json_string_value(json_object_get(one, "node")), node)) {
+            (void)json_object_set_new(one, "split_brain", json_true());
+            return;
+        }
+    }
+}
+
 /* Nothing of a lost node starts before it is fenced. */
 static bool
 is_recovering(const json_t *one)

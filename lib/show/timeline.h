@@ -35,6 +35,9 @@ void mu_timeline_note(struct mu_timeline *timeline, const json_t *note,
 void mu_timeline_fence(struct mu_timeline *timeline, const char *target,
                        const struct mu_state_fence *fence, int64_t wall_ms);
 
+/* Marks the newest loss of 'node' as a split brain: the node had kept running. */
+void mu_timeline_split(struct mu_timeline *timeline, const char *node);
+
 /* A resource starts. */
 void mu_timeline_start(struct mu_timeline *timeline, int64_t wall_ms);
 

@@ -63,6 +63,10 @@ write_fence_cause(const json_t *timeline)
     if (cause) {
         mu_outlet_format("    cause of the fencing: %s\n", cause);
     }
+    if (mu_field_is_true(timeline, "split_brain")) {
+        mu_outlet_line("    split brain: the node kept running; see SPLIT BRAIN in "
+                       "muster-recovery(7)");
+    }
 }
 
 static void
