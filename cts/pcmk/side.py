@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs one call with the programs of one implementation, and makes its outcome comparable.
+
+Every call names a file or a shadow copy, so none reaches a cluster. Only three things are left
+out of a comparison: the current time, the temporary directory, and who last wrote the CIB."""
+
+import hashlib
+import json
+import re
+import subprocess
+import tempfile
+import time
+import xml.etree.ElementTree as ET
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from calls import Call
+
+DEADLINE_S = 60
+WRITER = r' (?:cib-last-written|update-origin|update-client|update-user)="[^"]*"'
+# Fixtures have no dates this close to the present.
+RECENT_S = 3 * 366 * 86400
+
+
+@dataclass
+class Outcome:
+    code: int
+    stdout: str
+    stderr: str
+    files: dict[str, str]
+
+
+def mask_time(text: str) -> str:
+    """Replaces the seconds and minutes of a time that depends on when the call ran."""
+    now = time.time()
+    years = "|".join(str(time.gmtime(now).tm_year + ahead) for ahead in range(3))
+    text = re.sub(rf"\b((?:{years})-\d\d-\d\d[ T])\d\d:\d\d:\d\d", r"\1TIME", text)
+    text = re.sub(rf"\b\d\d:\d\d:\d\d((?:\.\d+)? (?:{years}))\b", r"TIME\1", text)
+    return re.sub(r"\b\d{10}\b",
+                  lambda found: "NOW" if -86400 < int(found[0]) - now < RECENT_S else found[0], text)
+
+
+def comparable_output(text: str) -> str:
+    return mask_time(re.sub(WRITER, "", text))
+
+
+def comparable_file(text: str) -> str:
+    """XML without its indentation and the order of its attributes; other text as it is."""
+    try:
+        return mask_time(re.sub(WRITER, "", ET.canonicalize(text, strip_text=True))).replace("><", ">\n<")
+    except ET.ParseError:
+        return mask_time(text)
+
+
+class Side:
+    """The programs in one directory. With 'cache', outcomes are kept there for the day."""
+
+    def __init__(self, programs: Path, cache: Path | None = None) -> None:
+        self.programs = programs
+        self.cache = cache
+
+    def run(self, call: Call, files: dict[str, str], is_shadow: bool) -> Outcome:
+        if not self.cache:
+            return self.execute(call, files, is_shadow)
+        key = json.dumps([asdict(call), files, is_shadow, time.strftime("%F")], sort_keys=True)
+        path = self.cache / hashlib.sha256(key.encode()).hexdigest()
+        try:
+            return Outcome(**json.loads(path.read_text(encoding="utf-8")))
+        except (OSError, ValueError):
+            outcome = self.execute(call, files, is_shadow)
+        path.write_text(json.dumps(asdict(outcome)), encoding="utf-8")
+        return outcome
+
+    def execute(self, call: Call, files: dict[str, str], is_shadow: bool) -> Outcome:
+        with tempfile.TemporaryDirectory(prefix="muster-pcmk.") as name:
+            top = Path(name)
+            for file, text in files.items():
+                (top / file).write_text(text, encoding="utf-8", errors="surrogateescape", newline="")
+            env = {"PATH": f"{self.programs}:/usr/bin:/bin", "LC_ALL": "C", "TZ": "UTC", "HOME": name,
+                   "SHELL": "/bin/true", "CIB_shadow_dir": name, "CIB_file": f"{name}/cib.xml",
+                   **({"CIB_shadow": "work"} if is_shadow else {}), **call.env}
+            if not env["CIB_file"] and not env.get("CIB_shadow"):
+                raise ValueError(f"{call.argv} would reach a cluster")
+            try:
+                done = subprocess.run(call.argv, env=env, cwd=top, input=call.stdin, capture_output=True,
+                                      encoding="utf-8", errors="surrogateescape", timeout=DEADLINE_S,
+                                      check=False)
+            except subprocess.TimeoutExpired:
+                return Outcome(-1, "", f"timed out after {DEADLINE_S} s", files)
+            stdout, stderr = (text.replace(name, "DIR").replace(f"{self.programs}/", "")
+                              for text in (done.stdout, done.stderr))
+            return Outcome(done.returncode, stdout, stderr,
+                           {path.name: path.read_text(encoding="utf-8", errors="surrogateescape")
+                            for path in sorted(top.iterdir()) if path.is_file()})
