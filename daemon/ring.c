@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "daemon/clock.h"
 #include "daemon/log.h"
+#include "daemon/ring_pings.h"
 #include "daemon/ring_queue.h"
 #include "daemon/ring_view.h"
 
@@ -52,6 +53,7 @@ struct mu_ring {
     uint32_t node_id;
     struct mu_ring_map map;
     struct mu_ring_view view;
+    struct mu_ring_pings pings;
     struct mu_ring_queue queue;
     struct mu_event early_quorum;   /* Newest QUORUM of this connection. */
     uint32_t window_count;          /* Sent and not delivered to us yet. */
@@ -170,6 +172,8 @@ on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id ring_id,
     is_first = !ring->view.has_ring;
     if (mu_ring_view_ring(&ring->view, ring_id, nodes, nodes_count,
                           &event.ring)) {
+        event.ring.is_contested |= mu_ring_pings_update(
+            &ring->pings, &event.ring, ring->node_id, mu_clock_now());
         (void)mu_ring_queue_keep(&ring->queue, event.ring.ring);
         window_reset(ring);
         ring_tell(ring, &event);
@@ -263,6 +267,7 @@ ring_close(struct mu_ring *ring)
         (void)corosync_cfg_finalize(ring->cfg);
         ring->cfg_fd = -1;
     }
+    mu_ring_pings_close(&ring->pings);
     mu_loop_timer_disarm(&ring->retry);
     mu_loop_timer_disarm(&ring->resend);
     mu_loop_timer_disarm(&ring->settle);
@@ -638,6 +643,7 @@ ring_connect(struct mu_ring *ring)
         ring_wait(ring, why);
         return;
     }
+    mu_ring_pings_open(&ring->pings);
     ring->state = RING_JOINING;
     ring_join(ring);
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fence devices that do more, or less, than reset a node.
+"""Fence devices that do more, or less, than reset a node, and a link failure that needs
+no fencing.
 
 One agent switches nothing: it is a fabric switch that cuts a node off from its
 disks, writes down what it is asked for, and lets the node run on. What such a
@@ -10,7 +11,9 @@ cannot reboot, and calls the nodes by numbers of its own.
 
 import json
 import os
+import shutil
 import sys
+import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -107,6 +110,34 @@ property stonith-enabled=true
         self.lab.wait(lambda: self.lab.node("node2")["pid"] not in (0, before),
                       "node2 boots")
         self.lab.wait_online(when="again")
+
+
+@unittest.skipUnless(shutil.which("nft"), "nftables is not installed")
+class OneWayLink(LabTest):
+    def losses_seen(self):
+        return sum(self.lab.log(node, "musterd.log").count("has left the membership")
+                   for node in self.lab.nodes)
+
+    def test_a_node_that_still_answers_rejoins_and_is_not_fenced(self):
+        """node2 stops hearing node1 until Corosync has left out one of them."""
+        lab = self.lab
+        self.good("configure", "load", "update", "-", text="""\
+primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
+property stonith-enabled=true
+""")
+        self.define("service")
+        running = lab.both("/run/resource-agents/Dummy-service.state")
+        before = self.losses_seen()
+        lab.run("node2", "nft", "-f", "-", text=f"""table inet link {{
+chain in {{ type filter hook input priority 0; ip saddr {lab.node("node1")["address"]} drop; }}
+}}
+""")
+        lab.wait(lambda: self.losses_seen() > before, "a node is left out")
+        lab.run("node2", "nft", "delete table inet link")
+        lab.wait_online(when="again")
+        self.settle()
+        self.assertEqual(self.status()["fencing"], [])
+        self.assertEqual(lab.both("/run/resource-agents/Dummy-service.state"), running)
 
 
 class Fabric(LabTest):

@@ -91,8 +91,8 @@ struct mu_event_ring {
     uint32_t ring_nodes_count;
     const struct mu_group_member *members; /* Of the group, as of now. */
     uint32_t members_count;
-    bool is_contested; /* It is smaller than the one before, and nodes did not agree on it
-                          at once: who is missing may be well. */
+    bool is_contested; /* A node is missing that may be healthy: it still answers pings,
+                          or the others did not agree on the ring at once. */
 };
 
 struct mu_event_quorum {

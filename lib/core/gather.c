@@ -44,9 +44,8 @@ state_index(const struct mu_state *state)
                : mu_state_sequence(state);
 }
 
-/* The link to a dead node can look up for seconds, so it counts only where the nodes did
- * not agree on the ring at once. An older daemon could not decode the report, so only
- * members may hear it. */
+/* The link to a dead node can look up for seconds, so it counts only in a contested
+ * ring. An older daemon could not decode the report, so only members may hear it. */
 static bool
 has_linked_peer(const struct mu_core *core)
 {
