@@ -66,7 +66,9 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     mu_outlet_format("This node:     %s, musterd %s\n",
                      text_of(cluster, "local"), text_of(cluster, "version"));
     mu_outlet_format("Quorum:        %s\n",
-                     mu_field_is_true(cluster, "quorate") ? "yes" : "no");
+                     mu_field_is_true(cluster, "quorate")
+                         ? "yes"
+                         : mu_muster_status_quorum(status, "no", &tool->arena));
     write_tolerance(tool, status);
     mu_outlet_format("Coordinator:   %s\n", text_of(cluster, "coordinator"));
     mu_outlet_format("Configuration: revision %s, changed %s by %s%s%s\n",
