@@ -7,9 +7,12 @@
 #include "model/names.h"
 #include "tools/lib/record.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
 
 enum { ANSWER_MS = 8000 };
 #define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define BUILD "muster-" PACKAGE_VERSION
+#define FEATURES "cibsecrets corosync-ge-2 systemd"
 
 /* The program that starts Pacemaker: here it only tells what there is. */
 static const struct option launcher_options[] = {
@@ -21,9 +24,8 @@ static const struct option launcher_options[] = {
 static int
 features_print(void)
 {
-    (void)puts("Pacemaker " MU_PCMK_PEER_VERSION
-               " (Build: muster-" PACKAGE_VERSION
-               "): cibsecrets corosync-ge-2 systemd");
+    (void)puts("Pacemaker " MU_PCMK_PEER_VERSION " (Build: " BUILD
+               "): " FEATURES);
     return MU_PCMK_OK;
 }
 
@@ -98,19 +100,15 @@ static const struct {
     {"cibadmin", "--show-access -S",
      "to see who may do what use: muster configure access"},
     {"crm_verify", "--output-as", "it answers in text only"},
-    {"crm_error", "--output-as", "it answers in text only"},
-    {"crm_rule", "--output-as", "it answers in text only"},
     {"crm_simulate", "--output-as",
      "it answers in text only; for programs there is: muster --format json "
      "simulate"},
 };
 
-/* Says of each refused option what to do instead, or where that is said. */
+/* Says of each refused option what to do instead. */
 static void
 advise(const char *program, int argc, char **argv)
 {
-    bool is_advised = false;
-
     for (int i = 1; i < argc; i++) {
         char word[32] = "";
 
@@ -121,13 +119,8 @@ advise(const char *program, int argc, char **argv)
                 mu_names_is_among(word, refusals[k].options)) {
                 (void)fprintf(stderr, "%s: %s: %s\n", program, word,
                               refusals[k].advice);
-                is_advised = true;
             }
         }
-    }
-    if (!is_advised && strcmp(program, "crm_mon") != 0) {
-        (void)fprintf(stderr, "%s: what it takes is told by: %s --help\n",
-                      program, program);
     }
 }
 
@@ -176,10 +169,11 @@ main(int argc, char **argv)
         }
     }
     argv = mu_record_conceal(&tool.arena, argc, argv);
+    mu_pcmk_result_start(&tool, argc, argv);
     tool.line = mu_record_line(&tool.arena, tool.program, argc - 1, argv + 1);
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
         if (strcmp(commands[i].name, tool.program) == 0) {
-            if (argc > 1 &&
+            if (argc > 1 && !(argc > 2 && strstr(argv[2], "--output-")) &&
                 (strcmp(argv[1], "--version") == 0 ||
                  strcmp(argv[1], "-$") == 0 || strcmp(argv[1], "-!") == 0)) {
                 code = mu_pcmk_version(&tool, argc, argv);
@@ -188,7 +182,8 @@ main(int argc, char **argv)
                         strcmp(argv[1], "-?") == 0)) {
                 code = help(tool.program, commands[i].options);
             } else {
-                code = commands[i].run(&tool, argc, argv);
+                code = mu_pcmk_result_finish(
+                    &tool, commands[i].run(&tool, argc, argv));
                 if (code == MU_PCMK_USAGE) {
                     advise(tool.program, argc, argv);
                 }
@@ -206,9 +201,17 @@ main(int argc, char **argv)
 int
 mu_pcmk_version(struct mu_tool *tool, int argc, char **argv)
 {
-    (void)tool;
     if (argc > 1 && strcmp(argv[1], "-!") == 0) {
         return features_print();
+    }
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_print(
+            tool, "version",
+            (const char *[]){"program", "Pacemaker", "version",
+                             MU_PCMK_PEER_VERSION, "author", "Muster", "build",
+                             BUILD, "features", FEATURES, NULL},
+            NULL);
+        return MU_PCMK_OK;
     }
     (void)puts("Pacemaker " MU_PCMK_PEER_VERSION
                "\nWritten for it, answered by "

@@ -1,12 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/pcmk/result.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "doc/doc.h"
+#include "model/names.h"
 #include "tools/lib/outlet.h"
 #include "tools/pcmk/pcmk.h"
+
+static struct {
+    const char *request;
+    const char *format;
+    const char *destination;
+    struct mu_text_buffer errors; /* <error> elements. */
+    unsigned verbosity;
+    int stop_code;
+    bool is_stopped; /* By the options; 'stop_code' is the exit code. */
+    bool is_fancy;
+    bool is_legacy;
+    bool has_version;
+    bool is_framed; /* The root element is open. */
+} result = {.format = "text"};
 
 bool
 mu_pcmk_result_is_xml(const struct mu_tool *tool, const char *output,
@@ -60,14 +78,35 @@ mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
 }
 
 void
-mu_pcmk_result_begin(struct mu_tool *tool)
+mu_pcmk_result_print(struct mu_tool *tool, const char *tag,
+                     const char *const *pairs, const char *content)
 {
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_result_open(&text, 0, "pacemaker-result",
-                        (const char *[]){"api-version", MU_PCMK_API_VERSION,
-                                         "request", tool->line, NULL});
+    mu_pcmk_result_add(&text, 1, tag, pairs, content);
+    mu_outlet_xml(text.data);
+}
+
+void
+mu_pcmk_result_begin(struct mu_tool *tool)
+{
+    struct mu_text_buffer text;
+
+    if (result.is_framed) {
+        return;
+    }
+    result.is_framed = true;
+    mu_text_buffer_init(&text, &tool->arena);
+    if (result.is_legacy) {
+        mu_pcmk_result_open(
+            &text, 0, "crm_mon",
+            (const char *[]){"version", MU_PCMK_PEER_VERSION, NULL});
+    } else {
+        mu_pcmk_result_open(&text, 0, "pacemaker-result",
+                            (const char *[]){"api-version", MU_PCMK_API_VERSION,
+                                             "request", result.request, NULL});
+    }
     mu_outlet_xml(text.data);
     (void)puts("");
 }
@@ -75,15 +114,266 @@ mu_pcmk_result_begin(struct mu_tool *tool)
 int
 mu_pcmk_result_end(struct mu_tool *tool, int code)
 {
+    const char *status[] = {"code", mu_text_make(&tool->arena, "%d", code),
+                            "message", mu_pcmk_exit_words(code), NULL};
     struct mu_text_buffer text;
 
+    if (!result.is_framed) {
+        return code;
+    }
+    result.is_framed = false;
+    if (result.is_legacy) {
+        (void)puts("</crm_mon>");
+        return code;
+    }
     mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_result_add(
-        &text, 1, "status",
-        (const char *[]){"code", mu_text_make(&tool->arena, "%d", code),
-                         "message", mu_pcmk_exit_words(code), NULL},
-        NULL);
+    if (result.errors.data) {
+        mu_pcmk_result_open(&text, 1, "status", status);
+        mu_text_buffer_add(&text,
+                           "\n    <errors>\n%s    </errors>\n  </status>\n",
+                           result.errors.data);
+    } else {
+        mu_pcmk_result_add(&text, 1, "status", status, NULL);
+    }
     mu_text_buffer_add(&text, "</pacemaker-result>\n");
     mu_outlet_xml(text.data);
     return code;
+}
+
+void
+mu_pcmk_result_select(const char *format, bool is_legacy)
+{
+    result.format = format;
+    result.is_legacy = is_legacy;
+}
+
+const char *
+mu_pcmk_result_format(void)
+{
+    return result.format;
+}
+
+bool
+mu_pcmk_result_wants_xml(void)
+{
+    return strcmp(result.format, "xml") == 0;
+}
+
+bool
+mu_pcmk_result_is_fancy(void)
+{
+    return result.is_fancy;
+}
+
+unsigned
+mu_pcmk_result_verbosity(void)
+{
+    return result.verbosity;
+}
+
+static void
+error_report(const char *message)
+{
+    if (result.is_framed && !result.is_legacy) {
+        mu_pcmk_result_add(&result.errors, 3, "error", NULL, message);
+    } else if (strcmp(result.format, "none") != 0) {
+        (void)fflush(stdout);
+        mu_outlet_write(stderr, message);
+        (void)fputc('\n', stderr);
+    }
+}
+
+int
+mu_pcmk_result_error(struct mu_tool *tool, int code, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    error_report(mu_text_make(&tool->arena, "%s: %s", tool->program,
+                              mu_text_vmake(&tool->arena, format, args)));
+    va_end(args);
+    return code;
+}
+
+void
+mu_pcmk_result_complain(struct mu_tool *tool, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    error_report(mu_text_vmake(&tool->arena, format, args));
+    va_end(args);
+}
+
+void
+mu_pcmk_result_info(struct mu_tool *tool, const char *format, ...)
+{
+    va_list args;
+
+    if (!mu_pcmk_result_wants_xml()) {
+        va_start(args, format);
+        mu_outlet_line(mu_text_vmake(&tool->arena, format, args));
+        va_end(args);
+    }
+}
+
+/* Returns what mu_pcmk_result_getopt() does when the command must not run. */
+static int
+stop(int code)
+{
+    result.is_stopped = true;
+    result.stop_code = code;
+    return '?';
+}
+
+/* Returns null, or why the output cannot be opened. */
+static const char *
+output_redirect(const struct mu_tool *tool)
+{
+    const char *path = result.destination;
+    const char *formats =
+        strcmp(tool->program, "crm_mon") == 0 ? "text xml none html console"
+        : strcmp(tool->program, "stonith_admin") == 0 ? "text xml none html"
+                                                      : "text xml none";
+    int file;
+
+    if (!mu_names_is_among(result.format, formats)) {
+        return "Unknown output format";
+    }
+    path = strcmp(result.format, "none") == 0 ? "/dev/null" : path;
+    if (!path || strcmp(path, "-") == 0) {
+        return NULL;
+    }
+    file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+    if (file < 0 || dup2(file, STDOUT_FILENO) < 0) {
+        return strerror(errno);
+    }
+    if (file != STDOUT_FILENO) {
+        (void)close(file);
+    }
+    return NULL;
+}
+
+static int
+output_open(struct mu_tool *tool, int argc, char **argv)
+{
+    const char *problem = output_redirect(tool);
+
+    if (problem) {
+        return stop(mu_pcmk_result_error(tool, MU_PCMK_ERROR,
+                                         "Error creating output format %s: %s",
+                                         result.format, problem));
+    }
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_begin(tool);
+    }
+    return result.has_version ? stop(mu_pcmk_version(tool, argc, argv)) : -1;
+}
+
+/* 'found' is what getopt_long() returned for the last 'argument' it read. */
+static int
+option_refuse(struct mu_tool *tool, int found, const char *argument)
+{
+    const char *name = strncmp(argument, "--", 2) == 0 &&
+                               (found == ':' || optopt == 0 || optopt > '~' ||
+                                strchr(argument, '='))
+                           ? argument
+                           : mu_text_make(&tool->arena, "-%c", optopt);
+
+    result.format = "text";
+    return stop(mu_pcmk_result_error(
+        tool, MU_PCMK_USAGE, "%s %s",
+        found == ':' ? "Missing argument for" : "Unknown option", name));
+}
+
+static const char *
+letters_make(struct mu_arena *arena, const struct option *options)
+{
+    static const char *const marks[] = {[no_argument] = "",
+                                        [required_argument] = ":",
+                                        [optional_argument] = "::"};
+    struct mu_text_buffer letters;
+
+    mu_text_buffer_init(&letters, arena);
+    mu_text_buffer_add(&letters, ":");
+    for (; options->name; options++) {
+        if (options->val > ' ' && options->val <= '~') {
+            mu_text_buffer_add(&letters, "%c%s", options->val,
+                               marks[options->has_arg]);
+        }
+    }
+    return letters.data;
+}
+
+int
+mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv,
+                      const struct option *options)
+{
+    const char *letters = letters_make(&tool->arena, options);
+
+    for (;;) {
+        int found = getopt_long(argc, argv, letters, options, NULL);
+
+        switch (found) {
+        case -1:
+            return output_open(tool, argc, argv);
+        case '?':
+        case ':':
+            return option_refuse(tool, found, argv[optind - 1]);
+        case 'V':
+            result.verbosity++;
+            break;
+        case '$':
+            result.has_version = true;
+            break;
+        case MU_PCMK_RESULT_OUTPUT_AS:
+            result.format = optarg;
+            break;
+        case MU_PCMK_RESULT_OUTPUT_TO:
+            result.destination = optarg;
+            break;
+        case MU_PCMK_RESULT_FANCY:
+            result.is_fancy = true;
+            break;
+        case MU_PCMK_RESULT_LEGACY:
+            result.is_legacy = true;
+            break;
+        case MU_PCMK_RESULT_IGNORED:
+            break;
+        default:
+            while (options->val != found) {
+                options++;
+            }
+            if (options->has_arg == optional_argument) {
+                optarg = mu_pcmk_optional_value(argc, argv);
+            }
+            return found;
+        }
+    }
+}
+
+void
+mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_text_buffer request;
+
+    mu_text_buffer_init(&result.errors, &tool->arena);
+    mu_text_buffer_init(&request, &tool->arena);
+    for (int i = 0; i < argc; i++) {
+        const char *quote = strchr(argv[i], ' ') ? "'" : "";
+
+        mu_text_buffer_add(&request, "%s%s", i > 0 ? " " : "", quote);
+        for (const char *at = argv[i]; *at; at++) {
+            mu_text_buffer_add(&request, "%s%c",
+                               *quote && *at == '\'' ? "\\" : "", *at);
+        }
+        mu_text_buffer_add(&request, "%s", quote);
+    }
+    result.request = request.data;
+}
+
+int
+mu_pcmk_result_finish(struct mu_tool *tool, int code)
+{
+    return mu_pcmk_result_end(tool, result.is_stopped ? result.stop_code : code);
 }
