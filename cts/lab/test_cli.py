@@ -317,6 +317,17 @@ class Cli(LabTest):
         call("crm_master", "-l", "reboot", "-D")
         call("attrd_updater", "-n", "pingd", "-D")
 
+    def test_scripts_wait_for_a_slow_service(self):
+        """Its start takes longer than the tools wait for one answer."""
+        self.good("configure", "primitive", "slow", "ocf:heartbeat:Delay",
+                  "params", "startdelay=9", "stopdelay=0", "mondelay=0",
+                  "op", "start", "timeout=90s")
+        self.call("crm_resource", "--wait", "--timeout=1s", code=124)
+        self.call("crm_resource", "--wait")
+        self.assertEqual(self.resource("slow")["role"], "Started")
+        self.call("crm_resource", "--restart", "-r", "slow")
+        self.assertEqual(self.resource("slow")["role"], "Started")
+
     def test_the_cib_is_read_and_changed_as_xml(self):
         """What rabbitmq-cluster, crm-fence-peer and administrators do."""
         call = self.call

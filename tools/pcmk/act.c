@@ -64,13 +64,21 @@ pending_print(struct mu_tool *tool)
     }
 }
 
+/* The tool's own limit is for one answer of the daemon. A timeout of 0 means the
+ * default. */
+static int64_t
+wait_limit_ms(const struct mu_pcmk_resource *call)
+{
+    return call->timeout_ms > 0 ? call->timeout_ms : (int64_t)WAIT_MS;
+}
+
 static int
-wait_idle(struct mu_tool *tool)
+wait_idle(struct mu_tool *tool, const struct mu_pcmk_resource *call)
 {
     bool is_idle = false;
     int code;
 
-    tool->timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : WAIT_MS;
+    tool->timeout_ms = wait_limit_ms(call);
     code = mu_pcmk_exit_of(mu_client_wait_idle(tool, &is_idle));
     if (code || is_idle) {
         return code;
@@ -88,6 +96,7 @@ restart(struct mu_tool *tool, const struct mu_pcmk_resource *call)
 {
     char *ids[] = {mu_arena_strdup(&tool->arena, call->resource), NULL};
     struct mu_pcmk_places places;
+    int64_t end_ms;
     int code = mu_pcmk_look_places(tool, call->resource, &places);
 
     if (code) {
@@ -109,7 +118,11 @@ restart(struct mu_tool *tool, const struct mu_pcmk_resource *call)
                       call->resource, places.count);
         return MU_PCMK_USAGE;
     }
-    return mu_pcmk_exit_of(mu_muster_restart_run(tool, 1, ids));
+    tool->timeout_ms = wait_limit_ms(call);
+    end_ms = mu_tool_now_ms() + tool->timeout_ms;
+    code = mu_pcmk_exit_of(mu_muster_restart_run(tool, 1, ids));
+    return code == MU_PCMK_ERROR && mu_tool_now_ms() >= end_ms ? MU_PCMK_TIMEOUT
+                                                               : code;
 }
 
 /* Runs the agent as the cluster would, without it. */
@@ -389,6 +402,9 @@ work_run(struct mu_tool *tool, const struct mu_pcmk_resource *call)
         return MU_PCMK_USAGE;
     }
     work.effect.op_name = work.action;
+    if (call->timeout_ms > 0) {
+        work.effect.timeout_ms = call->timeout_ms;
+    }
     if (!code && call->word) {
         (void)setenv("OCF_CHECK_LEVEL", call->word, 1);
     }
@@ -407,7 +423,7 @@ mu_pcmk_act_run(struct mu_tool *tool, const struct mu_pcmk_resource *call)
     }
     switch (call->what) {
     case MU_PCMK_WAIT:
-        return wait_idle(tool);
+        return wait_idle(tool, call);
     case MU_PCMK_RESTART:
         return restart(tool, call);
     default:

@@ -144,7 +144,7 @@ refuse(int code, const char *reason)
 
 /* Takes what goes with a command. False when it is none of these. */
 static bool
-take_modifier(struct mu_tool *tool, struct mu_pcmk_resource *call, int c)
+take_modifier(struct mu_pcmk_resource *call, int c)
 {
     const char **texts[] = {&call->resource, &call->node,     &call->value,
                             &call->lifetime, &call->element,  &call->class_name,
@@ -183,11 +183,7 @@ take_modifier(struct mu_tool *tool, struct mu_pcmk_resource *call, int c)
         call->options[call->options_count++] = optarg;
         return true;
     }
-    if (c == 'T' && mu_text_parse_duration(optarg, &call->timeout_ms) == 0) {
-        tool->timeout_ms = call->timeout_ms;
-        return true;
-    }
-    return false;
+    return c == 'T' && mu_text_parse_duration(optarg, &call->timeout_ms) == 0;
 }
 
 /* Says what is missing or does not fit, if something is. */
@@ -758,7 +754,7 @@ mu_pcmk_resource_run(struct mu_tool *tool, int argc, char **argv)
                           argv[optind - 1]);
             return MU_PCMK_USAGE;
         }
-        if (!take_modifier(tool, &call, c)) {
+        if (!take_modifier(&call, c)) {
             if (c == 'T') {
                 return refuse(MU_PCMK_USAGE, "--timeout: is no time");
             }
