@@ -633,6 +633,27 @@ mu_promote_act(struct mu_sched *sched, struct mu_sched_resource *clone)
         ->priority = MU_SCORE_INFINITY;
 }
 
+/* Tells whether an instance of 'clone' will have the colocation's primary role
+ * on a node that shares the colocation's node attribute with 'node'. */
+static bool
+has_instance_nearby(struct mu_sched *sched,
+                    const struct mu_sched_resource *clone, uint32_t node,
+                    const struct mu_colocation *colocation)
+{
+    for (uint32_t i = 0; node != MU_STATE_NONE && i < clone->children_count;
+         i++) {
+        const struct mu_sched_resource *instance = clone->children[i];
+        uint32_t where = mu_instance_node_of(instance);
+
+        if (where != MU_STATE_NONE && !instance->is_blocked &&
+            mu_order_state_of(instance, false) == colocation->primary_role &&
+            mu_colocate_nodes_match(sched, node, where, colocation)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int32_t
 mu_promote_weigh(struct mu_sched *sched,
                  const struct mu_sched_resource *dependent,
@@ -641,6 +662,11 @@ mu_promote_weigh(struct mu_sched *sched,
 {
     if (mu_instance_find_partner(sched, dependent, primary,
                                  colocation->primary_role, false)) {
+        return colocation->score;
+    }
+    if (colocation->attribute &&
+        has_instance_nearby(sched, primary, mu_instance_node_of(dependent),
+                            colocation)) {
         return colocation->score;
     }
     return colocation->score >= MU_SCORE_INFINITY ? -MU_SCORE_INFINITY : 0;
