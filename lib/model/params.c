@@ -346,7 +346,6 @@ clone_meta_add(struct resolver *resolver, struct picks *picks)
     } rows[] = {
         {"clone_max", "clone-max", NULL, false},
         {"clone_node_max", "clone-node-max", "1", false},
-        {"globally_unique", "globally-unique", "false", false},
         {"notify", "notify", "false", false},
         {"promoted_max", "promoted-max", "1", true},
         {"promoted_node_max", "promoted-node-max", "1", true},
@@ -364,6 +363,8 @@ clone_meta_add(struct resolver *resolver, struct picks *picks)
             return;
         }
     }
+    picks_add_pair(picks, "globally_unique",
+                   mu_params_is_unique(&context) ? "true" : "false");
     text = mu_params_meta(&context, "promotable", NULL);
     if (text && mu_text_parse_bool(text, &is_promotable) < 0) {
         is_promotable = false;
@@ -634,6 +635,34 @@ mu_params_is_promotable(const struct mu_config *config, uint32_t index, int64_t 
                ? mu_params_meta(&context, "promotable", NULL)
                : NULL;
     return text && mu_text_parse_bool(text, &is_true) == 0 && is_true;
+}
+
+/* Agents of other classes are not told which instance they are. */
+static bool
+can_be_unique(const struct mu_config *config, uint32_t index)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+
+    if (resource->kind == MU_RESOURCE_PRIMITIVE) {
+        return resource->agent_class == MU_AGENT_OCF ||
+               resource->agent_class == MU_AGENT_FENCE;
+    }
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        if (!can_be_unique(config, resource->first_child + i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+mu_params_is_unique(const struct mu_params_context *context)
+{
+    const char *text = mu_params_meta(context, "globally-unique", context->next);
+    bool is_true = false;
+
+    return text && mu_text_parse_bool(text, &is_true) == 0 && is_true &&
+           can_be_unique(context->config, context->resource);
 }
 
 const char *

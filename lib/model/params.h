@@ -91,6 +91,10 @@ const char *mu_params_meta(const struct mu_params_context *context,
 bool mu_params_is_promotable(const struct mu_config *config, uint32_t index,
                              int64_t now_ms);
 
+/* Tells whether the instances of the clone 'context->resource' are distinct:
+ * globally-unique is true, and all its agents learn their instance number. */
+bool mu_params_is_unique(const struct mu_params_context *context);
+
 /* Returns an attribute of 'context->node': built-in (#uname, #id, #kind,
  * #is_dc, #cluster-name, #site-name), transient, or configured; or null. */
 const char *mu_params_node_attribute(const struct mu_params_context *context,

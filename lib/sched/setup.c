@@ -256,24 +256,6 @@ traits_read_common(struct reader *reader, struct mu_traits *traits,
     }
 }
 
-/* Agents of other classes are not told which instance they are. */
-static bool
-can_be_unique(const struct mu_config *config, uint32_t index)
-{
-    const struct mu_config_resource *resource = &config->resources[index];
-
-    if (resource->kind == MU_RESOURCE_PRIMITIVE) {
-        return resource->agent_class == MU_AGENT_OCF ||
-               resource->agent_class == MU_AGENT_FENCE;
-    }
-    for (uint32_t i = 0; i < resource->children_count; i++) {
-        if (!can_be_unique(config, resource->first_child + i)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void
 traits_read_clone(struct reader *reader, struct mu_traits *traits)
 {
@@ -294,9 +276,15 @@ traits_read_clone(struct reader *reader, struct mu_traits *traits)
         int_read(reader, "promoted-max", int_read(reader, "master-max", 1));
     traits->promoted_node_max = int_read(
         reader, "promoted-node-max", int_read(reader, "master-node-max", 1));
-    traits->is_unique =
-        bool_read(reader, "globally-unique", traits->clone_node_max > 1) &&
-        can_be_unique(sched->config, reader->context.resource);
+    traits->is_unique = mu_params_is_unique(&reader->context);
+    if (!traits->is_unique && traits->clone_node_max > 1) {
+        mu_explain_warn(sched,
+                        mu_text_make(sched->arena,
+                                     "clone \"%s\": clone-node-max=%d is "
+                                     "ignored; it requires globally-unique=true "
+                                     "and OCF agents",
+                                     config->id, (int)traits->clone_node_max));
+    }
     if (!traits->is_unique) {
         traits->clone_node_max = 1; /* Copies could not be told apart. */
     }

@@ -271,7 +271,7 @@ meta_read(const struct build *build, struct mu_tree_item *item)
     item->is_in_maintenance = meta_is(&context, "maintenance", false);
     item->is_promotable = meta_is(&context, "promotable", false) ||
                           build->config->resources[item->index].is_legacy_master;
-    item->is_unique = meta_is(&context, "globally-unique", false);
+    item->is_unique = mu_params_is_unique(&context);
     if (!copies || mu_text_parse_int64(copies, &item->copies_max)) {
         item->copies_max = build->snapshot->status->nodes_count;
     }
