@@ -249,7 +249,7 @@ is_reference(const struct mu_doc_element *element)
     const char *name = mu_doc_name(element);
 
     return mu_text_equal(name, "resource_ref") || mu_text_equal(name, "obj_ref") ||
-           mu_text_equal(name, "role");
+           mu_text_equal(name, "role") || mu_text_equal(name, "role_ref");
 }
 
 /* Nobody can type what only looks like a name: commands would not find it. */

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/overlap.h"
 #include "model/config.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/client.h"
 #include "tools/lib/draft.h"
 #include "tools/lib/field.h"
@@ -152,6 +153,9 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
 static int
 open_target(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
 {
+    if (tool->file && tool->is_peer) {
+        return mu_cib_file_open(edit, false);
+    }
     return tool->file ? open_file(tool, edit)
                       : open_cluster(tool, with_status, edit);
 }
@@ -223,7 +227,9 @@ void
 mu_cib_edit_close(struct mu_cib_edit *edit)
 {
     mu_doc_free(edit->doc);
-    edit->doc = NULL;
+    mu_doc_free(edit->stored);
+    mu_doc_free(edit->seen);
+    edit->doc = edit->stored = edit->seen = NULL;
 }
 
 static int
@@ -547,6 +553,9 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     struct mu_tool *tool = edit->tool;
     int code;
 
+    if (edit->stored) {
+        return mu_cib_file_commit(edit);
+    }
     if (!mu_cib_edit_has_changed(edit)) {
         mu_tool_say(tool, "nothing to change");
         return MU_TOOL_OK;

@@ -17,6 +17,13 @@
 #include "doc/doc.h"
 #include "tools/lib/tool.h"
 
+/* What counts as changed even if it ends up as it was. */
+enum mu_cib_edit_touched {
+    MU_CIB_EDIT_NOTHING,
+    MU_CIB_EDIT_STATUS,
+    MU_CIB_EDIT_CONFIGURATION,
+};
+
 struct mu_cib_edit {
     struct mu_tool *tool;
     struct mu_doc *doc; /* The <cib>, with <status> if it was asked. */
@@ -30,6 +37,12 @@ struct mu_cib_edit {
                          faster. */
     bool is_silent;   /* Commit without a word on success. */
     const char *revision; /* That a commit to the cluster has made, or null. */
+
+    /* Only for Pacemaker's commands on a file, see cib_file.h. */
+    struct mu_doc *stored; /* What the file holds. */
+    struct mu_doc *seen;   /* 'doc' as it was, if ACLs filtered it; else null. */
+    enum mu_cib_edit_touched touched;
+    bool is_replacement; /* See mu_cib_access_allows(). */
 };
 
 /* A <cib> that holds nothing. */

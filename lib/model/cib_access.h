@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_CIB_ACCESS_H
+#define MU_MODEL_CIB_ACCESS_H
+
+/* CIB access: the ACLs of a CIB file, evaluated exactly as Pacemaker does.
+ *
+ * This serves CIB_user in Pacemaker's commands and protects nothing: the caller
+ * can read the file. The daemon's access control is model/acl.h, which is
+ * stricter (it hides secrets, and "read" overrides an outer "write"). */
+
+#include "base/arena.h"
+#include "doc/doc.h"
+#include "model/acl.h"
+
+enum mu_cib_access_mark {
+    MU_CIB_ACCESS_READ = 1,
+    MU_CIB_ACCESS_WRITE = 2,
+    MU_CIB_ACCESS_DENY = 4,
+};
+
+struct mu_cib_access;
+
+/* Collects the permissions that 'cib' gives 'user'. Borrows 'cib'. */
+struct mu_cib_access *mu_cib_access_make(struct mu_arena *arena,
+                                         const struct mu_doc *cib,
+                                         const struct mu_acl_user *user);
+
+/* Returns the marks of the permissions that select this very element of the CIB. */
+unsigned mu_cib_access_marks(const struct mu_cib_access *access,
+                             const struct mu_doc_element *element);
+
+/* Returns a copy of the CIB with what the user may read, or null if that is
+ * nothing. The caller frees it. */
+struct mu_doc *mu_cib_access_filter(const struct mu_cib_access *access);
+
+/* Tells whether the user may turn the CIB into 'after'. With 'is_replacement', a
+ * changed element is judged by the permissions that select its new form. */
+bool mu_cib_access_allows(struct mu_cib_access *access,
+                          const struct mu_doc *after, bool is_replacement);
+
+#endif /* MU_MODEL_CIB_ACCESS_H */

@@ -1,0 +1,394 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/cib_schema.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/index.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/names.h"
+
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+static const struct form {
+    const char *name;
+    const char *attributes;
+    const char *children;
+} forms[] = {
+#define FORM(name, attributes, children) {name, attributes, children},
+#include "model/cib_schema.def"
+    {"", "", ""},
+};
+
+/* Cluster properties that schema 3.0 removed. */
+static const char removed_properties[] =
+    "cluster_recheck_interval dc_deadtime default-action-timeout "
+    "default_action_timeout default-migration-threshold "
+    "default_migration_threshold default-resource-failure-stickiness "
+    "default_resource_failure_stickiness default-resource-stickiness "
+    "default_resource_stickiness election_timeout expected-quorum-votes "
+    "is-managed-default is_managed_default no_quorum_policy notification-agent "
+    "notification-recipient remove_after_stop shutdown_escalation "
+    "startup_fencing stonith_action stonith_enabled stop_orphan_actions "
+    "stop_orphan_resources symmetric_cluster transition_idle_timeout";
+
+struct slice {
+    const char *text;
+    size_t length;
+};
+
+struct use {
+    const struct mu_doc_element *element;
+    const char *id;
+    bool is_reference;
+};
+
+struct check {
+    struct mu_arena *arena;
+    int version;
+    MU_VEC(struct use) uses;
+};
+
+int
+mu_cib_schema_next(int version)
+{
+    switch (version) {
+    case 100:
+        return 102;
+    case 103:
+        return 200;
+    case 210:
+        return 300;
+    default:
+        return version < MU_CIB_SCHEMA_LATEST ? version + 1 : 0;
+    }
+}
+
+const char *
+mu_cib_schema_name(struct mu_arena *arena, int version)
+{
+    return mu_text_make(arena, "pacemaker-%d.%d", version / 100, version % 100);
+}
+
+int
+mu_cib_schema_version(const char *name)
+{
+    if (!name || strcmp(name, "none") == 0) {
+        return MU_CIB_SCHEMA_NONE;
+    }
+    if (mu_names_is_among(name, "pacemaker-next pacemaker-3.10 pacemaker-4.0 "
+                                "pacemaker-4.1 pacemaker-4.2")) {
+        return MU_CIB_SCHEMA_NEWER;
+    }
+    for (int version = MU_CIB_SCHEMA_FIRST; version;
+         version = mu_cib_schema_next(version)) {
+        char known[32];
+
+        mu_text_format(known, sizeof(known), "pacemaker-%d.%d", version / 100,
+                       version % 100);
+        if (strcmp(name, known) == 0) {
+            return version;
+        }
+    }
+    return MU_CIB_SCHEMA_UNKNOWN;
+}
+
+/* Removes and returns what precedes the first 'separator' in 'rest'. */
+static struct slice
+slice_take(struct slice *rest, char separator)
+{
+    const char *end = memchr(rest->text, separator, rest->length);
+    struct slice head = {rest->text,
+                         end ? (size_t)(end - rest->text) : rest->length};
+    size_t taken = head.length + (end ? 1 : 0);
+
+    rest->text += taken;
+    rest->length -= taken;
+    return head;
+}
+
+/* Tells whether 'word' is 'text' and exists in the version being checked. */
+static bool
+word_is(const struct check *check, struct slice word, const char *text)
+{
+    size_t length = strlen(text);
+
+    if (word.length < length || memcmp(word.text, text, length) != 0) {
+        return false;
+    }
+    if (word.length == length) {
+        return true;
+    }
+    if (word.text[length] != '>' && word.text[length] != '<') {
+        return false;
+    }
+    return (check->version >= strtol(word.text + length + 1, NULL, 10)) ==
+           (word.text[length] == '>');
+}
+
+static bool
+consists_of(const char *text, const char *characters)
+{
+    return *text && text[strspn(text, characters)] == '\0';
+}
+
+static bool
+type_allows(struct check *check, struct slice type, const char *value,
+            const struct mu_doc_element *element)
+{
+    const char *digits = value + (*value == '+' || *value == '-');
+    bool is_reference = word_is(check, type, "%REF");
+
+    if (is_reference || word_is(check, type, "%ID")) {
+        *mu_vec_add(check->arena, &check->uses) =
+            (struct use){element, value, is_reference};
+        return mu_text_is_id(value);
+    }
+    if (word_is(check, type, "%BOOL")) {
+        return mu_names_is_among(value, "true false 1 0");
+    }
+    if (word_is(check, type, "%RANGE")) {
+        return consists_of(value, DIGITS "-");
+    }
+    if (word_is(check, type, "%DEVICES")) {
+        return consists_of(value, LETTERS DIGITS "_.-,") && *value != ',' &&
+               !strstr(value, ",,") && value[strlen(value) - 1] != ',';
+    }
+    if (word_is(check, type, "%POSITIVE") && consists_of(digits, "0")) {
+        return false;
+    }
+    return consists_of(digits, DIGITS) &&
+           (*value != '-' || word_is(check, type, "%INT"));
+}
+
+static bool
+value_fits(struct check *check, struct slice values, const char *value,
+           const struct mu_doc_element *element)
+{
+    bool fits = values.length == 0;
+
+    while (!fits && values.length > 0) {
+        struct slice one = slice_take(&values, ',');
+
+        fits = *one.text == '%' ? type_allows(check, one, value, element)
+                                : word_is(check, one, value);
+    }
+    return fits;
+}
+
+static unsigned
+attributes_count(struct check *check, struct slice alternative,
+                 const struct mu_doc_element *element)
+{
+    struct slice name = slice_take(&alternative, '=');
+
+    for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
+        if (word_is(check, name, mu_doc_attribute_name(element, i))) {
+            return value_fits(check, alternative,
+                              mu_doc_attribute_value(element, i), element);
+        }
+    }
+    return 0;
+}
+
+static unsigned
+children_count(struct check *check, struct slice alternative,
+               const struct mu_doc_element *element)
+{
+    unsigned count = 0;
+
+    for (const struct mu_doc_element *child = mu_doc_first(element); child;
+         child = mu_doc_next(child)) {
+        count += word_is(check, alternative, mu_doc_name(child));
+    }
+    return count;
+}
+
+/* Tells whether 'terms' account for exactly 'total' attributes or children. */
+static bool
+terms_fit(struct check *check, const char *terms,
+          const struct mu_doc_element *element, unsigned total,
+          unsigned (*count_of)(struct check *, struct slice,
+                               const struct mu_doc_element *))
+{
+    struct slice rest = {terms, strlen(terms)};
+
+    while (rest.length > 0) {
+        char quantifier = *rest.text;
+        bool is_optional = quantifier == '?' || quantifier == '*';
+        bool is_repeated = quantifier == '+' || quantifier == '*';
+        struct slice term = slice_take(&rest, ' ');
+        unsigned count = 0;
+
+        if (is_optional || is_repeated) {
+            (void)slice_take(&term, quantifier);
+        }
+        while (term.length > 0 && count < total) {
+            count += count_of(check, slice_take(&term, '|'), element);
+        }
+        if ((count == 0 && !is_optional) || (count > 1 && !is_repeated)) {
+            return false;
+        }
+        total -= count;
+    }
+    return total == 0;
+}
+
+static bool
+has_form(struct check *check, const struct mu_doc_element *element)
+{
+    const char *name = mu_doc_name(element);
+    const struct form *form = forms;
+    size_t uses_count = check->uses.count;
+    unsigned children = 0;
+
+    for (const struct mu_doc_element *child = mu_doc_first(element); child;
+         child = mu_doc_next(child)) {
+        children++;
+    }
+    while (*form->name && !mu_text_equal(form->name, name)) {
+        form++;
+    }
+    for (; mu_text_equal(form->name, name); form++) {
+        check->uses.count = uses_count;
+        if (terms_fit(check, form->attributes, element,
+                      mu_doc_attributes_count(element), attributes_count) &&
+            terms_fit(check, form->children, element, children,
+                      children_count)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells whether 'pair' sets an option that schema 3.0 removed. */
+static bool
+is_removed(const struct mu_doc_element *pair)
+{
+    const struct mu_doc_element *set = mu_doc_parent(pair);
+    const char *owner = mu_doc_name(mu_doc_parent(set));
+    const char *name = mu_doc_get(pair, "name");
+    const char *value = mu_doc_get(pair, "value");
+
+    if (!name || !mu_doc_get(pair, "id")) {
+        return false;
+    }
+    if (mu_doc_is(set, "cluster_property_set")) {
+        return strcmp(name, "cluster-infrastructure") == 0
+                   ? !value || strncmp(value, "classic openais", 15) == 0 ||
+                         mu_names_is_among(value, "heartbeat openais cman")
+                   : mu_names_is_among(name, removed_properties);
+    }
+    if (!mu_doc_is(set, "meta_attributes")) {
+        return false;
+    }
+    return strcmp(owner, "op") == 0
+               ? strcmp(name, "requires") == 0
+               : mu_names_is_among(owner, "primitive template") &&
+                     mu_names_is_among(name, "isolation isolation-host "
+                                             "isolation-instance "
+                                             "isolation-wrapper");
+}
+
+static int
+refuse(const struct mu_doc_element *element, const char *reason,
+       struct mu_errbuf *err)
+{
+    const char *id = mu_doc_get(element, "id");
+
+    mu_errbuf_set(err, "%s%s%s: %s", mu_doc_name(element), id ? " " : "",
+                  id ? id : "", reason);
+    if (err) {
+        err->line = mu_doc_line(element);
+    }
+    return -EBADMSG;
+}
+
+static int
+uses_check(const struct check *check, struct mu_errbuf *err)
+{
+    struct mu_index ids;
+
+    mu_index_init(&ids, check->arena);
+    for (size_t i = 0; i < check->uses.count; i++) {
+        const struct use *use = &check->uses.items[i];
+
+        if (!use->is_reference && !mu_index_add(&ids, use->id, 0)) {
+            return refuse(use->element, "the id is used twice", err);
+        }
+    }
+    for (size_t i = 0; i < check->uses.count; i++) {
+        const struct use *use = &check->uses.items[i];
+
+        if (mu_index_find(&ids, use->id) == MU_INDEX_NONE) {
+            return refuse(use->element,
+                          mu_text_make(check->arena,
+                                       "no element has the id \"%s\"", use->id),
+                          err);
+        }
+    }
+    return 0;
+}
+
+int
+mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
+                    int version, struct mu_errbuf *err)
+{
+    struct check check = {.arena = scratch, .version = version};
+    const struct mu_doc_element *root = mu_doc_root(doc);
+    const struct mu_doc_element *top = mu_doc_first(root);
+
+    if (version == MU_CIB_SCHEMA_NONE) {
+        return 0;
+    }
+    if (version == MU_CIB_SCHEMA_UNKNOWN) {
+        return refuse(root, "validate-with names no known schema", err);
+    }
+    if (!mu_doc_is(root, "cib") || !has_form(&check, root) ||
+        !mu_doc_is(top, "configuration")) {
+        return refuse(root,
+                      "a CIB is a <cib> with admin_epoch, epoch and "
+                      "num_updates that holds <configuration> and <status>",
+                      err);
+    }
+    for (const struct mu_doc_element *one = top; one;
+         one = mu_doc_walk(one, top)) {
+        if (!has_form(&check, one)) {
+            return refuse(one,
+                          "an attribute or child element is missing, unknown "
+                          "or invalid in this schema version",
+                          err);
+        }
+        if (version >= MU_CIB_SCHEMA_SUPPORTED && mu_doc_is(one, "nvpair") &&
+            is_removed(one)) {
+            return refuse(one, "this option was removed in schema 3.0", err);
+        }
+    }
+    return uses_check(&check, err);
+}
+
+int
+mu_cib_schema_validate(struct mu_arena *scratch, struct mu_doc *doc,
+                       struct mu_errbuf *err)
+{
+    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
+    const char *name = mu_doc_get(root, "validate-with");
+    int best = 0;
+
+    if (name) {
+        return mu_cib_schema_check(scratch, doc, mu_cib_schema_version(name),
+                                   err);
+    }
+    for (int version = MU_CIB_SCHEMA_FIRST; version;
+         version = mu_cib_schema_next(version)) {
+        best = mu_cib_schema_check(scratch, doc, version, err) ? best : version;
+    }
+    if (best == 0) {
+        return -EBADMSG;
+    }
+    mu_doc_set(root, "validate-with", mu_cib_schema_name(scratch, best));
+    return 0;
+}

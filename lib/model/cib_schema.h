@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_CIB_SCHEMA_H
+#define MU_MODEL_CIB_SCHEMA_H
+
+/* CIB schema: does a CIB conform to the schema that its validate-with names?
+ *
+ * This is the syntax check that Pacemaker's commands apply to a file: elements,
+ * attributes, enumerations, unique ids and references. Whether Muster can obey
+ * the configuration is decided by mu_config_read().
+ *
+ * A version is 100 * MAJOR + MINOR: "pacemaker-2.10" is 210. */
+
+#include "base/arena.h"
+#include "base/attr.h"
+#include "base/errbuf.h"
+#include "doc/doc.h"
+
+enum {
+    MU_CIB_SCHEMA_UNKNOWN = -1,
+    MU_CIB_SCHEMA_FIRST = 100,
+    MU_CIB_SCHEMA_SUPPORTED = 300, /* Older ones are upgraded before use. */
+    MU_CIB_SCHEMA_LATEST = 309,
+    MU_CIB_SCHEMA_NEWER = 1000, /* pacemaker-next, and later releases. */
+    MU_CIB_SCHEMA_NONE = 1001,  /* "none": nothing is checked. */
+};
+
+/* Returns the version that 'name' stands for; null counts as "none". */
+int mu_cib_schema_version(const char *name);
+
+/* Returns the name of a version up to MU_CIB_SCHEMA_LATEST. */
+const char *mu_cib_schema_name(struct mu_arena *arena, int version);
+
+/* Returns the version after 'version', or 0 after the latest. */
+int mu_cib_schema_next(int version);
+
+/* Checks 'doc' against 'version'. 0, or -EBADMSG with the first fault. */
+MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch,
+                                     const struct mu_doc *doc, int version,
+                                     struct mu_errbuf *err);
+
+/* The same with the version that 'doc' names. Without one, any version will do,
+ * and the newest that fits is written to 'doc'. */
+MU_NODISCARD int mu_cib_schema_validate(struct mu_arena *scratch,
+                                        struct mu_doc *doc,
+                                        struct mu_errbuf *err);
+
+#endif /* MU_MODEL_CIB_SCHEMA_H */
