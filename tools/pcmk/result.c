@@ -270,16 +270,21 @@ output_open(struct mu_tool *tool, int argc, char **argv)
     return result.has_version ? stop(mu_pcmk_version(tool, argc, argv)) : -1;
 }
 
-/* 'found' is what getopt_long() returned for the last 'argument' it read. */
+/* Reports the option for which getopt_long() has returned 'found'. */
 static int
-option_refuse(struct mu_tool *tool, int found, const char *argument)
+option_refuse(struct mu_tool *tool, int found, char **argv, const char *letters)
 {
-    const char *name = strncmp(argument, "--", 2) == 0 &&
-                               (found == ':' || optopt == 0 || optopt > '~' ||
-                                strchr(argument, '='))
-                           ? argument
-                           : mu_text_make(&tool->arena, "-%c", optopt);
+    const char *last = argv[optind - 1];
+    const char *next = argv[optind];
+    const char *name = mu_text_make(&tool->arena, "-%c", optopt);
 
+    if (strncmp(last, "--", 2) == 0 &&
+        (optopt == 0 || optopt > '~' || strchr(letters, optopt))) {
+        name = last;
+    } else if (optopt >= '1' && optopt <= '9' && next &&
+               strncmp(next, name, 2) == 0) {
+        name = next; /* A negative number. */
+    }
     result.format = "text";
     return stop(mu_pcmk_result_error(
         tool, MU_PCMK_USAGE, "%s %s",
@@ -319,7 +324,7 @@ mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv,
             return output_open(tool, argc, argv);
         case '?':
         case ':':
-            return option_refuse(tool, found, argv[optind - 1]);
+            return option_refuse(tool, found, argv, letters);
         case 'V':
             result.verbosity++;
             break;
@@ -375,5 +380,6 @@ mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv)
 int
 mu_pcmk_result_finish(struct mu_tool *tool, int code)
 {
-    return mu_pcmk_result_end(tool, result.is_stopped ? result.stop_code : code);
+    return mu_pcmk_result_end(tool,
+                              result.is_stopped ? result.stop_code : code);
 }

@@ -25,24 +25,27 @@ enum {
 };
 
 /* Rows for the option table of every command, */
-#define MU_PCMK_COMMON_OPTIONS                                                 \
-    {"verbose", no_argument, NULL, 'V'}, {"version", no_argument, NULL, '$'}
+#define MU_PCMK_COMMON_OPTIONS \
+    {"verbose", no_argument, NULL, 'V'}, \
+    { \
+        "version", no_argument, NULL, '$' \
+    }
 
 /* and instead for that of a command with --output-as. */
-#define MU_PCMK_RESULT_OPTIONS                                                 \
-    {"output-as", required_argument, NULL, MU_PCMK_RESULT_OUTPUT_AS},          \
-        {"output-to", required_argument, NULL, MU_PCMK_RESULT_OUTPUT_TO},      \
-        {"text-fancy", no_argument, NULL, MU_PCMK_RESULT_FANCY},               \
-        {"xml-legacy", no_argument, NULL, MU_PCMK_RESULT_LEGACY},              \
-        {"xml-simple-list", no_argument, NULL, MU_PCMK_RESULT_IGNORED},        \
-        {"xml-substitute", no_argument, NULL, MU_PCMK_RESULT_IGNORED},         \
+#define MU_PCMK_RESULT_OPTIONS \
+    {"output-as", required_argument, NULL, MU_PCMK_RESULT_OUTPUT_AS}, \
+        {"output-to", required_argument, NULL, MU_PCMK_RESULT_OUTPUT_TO}, \
+        {"text-fancy", no_argument, NULL, MU_PCMK_RESULT_FANCY}, \
+        {"xml-legacy", no_argument, NULL, MU_PCMK_RESULT_LEGACY}, \
+        {"xml-simple-list", no_argument, NULL, MU_PCMK_RESULT_IGNORED}, \
+        {"xml-substitute", no_argument, NULL, MU_PCMK_RESULT_IGNORED}, \
         MU_PCMK_COMMON_OPTIONS
 
 /* Returns the next option as getopt_long() does, with the short options taken
- * from 'options'. An optional value may be the next argument. The rows above are
- * handled here and never returned. Before it returns -1, it opens the output.
- * After '?' the command must return at once: the message is printed, and
- * mu_pcmk_result_finish() supplies the exit code. */
+ * from 'options'. An optional value may be the next argument. The rows above
+ * are handled here and never returned. Before it returns -1, it opens the
+ * output. After '?' the command must return at once: the message is printed,
+ * and mu_pcmk_result_finish() supplies the exit code. */
 int mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv,
                           const struct option *options);
 
@@ -58,7 +61,8 @@ bool mu_pcmk_result_is_fancy(void);
 /* Returns how often -V was given. */
 unsigned mu_pcmk_result_verbosity(void);
 
-/* Reports "PROGRAM: MESSAGE", on standard error or in <errors>. Returns 'code'. */
+/* Reports "PROGRAM: MESSAGE", on standard error or in <errors>. Returns 'code'.
+ */
 MU_PRINTF(3, 4)
 int mu_pcmk_result_error(struct mu_tool *tool, int code, const char *format,
                          ...);
