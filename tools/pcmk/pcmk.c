@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "tools/lib/cib_file.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
@@ -12,6 +13,9 @@
 int
 mu_pcmk_exit_of(int code)
 {
+    if (code >= MU_CIB_FILE_FAILED) {
+        return code - MU_CIB_FILE_FAILED;
+    }
     return code == MU_TOOL_OK          ? MU_PCMK_OK
            : code == MU_TOOL_NO_DAEMON ? MU_PCMK_NOT_CONNECTED
            : code == MU_TOOL_USAGE     ? MU_PCMK_USAGE
