@@ -143,6 +143,12 @@ number_read(enum mu_option_type type, const char *value, int64_t *ret_number)
     mu_unreachable();
 }
 
+bool
+mu_option_is_obeyed(const struct mu_option *option)
+{
+    return option->obeyer && strcmp(option->obeyer, MOOT) != 0;
+}
+
 enum mu_option_effect
 mu_option_effect(const struct mu_option *option, const char *value)
 {
@@ -150,7 +156,7 @@ mu_option_effect(const struct mu_option *option, const char *value)
     int64_t numbers[2];
     bool truths[2];
 
-    if (option->obeyer && strcmp(option->obeyer, MOOT) != 0) {
+    if (mu_option_is_obeyed(option)) {
         return MU_OPTION_IS_OBEYED;
     }
     if (standard &&

@@ -81,6 +81,9 @@ enum mu_option_effect {
     MU_OPTION_IS_OBEYED,
 };
 
+/* Tells whether any value of 'option' has an effect, or is kept as a note. */
+bool mu_option_is_obeyed(const struct mu_option *option);
+
 /* Says what comes of setting 'option' to 'value'. The default, in any form, is
  * always right. */
 enum mu_option_effect mu_option_effect(const struct mu_option *option,

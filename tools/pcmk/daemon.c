@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* pacemaker-{based,controld,schedulerd,fenced} metadata: which options does a
  * cluster have? Shells ask this before they set one. Nothing runs under these
- * names. */
+ * names. Newer shells ask --list-options instead. */
+#include "tools/pcmk/daemon.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "doc/doc.h"
 #include "model/option.h"
+#include "tools/lib/outlet.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
 
 /* Whom tools ask for an option: the names of 2.1, blanks around each. */
 static const char based_names[] = " enable-acl cluster-ipc-limit ";
@@ -25,6 +28,8 @@ static const char untold_names[] =
     "default-resource-failure-stickiness default-resource-stickiness "
     "expected-quorum-votes fence-remote-without-quorum is-managed-default "
     "last-lrm-refresh ";
+static const char generated_names[] =
+    " cluster-infrastructure dc-version have-watchdog last-lrm-refresh ";
 
 static const char *const actions[] = {"reboot",  "off",    "on",
                                       "monitor", "status", "list"};
@@ -43,6 +48,23 @@ static const struct {
     {"pacemaker-fenced", MU_SCOPE_DEVICE, NULL,
      "Parameters that every fence device takes"},
 };
+
+static const struct {
+    const char *program;
+    const char *type;
+    enum mu_option_scope scope;
+    const char *name;
+    const char *about;
+} lists[] = {
+    {"crm_attribute", "cluster", MU_SCOPE_CLUSTER, "cluster-options",
+     "Cluster options"},
+    {"crm_resource", "primitive", MU_SCOPE_RESOURCE, "primitive-meta",
+     "Meta attributes of primitive resources"},
+    {"crm_resource", "fencing", MU_SCOPE_DEVICE, "fence-attributes",
+     "Parameters that every fence device takes"},
+};
+
+enum { LISTS_COUNT = sizeof(lists) / sizeof(lists[0]) };
 
 static bool
 is_in(const char *names, const char *name)
@@ -79,66 +101,178 @@ type_of(const struct mu_option *option)
     return option->words ? "select" : "string";
 }
 
-static void
-escaped_add(struct mu_text_buffer *text, const char *before, const char *value,
-            const char *after)
+/* Metadata in the making. */
+struct listing {
+    struct mu_text_buffer text;
+    unsigned depth; /* Of <resource-agent>. */
+    bool is_xml;
+    bool has_all_names; /* --list-options: old and new names, with flags. */
+};
+
+static bool
+is_generated(const struct mu_option *option)
 {
-    mu_text_buffer_add(text, "%s", before);
-    mu_doc_write_value(value, text);
-    mu_text_buffer_add(text, "%s", after);
+    return is_in(generated_names, option->name);
+}
+
+static bool
+is_advanced(const struct mu_option *option)
+{
+    return !mu_option_is_obeyed(option);
 }
 
 static void
-option_add(struct mu_text_buffer *text, const struct mu_option *option,
-           const char *name, const char *standard)
+descriptions_add(struct listing *listing, unsigned depth, const char *text)
 {
-    const char *word = option->words;
+    const char *const language[] = {"lang", "en", NULL};
 
-    mu_text_buffer_add(text, "    <parameter name=\"%s\">\n", name);
-    escaped_add(text, "      <longdesc lang=\"en\">", option->help,
-                "</longdesc>\n");
-    escaped_add(text, "      <shortdesc lang=\"en\">", option->help,
-                "</shortdesc>\n");
-    mu_text_buffer_add(text, "      <content type=\"%s\"", type_of(option));
-    escaped_add(text, " default=\"",
-                option->default_value ? option->default_value : standard,
-                word ? "\">\n" : "\"/>\n");
-    while (word && *word) {
-        size_t length = strcspn(word, " ");
+    mu_pcmk_result_add(&listing->text, depth, "longdesc", language, text);
+    mu_pcmk_result_add(&listing->text, depth, "shortdesc", language, text);
+}
 
-        mu_text_buffer_add(text, "        <option value=\"%.*s\"/>\n",
-                           (int)length, word);
-        word += length + strspn(word + length, " ");
+static void
+content_add(struct listing *listing, const struct mu_option *option,
+            const char *fallback)
+{
+    struct mu_text_buffer *text = &listing->text;
+    const char *pairs[] = {"type", type_of(option), "default", fallback, NULL};
+    unsigned depth = listing->depth + 3;
+
+    if (!option->words) {
+        mu_pcmk_result_add(text, depth, "content", pairs, NULL);
+        return;
     }
-    mu_text_buffer_add(text, "%s    </parameter>\n",
-                       option->words ? "      </content>\n" : "");
+    mu_pcmk_result_open(text, depth, "content", pairs);
+    mu_text_buffer_add(text, "\n");
+    for (const char *word = option->words; *word;) {
+        int length = (int)strcspn(word, " ");
+
+        mu_text_buffer_add(text, "%*s<option value=\"%.*s\"/>\n",
+                           (int)depth * 2 + 2, "", length, word);
+        word += length;
+        word += strspn(word, " ");
+    }
+    mu_text_buffer_add(text, "%*s</content>\n", (int)depth * 2, "");
+}
+
+static void
+option_add(struct listing *listing, const struct mu_option *option,
+           const char *name, const char *fallback)
+{
+    struct mu_text_buffer *text = &listing->text;
+    unsigned depth = listing->depth + 2;
+
+    fallback = option->default_value ? option->default_value : fallback;
+    if (!listing->is_xml) {
+        mu_text_buffer_add(
+            text, "\n  * %s: %s\n    * Possible values: %s%s%s%s\n", name,
+            option->help, option->words ? option->words : type_of(option),
+            fallback ? " (default: " : " (no default)",
+            fallback ? fallback : "", fallback ? ")" : "");
+        return;
+    }
+    mu_pcmk_result_open(
+        text, depth, "parameter",
+        (const char *[]){"name", name,
+                         listing->has_all_names ? "advanced" : NULL,
+                         is_advanced(option) ? "1" : "0", "generated",
+                         is_generated(option) ? "1" : "0", NULL});
+    mu_text_buffer_add(text, "\n");
+    descriptions_add(listing, depth + 1, option->help);
+    content_add(listing, option,
+                fallback || listing->has_all_names ? fallback : "");
+    mu_text_buffer_add(text, "%*s</parameter>\n", (int)depth * 2, "");
 }
 
 /* An option of the actions of a device has a name for each of them. */
 static void
-options_add(struct mu_text_buffer *text, const struct mu_option *option)
+options_add(struct listing *listing, const struct mu_option *option)
 {
     const char *hole = strstr(option->name, "%s");
+    bool has_old = option->old_name && !is_in(untold_names, option->old_name) &&
+                   strncmp(option->old_name, "crmd-", 5) != 0;
 
     if (!hole) {
-        option_add(text, option,
-                   option->old_name && !is_in(untold_names, option->old_name) &&
-                           strncmp(option->old_name, "crmd-", 5) != 0
-                       ? option->old_name
-                       : option->name,
-                   "");
+        if (has_old) {
+            option_add(listing, option, option->old_name, NULL);
+        }
+        if (!has_old || listing->has_all_names) {
+            option_add(listing, option, option->name, NULL);
+        }
         return;
     }
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
-        char name[64];
+        option_add(listing, option,
+                   mu_text_make(listing->text.arena, "%.*s%s%s",
+                                (int)(hole - option->name), option->name,
+                                actions[i], hole + 2),
+                   strcmp(hole + 2, "_action") == 0 ? actions[i] : NULL);
+    }
+}
 
-        if (mu_text_format(name, sizeof(name), "%.*s%s%s",
-                           (int)(hole - option->name), option->name, actions[i],
-                           hole + 2)) {
-            option_add(text, option, name,
-                       strcmp(hole + 2, "_action") == 0 ? actions[i] : "");
+static void
+listing_start(struct listing *listing, const char *name, const char *about)
+{
+    struct mu_text_buffer *text = &listing->text;
+    unsigned depth = listing->depth;
+
+    if (!listing->is_xml) {
+        mu_text_buffer_add(text, "%s\n", about);
+        return;
+    }
+    mu_pcmk_result_open(
+        text, depth, "resource-agent",
+        (const char *[]){"name", name, "version", PACKAGE_VERSION, NULL});
+    mu_text_buffer_add(text, "\n");
+    mu_pcmk_result_add(text, depth + 1, "version", NULL, "1.1");
+    descriptions_add(listing, depth + 1, about);
+    mu_text_buffer_add(text, "%*s<parameters>\n", (int)depth * 2 + 2, "");
+}
+
+static int
+listing_print(struct listing *listing)
+{
+    int indent = (int)listing->depth * 2;
+
+    if (listing->is_xml) {
+        mu_text_buffer_add(&listing->text,
+                           "%*s  </parameters>\n%*s</resource-agent>\n", indent,
+                           "", indent, "");
+    }
+    mu_outlet_xml(listing->text.data);
+    return MU_PCMK_OK;
+}
+
+int
+mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type, bool is_all)
+{
+    struct listing listing = {.depth = 1,
+                              .is_xml = mu_pcmk_result_wants_xml(),
+                              .has_all_names = true};
+    const struct mu_option *option = NULL;
+    size_t i = 0;
+
+    while (i < LISTS_COUNT && (strcmp(lists[i].type, type) != 0 ||
+                               strcmp(lists[i].program, tool->program) != 0)) {
+        i++;
+    }
+    if (i == LISTS_COUNT) {
+        return mu_pcmk_result_error(
+            tool, MU_PCMK_USAGE,
+            "Invalid --list-options value '%s'. Allowed values: %s", type,
+            strcmp(tool->program, "crm_resource") == 0 ? "fencing, primitive"
+                                                       : "cluster");
+    }
+    mu_text_buffer_init(&listing.text, &tool->arena);
+    listing_start(&listing, lists[i].name, lists[i].about);
+    while ((option = mu_option_next(lists[i].scope, option))) {
+        if (!option->is_for_clones &&
+            (is_generated(option) || !is_in(untold_names, option->name)) &&
+            (is_all || listing.is_xml || !is_advanced(option))) {
+            options_add(&listing, option);
         }
     }
+    return listing_print(&listing);
 }
 
 static bool
@@ -161,7 +295,7 @@ int
 mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_option *option = NULL;
-    struct mu_text_buffer text;
+    struct listing listing = {.is_xml = true};
     size_t i = 0;
 
     if (argc == 2 && strcmp(argv[1], "version") == 0) {
@@ -179,22 +313,14 @@ mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
     while (strcmp(daemons[i].program, tool->program) != 0) {
         i++;
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_text_buffer_add(&text,
-                       "<?xml version=\"1.0\"?>\n<resource-agent name=\"%s\" "
-                       "version=\"" PACKAGE_VERSION "\">\n"
-                       "  <version>1.1</version>\n"
-                       "  <longdesc lang=\"en\">%s</longdesc>\n"
-                       "  <shortdesc lang=\"en\">%s</shortdesc>\n"
-                       "  <parameters>\n",
-                       daemons[i].program, daemons[i].about, daemons[i].about);
+    mu_text_buffer_init(&listing.text, &tool->arena);
+    mu_text_buffer_add(&listing.text, "<?xml version=\"1.0\"?>\n");
+    listing_start(&listing, daemons[i].program, daemons[i].about);
     while ((option = mu_option_next(daemons[i].scope, option))) {
         if (daemons[i].scope != MU_SCOPE_CLUSTER ||
             is_told_by(option, daemons[i].names)) {
-            options_add(&text, option);
+            options_add(&listing, option);
         }
     }
-    mu_text_buffer_add(&text, "  </parameters>\n</resource-agent>\n");
-    (void)fputs(text.data, stdout);
-    return MU_PCMK_OK;
+    return listing_print(&listing);
 }
