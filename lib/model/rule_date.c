@@ -2,8 +2,10 @@
 #include "model/rule_date.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "base/panic.h"
+#include "base/text.h"
 
 enum { DAY_S = 86400 };
 
@@ -274,6 +276,15 @@ offset_parse(const char **text, int64_t *ret_s)
 int
 mu_rule_date_parse(const char *text, int64_t *ret_s, bool *ret_is_wall)
 {
+    int64_t offset_s;
+
+    return mu_rule_date_parse_offset(text, ret_s, ret_is_wall, &offset_s);
+}
+
+int
+mu_rule_date_parse_offset(const char *text, int64_t *ret_s, bool *ret_is_wall,
+                          int64_t *ret_offset_s)
+{
     int64_t days;
     int64_t time_s = 0;
     int64_t offset_s = 0;
@@ -311,7 +322,33 @@ mu_rule_date_parse(const char *text, int64_t *ret_s, bool *ret_is_wall)
     }
     *ret_s = days * DAY_S + time_s - offset_s;
     *ret_is_wall = is_wall;
+    *ret_offset_s = offset_s;
     return 0;
+}
+
+bool
+mu_rule_date_range_parse(const char *text, int64_t *ret_low, int64_t *ret_high)
+{
+    const char *dash = strchr(text, '-');
+    char number[24];
+
+    *ret_low = INT64_MIN;
+    *ret_high = INT64_MAX;
+    if (!dash) {
+        bool is_number = *text >= '0' && *text <= '9' &&
+                         mu_text_parse_int64(text, ret_low) == 0;
+
+        *ret_high = *ret_low;
+        return is_number;
+    }
+    if ((dash == text && !dash[1]) || (size_t)(dash - text) >= sizeof(number)) {
+        return false;
+    }
+    memcpy(number, text, (size_t)(dash - text));
+    number[dash - text] = '\0';
+    return (!*number || mu_text_parse_int64(number, ret_low) == 0) &&
+           (!dash[1] || (dash[1] != '-' && dash[1] != '+' &&
+                         mu_text_parse_int64(dash + 1, ret_high) == 0));
 }
 
 static int64_t

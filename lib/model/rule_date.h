@@ -58,6 +58,16 @@ int64_t mu_rule_date_day(int64_t year, int64_t month, int64_t day);
 MU_NODISCARD int mu_rule_date_parse(const char *text, int64_t *ret_s,
                                     bool *ret_is_wall);
 
+/* The same, with the offset from UTC that the text specifies, or 0. */
+MU_NODISCARD int mu_rule_date_parse_offset(const char *text, int64_t *ret_s,
+                                           bool *ret_is_wall,
+                                           int64_t *ret_offset_s);
+
+/* Reads a field of a date_spec: 5, 3-7, 3- or -7. An open end is INT64_MIN or
+ * INT64_MAX. */
+bool mu_rule_date_range_parse(const char *text, int64_t *ret_low,
+                              int64_t *ret_high);
+
 /* Returns 'at_s' and a duration later; saturates in the year 9999. */
 int64_t mu_rule_date_add(int64_t at_s, const struct mu_rule_duration *duration);
 

@@ -133,33 +133,6 @@ point_read(struct mu_config_reader *reader,
     return true;
 }
 
-/* Reads 5, 3-7, 3- or -7. */
-static bool
-field_parse(const char *text, struct mu_rule_range *ret_range)
-{
-    const char *dash = strchr(text, '-');
-    char number[24];
-
-    ret_range->is_set = true;
-    ret_range->low = INT64_MIN;
-    ret_range->high = INT64_MAX;
-    if (!dash) {
-        bool is_number = *text >= '0' && *text <= '9' &&
-                         mu_text_parse_int64(text, &ret_range->low) == 0;
-
-        ret_range->high = ret_range->low;
-        return is_number;
-    }
-    if ((dash == text && !dash[1]) || (size_t)(dash - text) >= sizeof(number)) {
-        return false;
-    }
-    memcpy(number, text, (size_t)(dash - text));
-    number[dash - text] = '\0';
-    return (!*number || mu_text_parse_int64(number, &ret_range->low) == 0) &&
-           (!dash[1] || (dash[1] != '-' && dash[1] != '+' &&
-                         mu_text_parse_int64(dash + 1, &ret_range->high) == 0));
-}
-
 static void
 spec_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
           struct mu_rule *rule)
@@ -176,9 +149,11 @@ spec_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     rule->type = MU_RULE_DATE_SPEC;
     for (unsigned i = 0; i < MU_RULE_FIELDS_COUNT; i++) {
         const char *value = mu_doc_get(element, names[i]);
+        struct mu_rule_range *field = &rule->fields[i];
 
-        if (value && !field_parse(value, &rule->fields[i])) {
-            rule->fields[i].is_set = false;
+        field->is_set =
+            value && mu_rule_date_range_parse(value, &field->low, &field->high);
+        if (value && !field->is_set) {
             mu_config_reader_reject(reader, element, -EBADMSG,
                                     "%s \"%s\" is not a number or a range such "
                                     "as 9-16",

@@ -1,21 +1,78 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* crm_error: what does an exit code, or a code of the library, mean? */
 
-#include <getopt.h>
-#include <inttypes.h>
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
+#include "model/names.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
 
 const struct option mu_pcmk_error_options[] = {
-    {"name", no_argument, NULL, 'n'},    {"list", no_argument, NULL, 'l'},
-    {"exit", no_argument, NULL, 'X'},    {"rc", no_argument, NULL, 'r'},
-    {"verbose", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0},
+    {"name", no_argument, NULL, 'n'}, {"list", no_argument, NULL, 'l'},
+    {"exit", no_argument, NULL, 'X'}, {"rc", no_argument, NULL, 'r'},
+    MU_PCMK_RESULT_OPTIONS,           {NULL, 0, NULL, 0},
 };
 
-enum { SYSTEM_CODES_MAX = 133 };
+enum family { LEGACY, RETURN, EXIT };
+
+enum { SIGNALLED = 128, CODE_MAX = 255 };
+
+/* Return codes of Pacemaker's libraries, as they appear in logs. */
+static const struct {
+    int code;
+    int legacy_code; /* 0: none. */
+    const char *name;
+    const char *words;
+} returns[] = {
+    {-1033, 0, "duplicate_id", "Two or more XML elements have the same ID"},
+    {-1032, 0, "unpack_error", "Unable to parse CIB XML"},
+    {-1031, 0, "invalid_transition",
+     "Cluster simulation produced invalid transition"},
+    {-1030, 0, "graph_error", "Error writing graph file"},
+    {-1029, 0, "dot_error", "Error writing dot(1) file"},
+    {-1028, 0, "underflow", "Value too small to be stored in data type"},
+    {-1027, 0, "no_input", "Input file not available"},
+    {-1026, 0, "no_output", "Output message produced no output"},
+    {-1025, 0, "after_range", "Result occurs after given range"},
+    {-1024, 0, "within_range", "Result occurs within given range"},
+    {-1023, 0, "before_range", "Result occurs before given range"},
+    {-1022, 0, "undetermined", "Result undetermined"},
+    {-1021, 0, "op_unsatisfied", "Not applicable under current conditions"},
+    {-1020, 0, "ipc_pid_only",
+     "IPC server process is active but not accepting connections"},
+    {-1019, 0, "ipc_unresponsive", "IPC server is unresponsive"},
+    {-1018, 0, "ipc_unauthorized",
+     "IPC server is blocked by unauthorized process"},
+    {-1017, 202, "no_quorum", "Operation requires quorum"},
+    {-1016, 203, "schema_validation",
+     "Update does not conform to the configured schema"},
+    {-1015, 0, "schema_unchanged", "Schema is already the latest available"},
+    {-1014, 204, "transform_failed", "Schema transform failed"},
+    {-1013, 205, "old_data", "Update was older than existing configuration"},
+    {-1012, 206, "diff_failed", "Application of update diff failed"},
+    {-1011, 207, "diff_resync",
+     "Application of update diff failed, requesting full refresh"},
+    {-1010, 208, "cib_modified", "On-disk configuration was manually modified"},
+    {-1009, 209, "cib_backup", "Could not archive previous configuration"},
+    {-1008, 210, "cib_save", "Could not save new configuration to disk"},
+    {-1007, 212, "cib_corrupt", "Could not parse on-disk configuration"},
+    {-1006, 213, "multiple", "Resource active on multiple nodes"},
+    {-1005, 214, "node_unknown", "Node not found"},
+    {-1004, 215, "already", "Already in requested state"},
+    {-1003, 216, "bad_nvpair", "Bad name/value pair given"},
+    {-1002, 217, "unknown_format", "Unknown output format"},
+    {-1001, 201, "error", "Error"},
+};
+
+/* Pacemaker's lists omit these errno values. */
+static const char unlisted_names[] =
+    "ELNRNG ENOCSI ENOANO EBFONT EADV ESRMNT EDOTDOT ETOOMANYREFS ENOTNAM "
+    "ENAVAIL EOWNERDEAD ENOTRECOVERABLE ERFKILL EHWPOISON";
 
 /* Of exit codes. */
 static const struct {
@@ -79,72 +136,119 @@ mu_pcmk_exit_words(int code)
             return exits[i].words;
         }
     }
-    return "Unknown exit status";
+    return code > SIGNALLED && code < CODE_MAX ? "Interrupted by signal"
+                                               : "Unknown exit status";
 }
 
-/* An exit code (or, else, one of the system), in a list or alone. */
-static void
-print(int64_t code, bool is_exit, bool has_name, bool is_list)
-{
-    const char *words =
-        is_exit ? mu_pcmk_exit_words((int)code) : strerror((int)code);
-    const char *name = is_exit ? "CRM_EX_UNKNOWN" : strerrorname_np((int)code);
+struct meaning {
+    const char *name; /* Null: the code is unknown. */
+    const char *words;
+};
 
-    for (size_t i = 0; i < EXITS_COUNT && is_exit; i++) {
-        if (exits[i].code == code) {
-            name = exits[i].name;
+static struct meaning
+meaning_find(struct mu_arena *arena, enum family family, int code)
+{
+    const char *name;
+
+    if (family == EXIT) {
+        name = NULL;
+        for (size_t i = 0; i < EXITS_COUNT; i++) {
+            name = exits[i].code == code ? exits[i].name : name;
+        }
+        return (struct meaning){name, mu_pcmk_exit_words(code)};
+    }
+    code = family == LEGACY ? abs(code) : code;
+    if (code == 0) {
+        return (struct meaning){"pcmk_rc_ok", "OK"};
+    }
+    for (size_t i = 0; i < sizeof(returns) / sizeof(returns[0]); i++) {
+        name = returns[i].name;
+        if (family == RETURN && returns[i].code == code) {
+            return (struct meaning){mu_text_make(arena, "pcmk_rc_%s", name),
+                                    returns[i].words};
+        }
+        if (family == LEGACY && returns[i].legacy_code == code) {
+            name = strcmp(name, "error") == 0 ? "generic" : name;
+            return (struct meaning){mu_text_make(arena, "pcmk_err_%s", name),
+                                    returns[i].words};
         }
     }
-    if (is_list) {
-        (void)printf("%5" PRId64 ": ", code);
+    if (code < 0) {
+        return (struct meaning){NULL, "Error"};
+    }
+    name = code == EDEADLK ? "EDEADLOCK" : strerrorname_np(code);
+    return (struct meaning){
+        name && !mu_names_is_among(name, unlisted_names) ? name : NULL,
+        strerror(code)};
+}
+
+static void
+code_print(struct mu_tool *tool, enum family family, int code, bool has_name,
+           bool is_list)
+{
+    struct meaning meaning = meaning_find(&tool->arena, family, code);
+    const char *unknown = family == EXIT ? "CRM_EX_UNKNOWN" : "Unknown";
+    const char *name = meaning.name ? meaning.name : unknown;
+    bool is_long = is_list || mu_pcmk_result_verbosity() > 0;
+
+    if (is_list && !meaning.name) {
+        return;
+    }
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_print(
+            tool, "result-code",
+            (const char *[]){"code", mu_text_make(&tool->arena, "%d", code),
+                             "name", has_name ? name : NULL, "description",
+                             meaning.words, NULL},
+            NULL);
+        return;
+    }
+    if (is_long) {
+        (void)printf("%5d: ", code);
     }
     if (has_name) {
-        (void)printf(is_list ? "%-26s  %s\n" : "%s - %s\n",
-                     name && code != 0 ? name
-                     : is_exit         ? name
-                                       : "OK",
-                     words);
-    } else {
-        (void)printf("%s\n", code == 0 ? "OK" : words);
+        (void)printf(is_long ? "%-26s  " : "%s - ", name);
     }
+    (void)puts(meaning.words);
 }
 
 int
 mu_pcmk_error_run(struct mu_tool *tool, int argc, char **argv)
 {
+    enum family family = LEGACY;
     bool has_name = false;
     bool is_list = false;
-    bool is_exit = false;
-    int64_t code;
-    int c;
+    int option;
 
-    (void)tool;
-    while ((c = getopt_long(argc, argv, "+nlXrV", mu_pcmk_error_options,
-                            NULL)) != -1) {
-        if (c == '?') {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_error_options)) != -1) {
+        if (option == '?') {
             return MU_PCMK_USAGE;
         }
-        has_name |= c == 'n';
-        is_list |= c == 'l';
-        is_exit = c == 'X' || (is_exit && c != 'r');
+        has_name |= option == 'n';
+        is_list |= option == 'l';
+        if (option == 'X' || option == 'r') {
+            family = option == 'X' ? EXIT : RETURN;
+        }
     }
     if (is_list || optind == argc) {
-        for (int i = 0; i < (is_exit ? (int)EXITS_COUNT : SYSTEM_CODES_MAX + 1);
-             i++) {
-            print(is_exit ? exits[i].code : i, is_exit, has_name, true);
+        for (int code = family == RETURN ? returns[0].code : 0;
+             code <= CODE_MAX; code++) {
+            code_print(tool, family, code, has_name, true);
         }
         return MU_PCMK_OK;
     }
     for (; optind < argc; optind++) {
-        if (mu_text_parse_int64(argv[optind], &code) ||
-            code < -SYSTEM_CODES_MAX || code > 255) {
-            (void)fprintf(stderr,
-                          "crm_error: %s: is no code that is known "
-                          "here; see: crm_error --list\n",
-                          argv[optind]);
-            return MU_PCMK_USAGE;
+        char *end;
+        long code = strtol(argv[optind], &end, 10);
+
+        if (end == argv[optind] || code < -INT_MAX || code > INT_MAX) {
+            return mu_pcmk_result_error(
+                tool, MU_PCMK_USAGE,
+                "'%s' is not a result code; see: crm_error --list",
+                argv[optind]);
         }
-        print(code < 0 ? -code : code, is_exit, has_name, false);
+        code_print(tool, family, (int)code, has_name, false);
     }
     return MU_PCMK_OK;
 }
