@@ -369,26 +369,3 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
     }
     return uses_check(&check, err);
 }
-
-int
-mu_cib_schema_validate(struct mu_arena *scratch, struct mu_doc *doc,
-                       struct mu_errbuf *err)
-{
-    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
-    const char *name = mu_doc_get(root, "validate-with");
-    int best = 0;
-
-    if (name) {
-        return mu_cib_schema_check(scratch, doc, mu_cib_schema_version(name),
-                                   err);
-    }
-    for (int version = MU_CIB_SCHEMA_FIRST; version;
-         version = mu_cib_schema_next(version)) {
-        best = mu_cib_schema_check(scratch, doc, version, err) ? best : version;
-    }
-    if (best == 0) {
-        return -EBADMSG;
-    }
-    mu_doc_set(root, "validate-with", mu_cib_schema_name(scratch, best));
-    return 0;
-}

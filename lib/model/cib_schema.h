@@ -38,10 +38,11 @@ MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch,
                                      const struct mu_doc *doc, int version,
                                      struct mu_errbuf *err);
 
-/* The same with the version that 'doc' names. Without one, any version will do,
- * and the newest that fits is written to 'doc'. */
-MU_NODISCARD int mu_cib_schema_validate(struct mu_arena *scratch,
-                                        struct mu_doc *doc,
-                                        struct mu_errbuf *err);
+/* Returns the version that a document names. */
+static inline int
+mu_cib_schema_of(const struct mu_doc *doc)
+{
+    return mu_cib_schema_version(mu_doc_get(mu_doc_root(doc), "validate-with"));
+}
 
 #endif /* MU_MODEL_CIB_SCHEMA_H */

@@ -71,6 +71,17 @@ access_get(struct mu_tool *tool, const struct mu_doc *cib)
     return mu_cib_access_make(&tool->arena, cib, &user);
 }
 
+static bool
+is_valid(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
+{
+    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
+
+    if (mu_doc_is(root, "cib") && !mu_doc_get(root, "validate-with")) {
+        mu_doc_set(root, "validate-with", "none");
+    }
+    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_of(doc), err) == 0;
+}
+
 /* A cluster accepts a few things that the schema does not, and a copy of its CIB
  * must remain usable. */
 static bool
@@ -78,8 +89,7 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_config *config;
 
-    return mu_cib_schema_version(mu_doc_get(mu_doc_root(doc), "validate-with")) >=
-               MU_CIB_SCHEMA_LATEST &&
+    return mu_cib_schema_of(doc) >= MU_CIB_SCHEMA_LATEST &&
            mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) == 0;
 }
 
@@ -107,7 +117,7 @@ mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc)
     if (mu_doc_is(root, "cib") && !mu_doc_first_named(root, "status")) {
         (void)mu_doc_add(root, "status");
     }
-    if (mu_cib_schema_validate(&tool->arena, *ret_doc, NULL) &&
+    if (!is_valid(tool, *ret_doc, NULL) &&
         !is_accepted_by_cluster(tool, *ret_doc)) {
         mu_doc_free(*ret_doc);
         *ret_doc = NULL;
@@ -251,12 +261,11 @@ change_check(struct mu_cib_edit *edit, struct mu_doc *after)
     }
     mu_cib_update_resolve(after);
     version_advance(edit, root);
-    if (mu_cib_schema_validate(&tool->arena, after, &err) == 0) {
+    if (is_valid(tool, after, &err)) {
         return MU_TOOL_OK;
     }
-    if ((mu_cib_schema_version(mu_doc_get(root, "validate-with")) ==
-             MU_CIB_SCHEMA_NEWER ||
-         mu_cib_schema_validate(&tool->arena, edit->stored, NULL)) &&
+    if ((mu_cib_schema_of(after) == MU_CIB_SCHEMA_NEWER ||
+         !is_valid(tool, edit->stored, NULL)) &&
         is_accepted_by_cluster(tool, after)) {
         return MU_TOOL_OK;
     }
