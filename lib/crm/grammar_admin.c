@@ -351,6 +351,12 @@ select_names_parse(struct mu_grammar *grammar, struct mu_doc_element *filter)
     return 0;
 }
 
+static bool
+begins_set(const struct mu_word *word)
+{
+    return word && (strchr(word->text, '=') || strcmp(word->text, "rule") == 0);
+}
+
 static int
 select_parse(struct mu_grammar *grammar, struct mu_doc_element *alert)
 {
@@ -368,6 +374,11 @@ select_parse(struct mu_grammar *grammar, struct mu_doc_element *alert)
             break;
         }
         grammar->position++;
+        /* "attributes NAME=VALUE" begins the alert's own attributes. */
+        if (strcmp(name, "attributes") == 0 && begins_set(mu_grammar_peek(grammar))) {
+            grammar->position--;
+            break;
+        }
         filter =
             mu_doc_add(select, mu_text_make(grammar->arena, "select_%s", name));
         if (strcmp(name, "attributes") == 0 &&
