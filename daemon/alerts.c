@@ -282,10 +282,11 @@ mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
     lost_tell(alerts, mu_alert_book_compare(&alerts->book, mu_core_get_state(core),
                                             stand, &moment, &alerts->scratch));
     keep_seen(alerts, alerts->book.runs_count > before);
-    return mu_alert_next(&alerts->book.seen);
+    return mu_instant_min(mu_alert_next(&alerts->book.seen),
+                          mu_alert_incident_next(&alerts->book.incidents, moment.now));
 }
 
-void
+struct mu_instant
 mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
                const struct mu_zone *zone)
 {
@@ -295,7 +296,7 @@ mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
     uint32_t lost;
 
     if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
-        return; /* What we have is old, or not the cluster's. */
+        return MU_INSTANT_NEVER; /* What we have is old, or not the cluster's. */
     }
     mu_arena_reset(&alerts->scratch);
     lost = mu_alert_book_look(&alerts->book, mu_core_get_state(core), &moment,
@@ -304,6 +305,7 @@ mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
     if (is_changed) {
         keep_seen(alerts, alerts->book.runs_count > before);
     }
+    return mu_alert_incident_next(&alerts->book.incidents, moment.now);
 }
 
 uint32_t

@@ -49,9 +49,10 @@ MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config,
                                struct mu_alerts **ret_alerts,
                                struct mu_errbuf *err);
 
-/* The state of 'core' has changed; programs run soon after. */
-void mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
-                    const struct mu_zone *zone);
+/* The state of 'core' has changed; programs run soon after. Returns the time by which
+ * mu_alerts_compare() must be called. */
+struct mu_instant mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
+                                 const struct mu_zone *zone);
 
 /* So it stands. Returns when to say so again though nothing changes. */
 struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,

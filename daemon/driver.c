@@ -296,7 +296,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_outlook_changed(driver->outlook);
         mu_fence_watch_changed(driver->fence_watch);
         mu_readings_update(driver->readings);
-        mu_alerts_look(driver->alerts, driver->core, &driver->zone);
+        arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
         arm_once(&driver->changed, CHANGED_DELAY_MS);
         break;
     case MU_EFFECT_TRACE:

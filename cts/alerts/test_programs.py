@@ -58,6 +58,18 @@ class Programs(unittest.TestCase):
         self.assertIn(SENTENCE, body)
         self.assertIn("no address", self.run_program("mail").stderr)
 
+    def test_incident_is_recognized_at_a_glance(self):
+        self.stand_in("sendmail")
+        self.stand_in("logger")
+        incident = {"CRM_alert_incident": "service:web", "CRM_alert_severity": "critical",
+                    "CRM_alert_summary": "web is down"}
+        for phase, label, level in ("begin", "CRITICAL", "crit"), ("end", "RESOLVED", "notice"):
+            self.run_program("mail", CRM_alert_recipient="ops", CRM_alert_phase=phase, **incident)
+            self.assertIn(f"Subject: [muster] {label}: web is down\nX-Muster-Severity: critical\n"
+                          "X-Muster-Incident: service:web\n", self.said())
+            self.run_program("syslog", CRM_alert_phase=phase, **incident)
+            self.assertIn(f"daemon.{level} -- {label}: web is down\n", self.said())
+
     def test_syslog(self):
         self.stand_in("logger")
         self.assertEqual(self.run_program("syslog").returncode, 0)

@@ -8,6 +8,7 @@ told by every other one, what happens to a service by the node where it runs.
 """
 
 import collections
+import json
 import os
 import sys
 
@@ -156,6 +157,67 @@ alert slow {PROGRAM} meta timeout=1h to {TOLD}.slow
         self.assertIn("hangs to hangs: not done in time, killed", done.stdout)
         self.wait_told("node2", "node node2 member")
         self.done("alert", "test", "log", node="node2")
+
+
+RECEIVER = """
+import http.server
+class Hook(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        with open("/var/log/hook", "ab") as log:
+            log.write(self.rfile.read(int(self.headers["Content-Length"])))
+        self.send_response(204)
+        self.end_headers()
+http.server.HTTPServer(("127.0.0.1", 8099), Hook).serve_forever()
+"""
+
+
+class Incidents(LabTest):
+    """Muster's own webhook agent, with a receiver on each node."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--boot-delay", "300")
+
+    def listen(self, node):
+        self.lab.write(node, "/run/hook.py", RECEIVER)
+        self.lab.shell(node, "touch /var/log/hook;"
+                             " setsid python3 /run/hook.py >/dev/null 2>&1 </dev/null &"
+                             " until curl -so /dev/null 127.0.0.1:8099; do sleep 0.1; done")
+
+    def messages(self):
+        found = [json.loads(line) for node in self.lab.nodes
+                 for line in self.lab.log(node, "hook").splitlines()]
+        found.sort(key=lambda one: (one["timestamp_epoch"], one["timestamp_usec"]))
+        return [(one["incident"], one["phase"], one["severity"], one["bad"]) for one in found]
+
+    def test_power_cut_of_the_coordinator_sends_two_messages(self):
+        for node in self.lab.nodes:
+            self.listen(node)
+        lost = self.lab.cluster("node1")["coordinator"]
+        other = next(node for node in self.lab.nodes if node != lost)
+        prefix = self.lab.shell(other, "command -v muster").rpartition("/sbin/")[0]
+        self.good("configure", "load", "update", "-", text=f"""\
+primitive power stonith:fence_lab op monitor interval=60s
+primitive ip {DUMMY} op monitor interval=10s
+primitive site {DUMMY} op monitor interval=10s
+group web ip site
+location web-home web 100: {lost}
+alert hook {prefix}/share/muster/alerts/webhook to "http://127.0.0.1:8099/"
+""")
+        self.settle()
+        self.lab.cut(lost)
+        self.lab.wait(self.messages, "the incident begins")
+        self.lab.boot(lost)
+        self.listen(lost)
+        self.lab.wait(lambda: len(self.messages()) >= 2, "the incident ends")
+
+        # The next incident proves that no other message was on its way.
+        self.good("configure", "primitive", "broken", DUMMY, "params", "state=/nowhere/state",
+                  node=other)
+        self.lab.wait(lambda: len(self.messages()) >= 3, "the next incident begins")
+        self.assertEqual(self.messages(), [(f"node:{lost}", "begin", "warning", True),
+                                           (f"node:{lost}", "end", "warning", False),
+                                           ("service:broken", "begin", "critical", True)])
 
 
 class Many(LabTest):

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "core/alert_book.h"
+#include "core/feature.h"
 #include "model/moment_text.h"
 
 enum { OURS = 1, OTHER = 2, NOON_MS = 1700000123 };
@@ -362,6 +364,182 @@ START_TEST(times_look_as_date_writes_them)
 }
 END_TEST
 
+/* ---- Incidents ---------------------------------------------------------------------- */
+
+enum { THIRD = 3, QUIET_MS = 5000, GATHER_MS = 10000 };
+
+static const struct mu_alert_stand idle_stand;
+static const struct mu_alert_stand busy_stand = {.is_busy = true};
+static const struct mu_alert_down web_down = {"web", "no node can run it"};
+static const struct mu_alert_stand down_stand = {.down = &web_down, .down_count = 1};
+static struct mu_state_member incident_members[3];
+
+/* Returns how many messages this node sends after 'ms'. The book is stored and read
+ * back each time, as if the daemon had been restarted. */
+static uint32_t
+after(int64_t ms, const struct mu_alert_stand *stand)
+{
+    uint32_t before = book.runs_count;
+    struct mu_alert_moment moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
+
+    (void)look();
+    now = moment.now = mu_instant_after(now, ms);
+    ck_assert_uint_eq(mu_alert_book_compare(&book, &state, stand, &moment, &scratch), 0);
+    ck_assert_int_eq(mu_alert_book_decode(&book, mu_alert_book_encode(&book, &scratch)), 0);
+    return book.runs_count - before;
+}
+
+/* Three members, of which 'oldest' joined first, and one alert with Muster's agent. */
+static void
+incident_setup(uint32_t oldest, const char *option, const char *value)
+{
+    const char *xml = mu_text_make(
+        &scratch,
+        "<configuration><crm_config/><nodes/><resources/><constraints/><alerts>"
+        "<alert id='a' path='/usr/share/muster/alerts/mail'><meta_attributes id='m'>"
+        "<nvpair id='n' name='%s' value='%s'/></meta_attributes></alert>"
+        "</alerts></configuration>",
+        option, value);
+    struct mu_errbuf err = {.text = ""};
+
+    ck_assert_int_eq(mu_state_set_config(
+                         &state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, &err),
+                     0);
+    mu_state_add_node(&state, THIRD, "third")->state = MU_NODE_STATE_ACTIVE;
+    for (uint32_t id = OURS; id <= THIRD; id++) {
+        incident_members[id - 1] =
+            (struct mu_state_member){.node_id = id, .feature_level = MU_FEATURE_LEVEL};
+        mu_state_get_node(&state, id)->joined_view = id == oldest ? 1 : 2;
+    }
+    state.members = incident_members;
+    state.members_count = 3;
+    state.is_quorate = state.had_quorum = true;
+    (void)after(0, &idle_stand);
+}
+
+static void
+set_node(uint32_t id, enum mu_node_state to)
+{
+    mu_state_get_node(&state, id)->state = to;
+    mu_state_get_node(&state, id)->was_fenced = to == MU_NODE_STATE_DOWN;
+    mu_state_get_node(&state, id)->joined_view = 3;
+}
+
+static void
+fail_monitor(void)
+{
+    struct mu_state_history *row = mu_state_put_history(
+        &state, &(struct mu_state_history){.node_id = OTHER,
+                                           .resource = "web",
+                                           .slot = MU_SLOT_FAILURE,
+                                           .op_name = "monitor",
+                                           .interval_ms = 1000});
+
+    row->interval_ms = 1000;
+    row->status = MU_OP_STATUS_DONE;
+    row->rc = 7;
+    row->exit_reason = "";
+    row->call_id = state.next_call_id++;
+}
+
+static void
+assert_report(const char *incident, const char *phase, const char *severity)
+{
+    ck_assert_str_eq(told(0, "CRM_alert_incident"), incident);
+    ck_assert_str_eq(told(0, "CRM_alert_phase"), phase);
+    ck_assert_str_eq(told(0, "CRM_alert_severity"), severity);
+}
+
+START_TEST(the_loss_of_the_sender_is_one_incident)
+{
+    incident_setup(OTHER, "enabled", "true");
+    set_node(OTHER, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(after(100, &busy_stand), 0);
+    set_node(OTHER, MU_NODE_STATE_DOWN);
+    ck_assert_uint_eq(after(100, &idle_stand), 1);
+    assert_report("node:them", "begin", "warning");
+    ck_assert_str_eq(told(0, "CRM_alert_desc"), "lost");
+    ck_assert_uint_eq(after(3600000, &idle_stand), 0);
+    set_node(OTHER, MU_NODE_STATE_ACTIVE);
+    ck_assert_uint_eq(after(100, &idle_stand), 0);
+    ck_assert_int_eq(mu_alert_incident_next(&book.incidents, now).ms, now.ms + QUIET_MS);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_report("node:them", "end", "warning");
+    ck_assert_str_eq(told(0, "CRM_alert_desc"), "member");
+    ck_assert_uint_eq(book.incidents.faults_count, 0);
+}
+END_TEST
+
+START_TEST(a_successor_ends_the_incident_of_a_lost_sender)
+{
+    incident_setup(OTHER, "min-severity", "critical");
+    ck_assert_uint_eq(after(100, &down_stand), 0);
+    set_node(OTHER, MU_NODE_STATE_DOWN);
+    ck_assert_uint_eq(after(100, &idle_stand), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_report("service:web", "end", "critical");
+}
+END_TEST
+
+START_TEST(a_member_of_release_0_2_is_no_sender)
+{
+    incident_setup(OTHER, "enabled", "true");
+    incident_members[OTHER - 1].feature_level = MU_FEATURE_INCIDENTS - 1;
+    ck_assert_uint_eq(after(100, &down_stand), 1);
+}
+END_TEST
+
+START_TEST(a_lesser_fault_outlasts_its_incident)
+{
+    incident_setup(OURS, "enabled", "true");
+    set_node(OTHER, MU_NODE_STATE_DOWN);
+    ck_assert_uint_eq(after(100, &down_stand), 1);
+    ck_assert_str_eq(told(0, "CRM_alert_summary"),
+                     "web is down: no node can run it; node them is lost");
+    ck_assert_uint_eq(after(100, &idle_stand), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 2);
+    ck_assert_str_eq(told(1, "CRM_alert_phase"), "end");
+    assert_report("node:them", "begin", "warning");
+}
+END_TEST
+
+START_TEST(repeated_failures_are_one_incident)
+{
+    incident_setup(OURS, "enabled", "true");
+    for (unsigned i = 0; i < 4; i++) {
+        fail_monitor();
+        ck_assert_uint_eq(after(QUIET_MS - 1, &idle_stand), i == 0);
+    }
+    assert_report("failure:web", "begin", "warning");
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_report("failure:web", "end", "warning");
+    ck_assert_str_eq(told(0, "CRM_alert_rc"), told(0, "CRM_alert_target_rc"));
+}
+END_TEST
+
+START_TEST(a_cluster_that_stays_busy_reports_in_time)
+{
+    incident_setup(OURS, "enabled", "true");
+    state.is_quorate = false;
+    set_node(OTHER, MU_NODE_STATE_UNCLEAN);
+    set_node(THIRD, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(after(GATHER_MS - 1, &busy_stand), 0);
+    ck_assert_int_eq(mu_alert_incident_next(&book.incidents, now).ms, now.ms + 1);
+    ck_assert_uint_eq(after(1, &busy_stand), 1);
+    assert_report("quorum:lost", "begin", "critical");
+    ck_assert_uint_eq(after(3600000, &busy_stand), 0);
+}
+END_TEST
+
+START_TEST(every_event_is_available_on_request)
+{
+    incident_setup(OTHER, "events", "all");
+    set_node(THIRD, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(after(100, &idle_stand), 1);
+    assert_report("", "", "warning");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -382,6 +560,13 @@ main(void)
     tcase_add_test(tcase, a_cluster_that_survives_less_is_told);
     tcase_add_test(tcase, a_hazard_is_reported_once_while_it_lasts);
     tcase_add_test(tcase, times_look_as_date_writes_them);
+    tcase_add_test(tcase, the_loss_of_the_sender_is_one_incident);
+    tcase_add_test(tcase, a_successor_ends_the_incident_of_a_lost_sender);
+    tcase_add_test(tcase, a_member_of_release_0_2_is_no_sender);
+    tcase_add_test(tcase, a_lesser_fault_outlasts_its_incident);
+    tcase_add_test(tcase, repeated_failures_are_one_incident);
+    tcase_add_test(tcase, a_cluster_that_stays_busy_reports_in_time);
+    tcase_add_test(tcase, every_event_is_available_on_request);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -28,7 +28,7 @@ struct look {
 
 /* An event in the making. */
 struct draft {
-    struct look *look;
+    struct mu_arena *arena;
     struct mu_pair *facts;
     uint32_t count;
 };
@@ -36,37 +36,42 @@ struct draft {
 /* ---- Events --------------------------------------------------------------- */
 
 static struct draft
-draft_begin(struct look *look)
+draft_begin(struct mu_arena *arena)
 {
-    return (struct draft){
-        look, mu_arena_new(look->arena, struct mu_pair, FACTS_COUNT_MAX), 0};
+    return (struct draft){arena, mu_arena_new(arena, struct mu_pair, FACTS_COUNT_MAX), 0};
 }
 
 static void
 draft_text(struct draft *draft, const char *name, const char *value)
 {
     mu_assert(draft->count < FACTS_COUNT_MAX);
-    draft->facts[draft->count++] = (struct mu_pair){
-        name, mu_arena_strdup(draft->look->arena, value ? value : "")};
+    draft->facts[draft->count++] =
+        (struct mu_pair){name, mu_arena_strdup(draft->arena, value ? value : "")};
 }
 
 static void
 draft_number(struct draft *draft, const char *name, int64_t value)
 {
-    draft_text(draft, name,
-               mu_text_make(draft->look->arena, "%lld", (long long)value));
+    draft_text(draft, name, mu_text_make(draft->arena, "%lld", (long long)value));
 }
 
-static void
-draft_end(struct draft *draft, enum mu_alert_kind kind, const char *attribute)
+static struct mu_alert_event
+draft_end(const struct draft *draft, enum mu_alert_kind kind,
+          enum mu_alert_severity severity)
 {
-    struct look *look = draft->look;
+    return (struct mu_alert_event){.kind = kind,
+                                   .severity = severity,
+                                   .facts = draft->facts,
+                                   .facts_count = draft->count};
+}
 
-    *mu_vec_add(look->arena, &look->events) = (struct mu_alert_event){
-        .kind = kind,
-        .attribute = mu_arena_strdup(look->arena, attribute),
-        .facts = draft->facts,
-        .facts_count = draft->count};
+static struct mu_alert_event *
+emit(struct look *look, struct mu_alert_event event)
+{
+    struct mu_alert_event *added = mu_vec_add(look->arena, &look->events);
+
+    *added = event;
+    return added;
 }
 
 /* ---- Nodes ---------------------------------------------------------------- */
@@ -101,6 +106,18 @@ was_member(const struct mu_alert_seen *seen, uint32_t node_id)
     return false;
 }
 
+struct mu_alert_event
+mu_alert_describe_node(const struct mu_state_node *node, bool is_member,
+                       struct mu_arena *arena)
+{
+    struct draft draft = draft_begin(arena);
+
+    draft_text(&draft, "node", node->name);
+    draft_number(&draft, "nodeid", node->id);
+    draft_text(&draft, "desc", is_member ? "member" : "lost");
+    return draft_end(&draft, MU_ALERT_NODE, is_member ? MU_ALERT_INFO : MU_ALERT_WARNING);
+}
+
 static void
 look_at_nodes(struct look *look)
 {
@@ -116,12 +133,7 @@ look_at_nodes(struct look *look)
         bool is = node_is_member(node, was);
 
         if (is != was) {
-            struct draft draft = draft_begin(look);
-
-            draft_text(&draft, "node", node->name);
-            draft_number(&draft, "nodeid", node->id);
-            draft_text(&draft, "desc", is ? "member" : "lost");
-            draft_end(&draft, MU_ALERT_NODE, NULL);
+            emit(look, mu_alert_describe_node(node, is, look->arena));
             is_changed = true;
         }
         if (is) {
@@ -150,21 +162,20 @@ seen_fence(const struct mu_alert_seen *seen, const struct mu_state_fence *fence)
                                         .asked_wall_ms = fence->asked_wall_ms};
 }
 
-static void
-tell_fence(struct look *look, const struct mu_state_fence *fence, bool is_done)
+struct mu_alert_event
+mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fence *fence,
+                        bool is_done, struct mu_arena *arena)
 {
-    const struct mu_state_node *target =
-        mu_state_find_node(look->state, fence->target_id);
-    const struct mu_state_node *by =
-        mu_state_find_node(look->state, fence->executor_id);
-    struct draft draft = draft_begin(look);
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+    const struct mu_state_node *by = mu_state_find_node(state, fence->executor_id);
+    struct draft draft = draft_begin(arena);
     const char *name = target ? target->name : "?";
 
     draft_text(&draft, "node", name);
     draft_text(&draft, "task", fence->action);
     draft_number(&draft, "rc", is_done ? 0 : FENCING_FAILED_RC);
     draft_text(&draft, "desc",
-               mu_text_make(look->arena, "Operation %s of %s by %s: %s%s%s",
+               mu_text_make(arena, "Operation %s of %s by %s: %s%s%s",
                             fence->action, name,
                             by               ? by->name
                             : *fence->device ? fence->device
@@ -172,7 +183,8 @@ tell_fence(struct look *look, const struct mu_state_fence *fence, bool is_done)
                             is_done ? "OK" : "Error",
                             is_done || !*fence->reason ? "" : ": ",
                             is_done ? "" : fence->reason));
-    draft_end(&draft, MU_ALERT_FENCING, NULL);
+    return draft_end(&draft, MU_ALERT_FENCING,
+                     is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
 }
 
 static void
@@ -192,10 +204,10 @@ look_at_fences(struct look *look)
         now.is_done = fence->state == MU_FENCE_DONE;
         now.rounds = fence->rounds;
         if (seen->has_looked && now.rounds > before.rounds) {
-            tell_fence(look, fence, false);
+            emit(look, mu_alert_describe_fence(state, fence, false, look->arena));
         }
         if (seen->has_looked && now.is_done && !before.is_done) {
-            tell_fence(look, fence, true);
+            emit(look, mu_alert_describe_fence(state, fence, true, look->arena));
         }
         is_changed = is_changed || now.rounds != before.rounds ||
                      now.is_done != before.is_done;
@@ -216,13 +228,14 @@ static void
 tell_attribute(struct look *look, const struct mu_state_node *node,
                const char *name, const char *value)
 {
-    struct draft draft = draft_begin(look);
+    struct draft draft = draft_begin(look->arena);
 
     draft_text(&draft, "node", node->name);
     draft_number(&draft, "nodeid", node->id);
     draft_text(&draft, "attribute_name", name);
     draft_text(&draft, "attribute_value", value);
-    draft_end(&draft, MU_ALERT_ATTRIBUTE, name);
+    emit(look, draft_end(&draft, MU_ALERT_ATTRIBUTE, MU_ALERT_INFO))->attribute =
+        mu_arena_strdup(look->arena, name);
 }
 
 /* Both lists are sorted by name. */
@@ -349,12 +362,20 @@ run_is_news(struct mu_alert_seen *seen, const struct mu_state_history *row)
     return true;
 }
 
-static void
-tell_result(struct look *look, const struct mu_state_history *row)
+const char *
+mu_alert_describe_outcome(const struct mu_state_history *row)
 {
-    const struct mu_state_node *node =
-        mu_state_find_node(look->state, look->node_id);
-    struct draft draft = draft_begin(look);
+    return row->status == MU_OP_STATUS_DONE ? mu_peer_words_rc(row->rc)
+                                            : mu_peer_words_status(row->status);
+}
+
+struct mu_alert_event
+mu_alert_describe_result(const struct mu_state *state, const struct mu_state_history *row,
+                         struct mu_arena *arena)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, row->node_id);
+    bool is_good = row->status == MU_OP_STATUS_DONE && row->rc == row->expected_rc;
+    struct draft draft = draft_begin(arena);
 
     draft_text(&draft, "node", node ? node->name : "");
     draft_text(&draft, "rsc", row->resource);
@@ -364,11 +385,8 @@ tell_result(struct look *look, const struct mu_state_history *row)
     draft_number(&draft, "status", row->status);
     draft_number(&draft, "rc", row->rc);
     draft_number(&draft, "exec_time", row->exec_ms);
-    draft_text(&draft, "desc",
-               row->status == MU_OP_STATUS_DONE
-                   ? mu_peer_words_rc(row->rc)
-                   : mu_peer_words_status(row->status));
-    draft_end(&draft, MU_ALERT_RESOURCE, NULL);
+    draft_text(&draft, "desc", mu_alert_describe_outcome(row));
+    return draft_end(&draft, MU_ALERT_RESOURCE, is_good ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
 /* The first row of 'node_id', or where it would stand. */
@@ -410,7 +428,7 @@ look_at_last_stops(struct look *look, int32_t first_call_id)
             one->call_id >= first_call_id &&
             !mu_state_find_history(state, &row)) {
             (void)run_is_news(look->seen, &row);
-            tell_result(look, &row);
+            emit(look, mu_alert_describe_result(state, &row, look->arena));
         }
     }
 }
@@ -438,7 +456,7 @@ look_at_results(struct look *look)
             row->status != MU_OP_STATUS_PENDING &&
             row->status != MU_OP_STATUS_CANCELLED && run_is_news(seen, row) &&
             seen->has_looked) {
-            tell_result(look, row);
+            emit(look, mu_alert_describe_result(state, row, look->arena));
         }
     }
     if (seen->has_looked) {
@@ -484,15 +502,15 @@ compare_down(struct look *look, const struct mu_alert_stand *stand)
 
     for (uint32_t i = 0; i < stand->down_count; i++) {
         if (!is_listed(seen->down, seen->down_count, stand->down[i].resource)) {
-            struct draft draft = draft_begin(look);
+            struct draft draft = draft_begin(look->arena);
 
             draft_text(&draft, "rsc", stand->down[i].resource);
             draft_text(&draft, "desc",
                        mu_text_make(look->arena,
                                     "%s is down and does not come back by itself: %s",
                                     stand->down[i].resource, stand->down[i].text));
-            draft_end(&draft, MU_ALERT_RESOURCE, NULL);
-            look->events.items[look->events.count - 1].name = "service";
+            emit(look, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
+                "service";
             is_changed = true;
         }
     }
@@ -520,15 +538,15 @@ seen_vacant(const struct mu_alert_seen *seen, const char *resource)
 static void
 tell_vacant(struct look *look, const struct mu_alert_down *vacant)
 {
-    struct draft draft = draft_begin(look);
+    struct draft draft = draft_begin(look->arena);
 
     draft_text(&draft, "rsc", vacant->resource);
     draft_text(&draft, "desc",
                mu_text_make(look->arena,
                             "%s runs, and nobody has been promoted for a minute%s%s",
                             vacant->resource, *vacant->text ? ": " : "", vacant->text));
-    draft_end(&draft, MU_ALERT_RESOURCE, NULL);
-    look->events.items[look->events.count - 1].name = "service";
+    emit(look, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
+        "service";
 }
 
 static void
@@ -583,11 +601,11 @@ compare_hazards(struct look *look, const struct mu_alert_stand *stand)
 
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
         if (!is_listed(seen->hazards, seen->hazards_count, stand->hazards[i].id)) {
-            struct draft draft = draft_begin(look);
+            struct draft draft = draft_begin(look->arena);
 
             draft_text(&draft, "desc", stand->hazards[i].text);
-            draft_end(&draft, MU_ALERT_NODE, NULL);
-            look->events.items[look->events.count - 1].name = "resilience";
+            emit(look, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
+                "resilience";
             is_changed = true;
         }
     }
@@ -615,13 +633,13 @@ compare_survival(struct look *look, const struct mu_alert_stand *stand)
     if (is_known && (stand->lost_nodes != seen->lost_nodes
                          ? stand->lost_nodes > seen->lost_nodes
                          : stand->lost_pairs > seen->lost_pairs)) {
-        struct draft draft = draft_begin(look);
+        struct draft draft = draft_begin(look->arena);
 
         draft_text(&draft, "desc",
                    mu_text_make(look->arena, "now the cluster %s (before: %s)",
                                 stand->survives, seen->survives));
-        draft_end(&draft, MU_ALERT_NODE, NULL);
-        look->events.items[look->events.count - 1].name = "resilience";
+        emit(look, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
+            "resilience";
     }
     seen->survives = mu_arena_strdup(seen->arena, stand->survives);
     seen->lost_nodes = stand->lost_nodes;

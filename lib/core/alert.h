@@ -20,6 +20,13 @@
 #include "core/state.h"
 #include "wire/archive.h"
 
+enum mu_alert_severity {
+    MU_ALERT_INFO,
+    MU_ALERT_WARNING,
+    MU_ALERT_CRITICAL,
+    MU_ALERT_SEVERITIES_COUNT,
+};
+
 /* Something has happened. 'facts' are what alert agents get as CRM_alert_NAME. */
 struct mu_alert_event {
     enum mu_alert_kind kind; /* Who wants these is told. */
@@ -27,6 +34,9 @@ struct mu_alert_event {
     const char *attribute; /* Its name; null for other kinds. */
     const struct mu_pair *facts;
     uint32_t facts_count;
+    enum mu_alert_severity severity;
+    /* Nonzero in the report of an incident: bits of the kinds that it concerns. */
+    uint32_t incident_kinds;
 };
 
 struct mu_alert_events {
@@ -53,6 +63,8 @@ struct mu_alert_stand {
     uint32_t vacant_count;
     const struct mu_alert_down *down; /* Has no way back by itself. */
     uint32_t down_count;
+    const struct mu_alert_down *retried; /* Down until a failure-timeout expires. */
+    uint32_t retried_count;
     const struct mu_alert_hazard *hazards;
     uint32_t hazards_count;
     const char *survives; /* In words; null: not known. */
@@ -108,6 +120,19 @@ struct mu_alert_seen {
     const char **hazards; /* Ids. */
     uint32_t hazards_count;
 };
+
+/* Return the event for a change of membership, a fencing and an operation's result. */
+struct mu_alert_event mu_alert_describe_node(const struct mu_state_node *node,
+                                             bool is_member, struct mu_arena *arena);
+struct mu_alert_event mu_alert_describe_fence(const struct mu_state *state,
+                                              const struct mu_state_fence *fence,
+                                              bool is_done, struct mu_arena *arena);
+struct mu_alert_event mu_alert_describe_result(const struct mu_state *state,
+                                               const struct mu_state_history *row,
+                                               struct mu_arena *arena);
+
+/* Returns Pacemaker's description of an operation's result, such as "not running". */
+const char *mu_alert_describe_outcome(const struct mu_state_history *row);
 
 /* Looks at 'state' as the node 'node_id' and returns what is new, in the order in
  * which it is told, on 'arena'. For the first time only the nodes that are there

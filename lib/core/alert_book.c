@@ -24,6 +24,13 @@ struct telling {
     const struct mu_alert_moment *moment;
     struct mu_arena *scratch;
     uint32_t lost;
+    bool is_test; /* Passes the filters of every recipient. */
+};
+
+static const char *const severity_names[MU_ALERT_SEVERITIES_COUNT] = {
+    [MU_ALERT_INFO] = "info",
+    [MU_ALERT_WARNING] = "warning",
+    [MU_ALERT_CRITICAL] = "critical",
 };
 
 typedef MU_VEC(struct mu_pair) env_vec;
@@ -38,6 +45,14 @@ mu_alert_book_init(struct mu_alert_book *book, struct mu_arena *arena)
 static bool
 is_wanted(const struct mu_config_alert *alert, const struct mu_alert_event *event)
 {
+    if (event->incident_kinds != 0) {
+        uint32_t selected = 0;
+
+        for (unsigned kind = 0; kind < MU_ALERT_KINDS_COUNT; kind++) {
+            selected |= alert->kinds[kind] ? 1U << kind : 0;
+        }
+        return (selected & event->incident_kinds) != 0;
+    }
     if (!alert->kinds[event->kind] || !event->attribute ||
         alert->attributes_count == 0) {
         return alert->kinds[event->kind];
@@ -137,6 +152,37 @@ timeout_of(const char *text)
                : TIMEOUT_MS;
 }
 
+static bool
+is_own_agent(const char *path)
+{
+    static const char directory[] = "/muster/alerts/";
+    const char *name = strstr(path, directory);
+
+    name = name ? name + strlen(directory) : "";
+    return strcmp(name, "mail") == 0 || strcmp(name, "syslog") == 0 ||
+           strcmp(name, "webhook") == 0;
+}
+
+/* Applies the options "events" and "min-severity". Attributes belong to no incident, and
+ * reach only the alerts that select them. */
+static bool
+passes_filters(const struct mu_alert_event *event, const struct mu_config_alert *alert,
+               const struct mu_config_recipient *recipient,
+               const struct mu_rule_input *input)
+{
+    const char *events = mu_config_lookup(&recipient->meta, "events", input, NULL);
+    const char *least = mu_config_lookup(&recipient->meta, "min-severity", input, NULL);
+    bool wants_incidents =
+        events ? strcmp(events, "incidents") == 0 : is_own_agent(alert->path);
+
+    for (unsigned i = event->severity + 1; least && i < MU_ALERT_SEVERITIES_COUNT; i++) {
+        if (strcmp(least, severity_names[i]) == 0) {
+            return false;
+        }
+    }
+    return event->attribute || wants_incidents == (event->incident_kinds != 0);
+}
+
 static void
 recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
                const struct mu_config_recipient *recipient)
@@ -154,6 +200,9 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
     if (enabled && mu_text_parse_bool(enabled, &is_enabled) == 0 && !is_enabled) {
         return;
     }
+    if (!telling->is_test && !passes_filters(event, alert, recipient, &input)) {
+        return;
+    }
     if (book->runs_count >= MU_ALERT_RUNS_MAX) {
         telling->lost++;
         return;
@@ -161,6 +210,7 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
     fact_add(arena, &env, "version", peer_version);
     fact_add(arena, &env, "kind",
              event->name ? event->name : kind_name(event->kind));
+    fact_add(arena, &env, "severity", severity_names[event->severity]);
     fact_add(arena, &env, "node_sequence",
              mu_text_make(telling->scratch, "%llu",
                           (unsigned long long)book->sequence));
@@ -220,10 +270,14 @@ mu_alert_book_compare(struct mu_alert_book *book, const struct mu_state *state,
                       const struct mu_alert_stand *stand,
                       const struct mu_alert_moment *moment, struct mu_arena *scratch)
 {
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
     struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
 
+    (void)events_tell(&telling, state,
+                      mu_alert_compare(&book->seen, stand, moment->now, scratch));
     return events_tell(&telling, state,
-                       mu_alert_compare(&book->seen, stand, moment->now, scratch));
+                       mu_alert_incident_update(&book->incidents, &input, stand, scratch));
 }
 
 uint32_t
@@ -236,7 +290,10 @@ mu_alert_book_look(struct mu_alert_book *book, const struct mu_state *state,
     struct mu_alert_events events =
         mu_alert_look(&book->seen, state, moment->node_id, scratch);
     struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
 
+    mu_alert_incident_record(&book->incidents, &input, scratch);
     *ret_is_changed = events.count > 0 || !had_looked ||
                       next_call_id != book->seen.next_call_id;
     return events_tell(&telling, state, events);
@@ -259,7 +316,7 @@ mu_alert_book_test(struct mu_alert_book *book, const struct mu_state *state,
         .kind = MU_ALERT_NODE,
         .facts = facts,
         .facts_count = sizeof(facts) / sizeof(facts[0])};
-    struct telling telling = {book, &event, moment, scratch, 0};
+    struct telling telling = {book, &event, moment, scratch, 0, true};
     uint32_t before = book->runs_count;
 
     book->sequence++;
@@ -315,6 +372,9 @@ visit_book(struct mu_archive *archive, struct mu_alert_book *book)
     }
     if (mu_archive_more(archive, true)) {
         mu_alert_visit_hazards(archive, &book->seen);
+    }
+    if (mu_archive_more(archive, true)) {
+        mu_alert_incident_visit(archive, &book->incidents);
     }
 }
 

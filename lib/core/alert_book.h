@@ -5,13 +5,15 @@
 /* Alert book: who is still to be told of what, and what has this node seen?
  *
  * Turns events into runs of alert programs: one for each alert that wants the event
- * and each of its recipients, in the order of the configuration. What was seen and
+ * and each of its recipients, in the order of the configuration. A recipient gets either
+ * events or the reports of incidents (alert_incident.h). What was seen and
  * what is still to be run are one record: whoever keeps its bytes whenever it has
  * changed loses no event and has none twice, whenever it ends.
  *
  * Invariant: runs are in the order of their numbers, which only grow. */
 
 #include "core/alert.h"
+#include "core/alert_incident.h"
 
 /* One call of an alert program. */
 struct mu_alert_run {
@@ -26,6 +28,7 @@ struct mu_alert_run {
 
 struct mu_alert_book {
     struct mu_alert_seen seen;
+    struct mu_alert_incidents incidents;
     uint64_t sequence;    /* Of the newest event on this node. */
     uint64_t next_number; /* Of a run. */
     struct mu_alert_run *runs;

@@ -1207,6 +1207,42 @@ fencing_check(struct verify *verify, const struct mu_doc_element *topology)
     }
 }
 
+/* 'owner' is an alert or one of its recipients. */
+static void
+alert_filters_check(struct verify *verify, const struct mu_doc_element *owner,
+                    const char *id)
+{
+    static const struct {
+        const char *name;
+        const char *values[4];
+        const char *expected;
+    } options[] = {
+        {"events", {"incidents", "all"}, "incidents or all"},
+        {"min-severity", {"info", "warning", "critical"}, "info, warning or critical"},
+    };
+
+    for (const struct mu_doc_element *set = mu_doc_first_named(owner, "meta_attributes");
+         set; set = mu_doc_next_named(set, "meta_attributes")) {
+        for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+            const struct mu_doc_element *pair =
+                mu_doc_first_with(set, "nvpair", "name", options[i].name);
+            const char *value = pair ? mu_doc_get(pair, "value") : NULL;
+            const char *const *known = options[i].values;
+
+            while (value && *known && strcmp(*known, value) != 0) {
+                known++;
+            }
+            if (!*known) {
+                verify->is_wrong |=
+                    mu_report_error(verify->report, MU_REPORT_REASON_VALUE, NULL,
+                                    "alert \"%.80s\": invalid value \"%.80s\" for %s; "
+                                    "expected %s",
+                                    id, value, options[i].name, options[i].expected) < 0;
+            }
+        }
+    }
+}
+
 static void
 alert_check(struct verify *verify, struct mu_doc_element *object)
 {
@@ -1219,6 +1255,11 @@ alert_check(struct verify *verify, struct mu_doc_element *object)
     if (fault) {
         mu_report_warning(verify->report, NULL, id,
                           "\"%.80s\" will tell nobody: %s", id ? id : "", fault);
+    }
+    alert_filters_check(verify, object, id ? id : "");
+    for (const struct mu_doc_element *one = mu_doc_first_named(object, "recipient"); one;
+         one = mu_doc_next_named(one, "recipient")) {
+        alert_filters_check(verify, one, id ? id : "");
     }
 }
 

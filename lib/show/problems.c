@@ -1025,7 +1025,7 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     struct mu_alert_stand stand = {0};
     struct mu_tree tree;
     struct report report = {.sight = sight, .tree = &tree, .arena = arena};
-    MU_VEC(struct mu_alert_down) down = {0};
+    MU_VEC(struct mu_alert_down) down = {0}, retried = {0}, *list;
 
     if (outlook && outlook->is_current) {
         stand.survives = outlook->text;
@@ -1042,21 +1042,23 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
 
         if (one->index == MU_PLAN_NONE || one->is_disabled ||
             (!is_stuck && (one->nodes_count > 0 || !one->is_managed ||
-                           is_excused(&report, one))) ||
-            has_way_back(sight, one)) {
+                           is_excused(&report, one)))) {
             continue;
         }
+        list = has_way_back(sight, one) ? &retried : &down;
         /* One for all copies of a clone. */
-        if (down.count == 0 ||
-            strcmp(down.items[down.count - 1].resource,
+        if (list->count == 0 ||
+            strcmp(list->items[list->count - 1].resource,
                    sight->state->config->resources[one->index].id) != 0) {
-            *mu_vec_add(arena, &down) = (struct mu_alert_down){
+            *mu_vec_add(arena, list) = (struct mu_alert_down){
                 .resource = sight->state->config->resources[one->index].id,
                 .text = one->reason ? one->reason : "blocked"};
         }
     }
     stand.down = down.items;
     stand.down_count = (uint32_t)down.count;
+    stand.retried = retried.items;
+    stand.retried_count = (uint32_t)retried.count;
     stand_vacant(&report, &stand);
     stand_hazards(&report, &stand);
     return stand;
