@@ -19,7 +19,7 @@
 
 enum {
     PAGE_CONNECTIONS = 64,
-    OPEN_CONNECTIONS = 48,
+    OPEN_CONNECTIONS = MU_WEB_SERVER_CONNECTIONS_MAX,
     PEM_SIZE_MAX = 64 * 1024,
     LARGE_SIZE = 64 * 1024, /* Goes back to the system when it is released. */
 };
@@ -142,6 +142,7 @@ serve(const struct options *options, struct mu_errbuf *err)
     struct mu_web_server_options open = {
         .address = options->metrics,
         .connections_count_max = OPEN_CONNECTIONS,
+        .is_vital = mu_web_open_is_health,
         .handle = mu_web_open_handle,
         .context = watch,
     };

@@ -73,12 +73,19 @@ answer_metrics(struct mu_web_watch *watch, const struct mu_web_request *request)
                      .size = size});
 }
 
+static const char health[] = "/health";
+
+bool
+mu_web_open_is_health(const char *path)
+{
+    size_t length = strlen(health);
+
+    return strncmp(path, health, length) == 0 && (path[length] == '\0' || path[length] == '/');
+}
+
 enum MHD_Result
 mu_web_open_handle(void *context, const struct mu_web_request *request)
 {
-    static const char health[] = "/health";
-    size_t length = sizeof(health) - 1;
-
     /* Balancers ask with OPTIONS when nobody told them otherwise. */
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0 &&
         strcmp(request->method, "OPTIONS") != 0) {
@@ -87,9 +94,8 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
     if (strcmp(request->path, "/metrics") == 0) {
         return answer_metrics(context, request);
     }
-    if (strncmp(request->path, health, length) == 0 &&
-        (request->path[length] == '\0' || request->path[length] == '/')) {
-        const char *node = request->path + length;
+    if (mu_web_open_is_health(request->path)) {
+        const char *node = request->path + strlen(health);
 
         return answer_health(context, request, *node ? node + 1 : node);
     }

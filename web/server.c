@@ -18,7 +18,9 @@
 #include "web/rate.h"
 
 enum {
-    CONNECTIONS_COUNT_MAX = 64,
+    CONNECTIONS_COUNT_MAX = MU_WEB_SERVER_CONNECTIONS_MAX,
+    /* MHD_HTTP_CONTENT_TOO_LARGE needs libmicrohttpd 0.9.74. */
+    HTTP_CONTENT_TOO_LARGE = 413,
     STILL_S = 30,              /* Nothing moves on a connection. */
     REQUEST_MS = 20 * 1000,    /* From the first byte of a request to its last. */
     ANSWER_MS = 15 * 60 * 1000, /* From there to the last byte of its answer. */
@@ -32,6 +34,8 @@ enum {
 struct place {
     int fd; /* -1: free. */
     int64_t deadline_ms;
+    uint64_t number; /* Grows with each connection; 0: it has been evicted. */
+    char address[MU_WEB_RATE_KEY_SIZE];
 };
 
 struct mu_web_server {
@@ -39,6 +43,7 @@ struct mu_web_server {
     struct MHD_Daemon *daemon;
     pthread_mutex_t lock; /* Of all below. */
     struct place places[CONNECTIONS_COUNT_MAX];
+    uint64_t accepted_count;
     struct mu_web_rate rate;
 };
 
@@ -66,6 +71,53 @@ deadline_set(struct MHD_Connection *connection, int64_t after_ms)
 }
 
 static void
+address_of(struct MHD_Connection *connection, char *text, size_t size)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+    socklen_t length = info && info->client_addr->sa_family == AF_INET6
+                           ? sizeof(struct sockaddr_in6)
+                           : sizeof(struct sockaddr_in);
+
+    if (!info || getnameinfo(info->client_addr, length, text, (socklen_t)size, NULL, 0,
+                             NI_NUMERICHOST) != 0) {
+        mu_text_format(text, size, "unknown");
+    }
+}
+
+/* Keeps half of the places free, because a closed connection holds its place until its
+ * thread has exited. The caller has the lock. */
+static void
+evict(struct mu_web_server *server)
+{
+    struct place *open[CONNECTIONS_COUNT_MAX];
+    struct place *victim = NULL;
+    unsigned count = 0;
+    unsigned most = 0;
+
+    for (unsigned i = 0; i < CONNECTIONS_COUNT_MAX; i++) {
+        if (server->places[i].fd >= 0 && server->places[i].number != 0) {
+            open[count++] = &server->places[i];
+        }
+    }
+    for (unsigned i = 0; count > server->options.connections_count_max / 2 && i < count; i++) {
+        unsigned same = 0;
+
+        for (unsigned k = 0; k < count; k++) {
+            same += strcmp(open[k]->address, open[i]->address) == 0;
+        }
+        if (!victim || same > most || (same == most && open[i]->number < victim->number)) {
+            victim = open[i];
+            most = same;
+        }
+    }
+    if (victim) {
+        victim->number = 0;
+        (void)shutdown(victim->fd, SHUT_RDWR);
+    }
+}
+
+static void
 connection_changes(void *user, struct MHD_Connection *connection, void **context,
                    enum MHD_ConnectionNotificationCode code)
 {
@@ -85,8 +137,13 @@ connection_changes(void *user, struct MHD_Connection *connection, void **context
             if (place->fd < 0 && info) {
                 place->fd = info->connect_fd;
                 place->deadline_ms = mu_clock_now().ms + REQUEST_MS;
+                place->number = ++server->accepted_count;
+                address_of(connection, place->address, sizeof(place->address));
                 *context = place;
             }
+        }
+        if (server->options.is_vital) {
+            evict(server);
         }
     }
     (void)pthread_mutex_unlock(&server->lock);
@@ -118,21 +175,6 @@ sweep_run(void *user)
 }
 
 /* ---- Requests ------------------------------------------------------------------- */
-
-static void
-address_of(struct MHD_Connection *connection, char *text, size_t size)
-{
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    socklen_t length = info && info->client_addr->sa_family == AF_INET6
-                           ? sizeof(struct sockaddr_in6)
-                           : sizeof(struct sockaddr_in);
-
-    if (!info || getnameinfo(info->client_addr, length, text, (socklen_t)size, NULL, 0,
-                             NI_NUMERICHOST) != 0) {
-        mu_text_format(text, size, "unknown");
-    }
-}
 
 static enum MHD_Result
 refuse(const struct mu_web_request *request, unsigned status, const char *why)
@@ -188,9 +230,10 @@ request_comes(void *user, struct MHD_Connection *connection, const char *path,
     address_of(connection, request.address, sizeof(request.address));
     request.body = parcel->body;
     if (parcel->is_too_long) {
-        return refuse(&request, MHD_HTTP_CONTENT_TOO_LARGE, "the request is too long\n");
+        return refuse(&request, HTTP_CONTENT_TOO_LARGE, "the request is too long\n");
     }
-    if (!may_ask(server, request.address)) {
+    if (!(server->options.is_vital && server->options.is_vital(path)) &&
+        !may_ask(server, request.address)) {
         return refuse(&request, MHD_HTTP_TOO_MANY_REQUESTS,
                       "too many requests; wait a moment\n");
     }
@@ -346,7 +389,8 @@ daemon_start(struct mu_web_server *server, int fd)
     return MHD_start_daemon(
         flags, 0, NULL, NULL, request_comes, server, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, options->connections_count_max,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, options->connections_count_max * 3 / 4,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+        options->is_vital ? 0 : options->connections_count_max * 3 / 4,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)STILL_S,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_SIZE,
         MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK_SIZE, MHD_OPTION_NOTIFY_CONNECTION,

@@ -17,7 +17,10 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 
-enum { MU_WEB_SERVER_BODY_SIZE = 4096 };
+enum {
+    MU_WEB_SERVER_BODY_SIZE = 4096,
+    MU_WEB_SERVER_CONNECTIONS_MAX = 256,
+};
 
 struct mu_web_server;
 
@@ -34,7 +37,10 @@ struct mu_web_server_options {
     const char *address; /* ADDRESS:PORT; [ADDRESS]:PORT for version 6. */
     char *certificate;   /* PEM text; null: no TLS. */
     char *key;
-    unsigned connections_count_max;
+    unsigned connections_count_max; /* At most MU_WEB_SERVER_CONNECTIONS_MAX. */
+    /* Null, or tells which paths must always be answered. They are not rate-limited, and
+     * old connections are closed instead of refusing new ones. */
+    bool (*is_vital)(const char *path);
     /* Answers with mu_web_server_answer() or another MHD_queue_response(). */
     enum MHD_Result (*handle)(void *context, const struct mu_web_request *request);
     void *context;

@@ -24,6 +24,7 @@ enum {
     METRICS_AGE_MS = 15 * 1000,        /* Some numbers change with time alone. */
     METRICS_PAUSE_MS = 1000,
     METRICS_SHARE = 10, /* Making them takes at most one part in ten of a processor. */
+    METRICS_WAITERS_MAX = 16, /* More would take connections from health checks. */
     STACK_SIZE = 256 * 1024,
 };
 
@@ -45,6 +46,7 @@ struct mu_web_watch {
     uint64_t metrics_runs;
     int64_t metrics_ms;
     char metrics_trouble[MU_WEB_READY_TEXT_SIZE]; /* Why there are none. */
+    unsigned waiters_count;
     int64_t wanted_ms; /* When somebody scraped last; 0: never. */
 };
 
@@ -100,6 +102,20 @@ pause_ms(int64_t ms)
     (void)nanosleep(&pause, NULL);
 }
 
+/* Keeps a connection ready for health checks: other clients might later take all that
+ * musterd accepts, and that of a previous musterd would fail the next check. */
+static void
+reconnect(struct mu_web_watch *watch)
+{
+    struct mu_errbuf err = {0};
+
+    (void)pthread_mutex_lock(&watch->status_lock);
+    mu_muster_ipc_close(watch->ipc);
+    watch->ipc = NULL;
+    (void)!mu_muster_ipc_open(NULL, ASK_MS, &watch->ipc, &err); /* Else a check retries. */
+    (void)pthread_mutex_unlock(&watch->status_lock);
+}
+
 /* Listens to events as long as there is a daemon. */
 static void *
 listen_run(void *user)
@@ -116,6 +132,9 @@ listen_run(void *user)
         if (!error) {
             error = mu_muster_ipc_request(ipc, subscribe, strlen(subscribe), ASK_MS,
                                           &text, &err);
+        }
+        if (!error) {
+            reconnect(watch);
         }
         while (!error) {
             free(text);
@@ -296,8 +315,12 @@ mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
     watch->wanted_ms = now_ms;
     (void)pthread_cond_broadcast(&watch->changed);
     runs = watch->metrics_runs;
-    while (is_old && watch->metrics_runs == runs && steady_ms() < deadline_ms) {
-        wait_until(watch, deadline_ms);
+    if (watch->waiters_count < METRICS_WAITERS_MAX) {
+        watch->waiters_count++;
+        while (is_old && watch->metrics_runs == runs && steady_ms() < deadline_ms) {
+            wait_until(watch, deadline_ms);
+        }
+        watch->waiters_count--;
     }
     if (watch->metrics) {
         copy = malloc(watch->metrics_size + 1);
