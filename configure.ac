@@ -114,6 +114,19 @@ and libpam0g-dev, or say --disable-web])])
   enable_web=$mu_web])
 AM_CONDITIONAL([WEB], [test "x$enable_web" = xyes])
 AC_SUBST([PAM_LIBS], [-lpam])
+AC_ARG_WITH([pam-stack],
+  [AS_HELP_STRING([--with-pam-stack=NAME],
+    [PAM stack that muster-web includes: common (Debian, SUSE), password-auth (RHEL) or
+     another file in pam.d (default: that of this system)])],
+  [],
+  [AS_IF([test -f /etc/pam.d/password-auth], [with_pam_stack=password-auth],
+         [test -f /etc/pam.d/system-auth], [with_pam_stack=system-auth],
+         [with_pam_stack=common])])
+AS_IF([test "x$with_pam_stack" = xcommon],
+  [PAM_AUTH=common-auth PAM_ACCOUNT=common-account],
+  [PAM_AUTH=$with_pam_stack PAM_ACCOUNT=$with_pam_stack])
+AC_SUBST([PAM_AUTH])
+AC_SUBST([PAM_ACCOUNT])
 
 AC_ARG_WITH([systemdsystemunitdir],
   [AS_HELP_STRING([--with-systemdsystemunitdir=DIR],

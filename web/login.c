@@ -2,8 +2,8 @@
 /* Login: one person at the page, from the password to the end of the session.
  *
  * systemd starts this program for each connection of muster-web to its socket. It
- * asks PAM, becomes the person, and does from then on what the page asks for in
- * their name: the kernel tells musterd who it is, so that rights, lists of roles and
+ * authenticates the user, and stays root only to check the account again. Each request
+ * is read and served by a child that runs as the user: the kernel tells musterd who it is, so that rights, lists of roles and
  * the record of changes hold as on a terminal. muster-web itself never can be
  * anybody else.
  *
@@ -13,21 +13,20 @@
 #include "config.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <jansson.h>
-#include <pwd.h>
-#include <security/pam_appl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/errbuf.h"
-#include "base/text.h"
 #include "daemon/frame.h"
 #include "tools/lib/muster_ipc.h"
+#include "web/account.h"
 #include "web/deed.h"
 #include "web/run.h"
 
@@ -35,11 +34,14 @@ enum {
     LOGIN_S = 60,      /* For the name, the password and PAM. */
     REQUEST_S = 700,   /* For one request, a move of ten minutes among them. */
     REQUEST_SIZE_MAX = 8192,
+    IDLE_CHECK_MS = 15 * 1000,
     ASK_MS = 10 * 1000,
     RUN_MS = (REQUEST_S - 20) * 1000,
 };
 
-static const char denied[] = "name or password is wrong";
+/* One text for every cause, so that it never confirms a password. */
+static const char denied[] = "name or password is wrong, or the account has no access: root "
+                             "cannot log in, and users need the group muster or muster-view";
 
 /* The request that is being read: each process has one at a time. */
 static char request_text[REQUEST_SIZE_MAX + 1];
@@ -107,82 +109,13 @@ refuse(int fd, int code, const char *text)
         fd, json_pack("{s:{s:i, s:s}}", "error", "code", code, "text", text));
 }
 
-/* ---- Who is it? ---------------------------------------------------------------- */
-
-/* Answers PAM's questions: what is not shown while it is typed is the password. */
-static int
-converse(int count, const struct pam_message **messages,
-         struct pam_response **ret_answers, void *password)
-{
-    struct pam_response *answers = calloc((size_t)count, sizeof(*answers));
-
-    if (!answers) {
-        return PAM_BUF_ERR;
-    }
-    for (int i = 0; i < count; i++) {
-        if (messages[i]->msg_style == PAM_PROMPT_ECHO_OFF) {
-            answers[i].resp = strdup(password);
-        }
-    }
-    *ret_answers = answers;
-    return PAM_SUCCESS;
-}
-
-/* Tells whether PAM knows the person, and by which name. */
-static bool
-is_known(const char *user, char *password, const char *from, char name[256])
-{
-    const struct pam_conv talk = {converse, password};
-    const void *item = NULL;
-    pam_handle_t *pam = NULL;
-    int result = pam_start("muster-web", user, &talk, &pam);
-
-    if (result == PAM_SUCCESS) {
-        (void)pam_set_item(pam, PAM_RHOST, from);
-        (void)pam_set_item(pam, PAM_TTY, "muster-web");
-        result = pam_authenticate(pam, PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK);
-    }
-    if (result == PAM_SUCCESS) {
-        result = pam_acct_mgmt(pam, PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK);
-    }
-    if (result == PAM_SUCCESS) {
-        result = pam_get_item(pam, PAM_USER, &item);
-    }
-    if (result == PAM_SUCCESS && !mu_text_format(name, 256, "%s", (const char *)item)) {
-        result = PAM_USER_UNKNOWN;
-    }
-    (void)pam_end(pam, result);
-    return result == PAM_SUCCESS;
-}
-
-/* Becomes the person for good. Returns a sentence when that must not be. */
-static const char *
-become(const char *name)
-{
-    const struct passwd *user = getpwnam(name);
-
-    if (!user) {
-        return denied;
-    }
-    if (user->pw_uid == 0) {
-        return "root cannot log in here: take a name of your own, in the group "
-               "muster to change things or muster-view to look";
-    }
-    if (initgroups(name, user->pw_gid) < 0 ||
-        setresgid(user->pw_gid, user->pw_gid, user->pw_gid) < 0 ||
-        setresuid(user->pw_uid, user->pw_uid, user->pw_uid) < 0 || setuid(0) == 0) {
-        return "this machine cannot let you in; see the journal of muster-web-login";
-    }
-    return NULL;
-}
-
 /* ---- What do they want? -------------------------------------------------------- */
 
 /* Questions that musterd answers itself go there as they are. */
 static int
 ask(int fd, const json_t *question)
 {
-    static const char *const allowed[] = {"hello", "status", "history", "timeline"};
+    static const char *const allowed[] = {"hello", "nodes", "status", "history", "timeline"};
     const char *name = json_string_value(json_object_get(question, "request"));
     struct mu_muster_ipc *daemon = NULL;
     struct mu_errbuf err = {0};
@@ -245,7 +178,6 @@ serve(int fd)
     json_t *request;
     int error;
 
-    (void)signal(SIGCHLD, SIG_DFL);
     (void)alarm(REQUEST_S);
     if (frame_read(fd) < 0) {
         return 1;
@@ -257,7 +189,8 @@ serve(int fd)
     return error ? 1 : 0;
 }
 
-/* Waits for the next socket. Returns it, -1 for none, or -ECONNRESET at the end. */
+/* Waits for the next socket. Returns it, -1 for none within IDLE_CHECK_MS,
+ * or -ECONNRESET at the end. */
 static int
 next_socket(void)
 {
@@ -271,10 +204,16 @@ next_socket(void)
                              .msg_iovlen = 1,
                              .msg_control = &control,
                              .msg_controllen = sizeof(control)};
-    ssize_t count = recvmsg(STDIN_FILENO, &message, MSG_CMSG_CLOEXEC);
-    const struct cmsghdr *head = CMSG_FIRSTHDR(&message);
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    const struct cmsghdr *head;
+    ssize_t count;
     int fd = -1;
 
+    if (poll(&input, 1, IDLE_CHECK_MS) <= 0) {
+        return -1;
+    }
+    count = recvmsg(STDIN_FILENO, &message, MSG_CMSG_CLOEXEC);
+    head = CMSG_FIRSTHDR(&message);
     if (count <= 0) {
         return count < 0 && errno == EINTR ? -1 : -ECONNRESET;
     }
@@ -285,38 +224,37 @@ next_socket(void)
 }
 
 static int
-log_in(void)
+log_in(struct mu_web_account *account)
 {
-    char name[256];
     char *password = NULL;
     const char *user = NULL;
     const char *from = "";
-    const char *trouble = denied;
+    bool is_admitted;
     json_t *request = NULL;
 
     if (frame_read(STDIN_FILENO) == 0) {
         request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
     }
     explicit_bzero(request_text, sizeof(request_text));
-    if (json_unpack(request, "{s:s, s:s, s:s}", "user", &user, "password", &password,
-                    "from", &from) == 0 &&
-        is_known(user, password, from, name)) {
-        trouble = become(name);
-    }
+    is_admitted = json_unpack(request, "{s:s, s:s, s:s}", "user", &user, "password",
+                              &password, "from", &from) == 0 &&
+                  mu_web_account_log_in(user, password, from, account);
     if (password) {
         explicit_bzero(password, strlen(password));
     }
     json_decref(request);
-    if (trouble) {
-        (void)refuse(STDIN_FILENO, -EACCES, trouble);
+    if (!is_admitted) {
+        (void)refuse(STDIN_FILENO, -EACCES, denied);
         return -EACCES;
     }
-    return answer_write(STDIN_FILENO, json_pack("{s:{s:s}}", "result", "user", name));
+    return answer_write(STDIN_FILENO,
+                        json_pack("{s:{s:s}}", "result", "user", account->name));
 }
 
 int
 main(int argc, char **argv)
 {
+    struct mu_web_account account = {0};
     int fd;
 
     if (argc > 1 || isatty(STDIN_FILENO)) {
@@ -327,18 +265,26 @@ main(int argc, char **argv)
     }
     (void)alarm(LOGIN_S);
     (void)!chdir("/"); /* It only keeps a folder free. */
-    if (log_in() < 0) {
+    if (log_in(&account) < 0) {
         return 0;
     }
     (void)alarm(0);
-    (void)signal(SIGCHLD, SIG_IGN);
     while ((fd = next_socket()) != -ECONNRESET) {
+        (void)alarm(LOGIN_S);
+        if (!mu_web_account_is_valid(&account)) {
+            break;
+        }
+        (void)alarm(0);
         if (fd >= 0 && fork() == 0) {
-            _exit(serve(fd));
+            _exit(mu_web_account_become(&account) ? serve(fd) : 1);
         }
         if (fd >= 0) {
             (void)close(fd);
         }
+        while (waitpid(-1, NULL, WNOHANG) > 0) {
+        }
     }
+    /* Children share the connection, and would keep the session alive. */
+    (void)shutdown(STDIN_FILENO, SHUT_RDWR);
     return 0;
 }

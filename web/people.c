@@ -62,9 +62,10 @@ static bool
 is_alive(const struct session *session)
 {
     char byte;
+    ssize_t count =
+        recv(mu_muster_ipc_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
 
-    return recv(mu_muster_ipc_get_fd(session->process), &byte, 1,
-                MSG_PEEK | MSG_DONTWAIT) != 0;
+    return count > 0 || (count < 0 && errno != ECONNRESET);
 }
 
 static void
@@ -125,6 +126,32 @@ secret_make(char secret[MU_WEB_PEOPLE_SECRET_SIZE])
     return 0;
 }
 
+/* Frees the least recently used session of the user who has most, unless each has only
+ * one. The caller has the lock. */
+static struct session *
+session_evict(struct mu_web_people *people)
+{
+    struct session *victim = NULL;
+    unsigned most = 1;
+
+    for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
+        struct session *session = &people->sessions[i];
+        unsigned count = 0;
+
+        for (unsigned k = 0; k < SESSIONS_COUNT_MAX; k++) {
+            count += strcmp(people->sessions[k].person.name, session->person.name) == 0;
+        }
+        if (count > most || (victim && count == most && session->asked_ms < victim->asked_ms)) {
+            victim = session;
+            most = count;
+        }
+    }
+    if (victim) {
+        session_end(victim);
+    }
+    return victim;
+}
+
 /* Gives the process to a session. -EAGAIN when there are too many. */
 static int
 session_begin(struct mu_web_people *people, struct mu_muster_ipc *process,
@@ -139,6 +166,9 @@ session_begin(struct mu_web_people *people, struct mu_muster_ipc *process,
         if (!people->sessions[i].process) {
             free_one = &people->sessions[i];
         }
+    }
+    if (!free_one) {
+        free_one = session_evict(people);
     }
     if (free_one) {
         *free_one = (struct session){.process = process,

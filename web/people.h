@@ -8,7 +8,7 @@
  * session, and the session with it. Functions may be called from any thread.
  *
  * Invariant: a bounded number of sessions, none longer than half a day nor silent for
- * longer than half an hour. */
+ * longer than half an hour. No user can take all of them from the others. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -23,9 +23,9 @@ struct mu_web_people;
 
 /* Who asks; a copy. */
 struct mu_web_person {
-    char secret[MU_WEB_PEOPLE_SECRET_SIZE]; /* What the cookie holds. */
-    char guard[MU_WEB_PEOPLE_SECRET_SIZE];  /* What requests must repeat that the
-                                               page makes, and no other can. */
+    char secret[MU_WEB_PEOPLE_SECRET_SIZE]; /* Identifies the session. */
+    char guard[MU_WEB_PEOPLE_SECRET_SIZE];  /* Is sent only at login; a POST with the
+                                               cookie must repeat it. */
     char name[64];
 };
 

@@ -19,6 +19,7 @@ enum {
     LOGINS_PER_MINUTE = 5,
     TICK_MS = 15 * 1000, /* So often a silent stream says that it lives. */
     STREAM_BLOCK_SIZE = 64,
+    COOKIE_NAME_SIZE = 16,
 };
 
 struct mu_web_site {
@@ -72,15 +73,21 @@ send_error(const struct mu_web_request *request, unsigned status, const char *te
                      NULL);
 }
 
+static const char log_in_first[] = "log in first";
+
 static enum MHD_Result
 send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
          const struct mu_web_person *person, json_t *question)
 {
     struct mu_errbuf err = {0};
+    struct mu_web_person current;
     char *answer = NULL;
     int error = mu_web_people_ask(site->people, person, question, &answer, &err);
 
     json_decref(question);
+    if (error && !mu_web_people_find(site->people, person->secret, &current)) {
+        return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
+    }
     if (error) {
         return send_error(request, MHD_HTTP_BAD_GATEWAY, err.text);
     }
@@ -94,13 +101,23 @@ argument(const struct mu_web_request *request, const char *name)
                                        name);
 }
 
+static const char *
+header(const struct mu_web_request *request, const char *name)
+{
+    const char *value =
+        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+
+    return value ? value : "";
+}
+
 /* ---- Looking -------------------------------------------------------------------- */
 
 static enum MHD_Result
 answer_page(struct mu_web_site *site, const struct mu_web_request *request,
             const struct mu_web_person *person)
 {
-    return mu_web_page_answer(&site->page, request, *person->name ? person : NULL);
+    (void)person;
+    return mu_web_page_answer(&site->page, request);
 }
 
 /* What the person may do. */
@@ -158,10 +175,21 @@ static enum MHD_Result
 answer_me(struct mu_web_site *site, const struct mu_web_request *request,
           const struct mu_web_person *person)
 {
-    (void)site;
+    json_t *question = json_pack("{s:{s:s}}", "ask", "request", "nodes");
+    struct mu_web_person current;
+    struct mu_errbuf err = {0};
+    char *answer = NULL;
+
+    /* Any request makes the user's process check the account. */
+    (void)!mu_web_people_ask(site->people, person, question, &answer, &err);
+    json_decref(question);
+    free(answer);
+    if (!mu_web_people_find(site->people, person->secret, &current)) {
+        return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
+    }
     return send_json(request, MHD_HTTP_OK,
-                     json_pack("{s:s, s:s}", "user", person->name, "guard",
-                               person->guard),
+                     json_pack("{s:s, s:I}", "user", person->name, "seen",
+                               (json_int_t)mu_web_watch_wait(site->watch, 0, 0)),
                      NULL);
 }
 
@@ -252,6 +280,18 @@ forget(const json_t *text)
     explicit_bzero(bytes.ours, json_string_length(text));
 }
 
+/* Cookies ignore ports, so the name has the port that the client uses. */
+static const char *
+cookie_name(const struct mu_web_request *request, char name[COOKIE_NAME_SIZE])
+{
+    const char *colon = strrchr(header(request, "Host"), ':');
+    bool has_port = colon && !strchr(colon, ']');
+
+    mu_text_format(name, COOKIE_NAME_SIZE, "muster-%u",
+                   has_port ? (unsigned)(uint16_t)strtoul(colon + 1, NULL, 10) : 0);
+    return name;
+}
+
 /* Some browsers keep no "secure" cookie of a page without TLS, be it on their own
  * machine. */
 static const char *
@@ -263,6 +303,26 @@ cookie_end(const struct mu_web_request *request)
                : "; Path=/; HttpOnly; SameSite=Strict";
 }
 
+/* The page asks for a token, because a browser sends cookies to every port of a host. */
+static enum MHD_Result
+send_session(const struct mu_web_request *request, const struct mu_web_person *person,
+             bool wants_token)
+{
+    char name[COOKIE_NAME_SIZE];
+    char text[160];
+    const char *const headers[] = {"Set-Cookie", text, NULL};
+    json_t *answer = json_pack("{s:s, s:s}", "user", person->name, "guard", person->guard);
+
+    if (wants_token) {
+        mu_text_format(text, sizeof(text), "%s.%s", person->secret, person->guard);
+        (void)json_object_set_new(answer, "token", json_string(text));
+        return send_json(request, MHD_HTTP_OK, answer, NULL);
+    }
+    mu_text_format(text, sizeof(text), "%s=%s%s", cookie_name(request, name), person->secret,
+                   cookie_end(request));
+    return send_json(request, MHD_HTTP_OK, answer, headers);
+}
+
 static enum MHD_Result
 answer_login(struct mu_web_site *site, const struct mu_web_request *request,
              const struct mu_web_person *person)
@@ -272,8 +332,7 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
     const json_t *password = json_object_get(body, "password");
     struct mu_web_person entered;
     struct mu_errbuf err = {0};
-    char cookie[128];
-    const char *const headers[] = {"Set-Cookie", cookie, NULL};
+    bool wants_token = json_is_true(json_object_get(body, "token"));
     json_t *login;
     int error;
 
@@ -299,22 +358,19 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
                                            : MHD_HTTP_SERVICE_UNAVAILABLE,
                           err.text);
     }
-    mu_text_format(cookie, sizeof(cookie), "muster=%s%s", entered.secret,
-                   cookie_end(request));
-    return send_json(request, MHD_HTTP_OK,
-                     json_pack("{s:s, s:s}", "user", entered.name, "guard",
-                               entered.guard),
-                     headers);
+    return send_session(request, &entered, wants_token);
 }
 
 static enum MHD_Result
 answer_logout(struct mu_web_site *site, const struct mu_web_request *request,
               const struct mu_web_person *person)
 {
+    char name[COOKIE_NAME_SIZE];
     char cookie[128];
     const char *const headers[] = {"Set-Cookie", cookie, NULL};
 
-    mu_text_format(cookie, sizeof(cookie), "muster=; Max-Age=0%s", cookie_end(request));
+    mu_text_format(cookie, sizeof(cookie), "%s=; Max-Age=0%s", cookie_name(request, name),
+                   cookie_end(request));
     mu_web_people_leave(site->people, person);
     return send_json(request, MHD_HTTP_OK, json_object(), headers);
 }
@@ -349,13 +405,29 @@ static const struct route routes[] = {
     {"/api/events", "GET", false, answer_events},
 };
 
+/* Returns the session's secret from the cookie, also under the name of release 0.2. */
 static const char *
-header(const struct mu_web_request *request, const char *name)
+cookie_value(const struct mu_web_request *request)
 {
-    const char *value =
-        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+    char name[COOKIE_NAME_SIZE];
+    const char *value = MHD_lookup_connection_value(request->connection, MHD_COOKIE_KIND,
+                                                    cookie_name(request, name));
 
-    return value ? value : "";
+    return value ? value
+                 : MHD_lookup_connection_value(request->connection, MHD_COOKIE_KIND, "muster");
+}
+
+/* Another service on the host might have received the cookie. It must not be able to pass
+ * it off as a token, so the token includes the guard. */
+static bool
+find_by_token(struct mu_web_site *site, const char *token, struct mu_web_person *ret_person)
+{
+    char secret[MU_WEB_PEOPLE_SECRET_SIZE];
+    const char *dot = strchr(token, '.');
+
+    return dot && mu_text_format(secret, sizeof(secret), "%.*s", (int)(dot - token), token) &&
+           mu_web_people_find(site->people, secret, ret_person) &&
+           strcmp(dot + 1, ret_person->guard) == 0;
 }
 
 enum MHD_Result
@@ -364,8 +436,8 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
     struct mu_web_site *site = context;
     struct mu_web_person person = {0};
     const struct route *route = NULL;
-    const char *cookie = MHD_lookup_connection_value(request->connection,
-                                                     MHD_COOKIE_KIND, "muster");
+    const char *cookie = cookie_value(request);
+    const char *token = header(request, "X-Muster-Token");
     bool is_post = strcmp(request->method, "POST") == 0;
     bool is_known;
 
@@ -382,12 +454,14 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
     if (is_post && strcmp(header(request, "Content-Type"), "application/json") != 0) {
         return send_error(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE, "send JSON");
     }
-    is_known = cookie && mu_web_people_find(site->people, cookie, &person);
+    is_known = *token ? find_by_token(site, token, &person)
+                      : cookie && mu_web_people_find(site->people, cookie, &person);
     if (!route->is_for_all) {
         if (!is_known) {
-            return send_error(request, MHD_HTTP_UNAUTHORIZED, "log in first");
+            return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
         }
-        if (is_post && strcmp(header(request, "X-Muster-Guard"), person.guard) != 0) {
+        if (is_post && !*token &&
+            strcmp(header(request, "X-Muster-Guard"), person.guard) != 0) {
             return send_error(request, MHD_HTTP_FORBIDDEN,
                               "this request does not come from the page; load it again");
         }
@@ -402,7 +476,7 @@ mu_web_site_new(struct mu_web_people *people, struct mu_web_watch *watch)
 {
     struct mu_web_site *site = calloc(1, sizeof(*site));
 
-    if (!site || mu_web_page_init(&site->page, people, watch) < 0) {
+    if (!site || mu_web_page_init(&site->page) < 0) {
         free(site);
         return NULL;
     }

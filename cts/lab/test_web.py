@@ -3,6 +3,7 @@
 """Somebody with a browser logs in over the network, moves a service, sees a node fail
 and reads the reason; monitoring and load balancers get their answers."""
 
+import json
 import os
 import re
 import shutil
@@ -91,6 +92,34 @@ class Web(LabTest):
                                 is_whole=not browser.value("document.querySelector('dialog').open"))
         browser.look(1400, 900, False)
 
+    def api(self, path, *options, source=2):
+        """The status and the JSON of a request from 127.0.0.'source' on the node."""
+        text = self.lab.run("node2", "curl", "-sk", "-w", "\n%{http_code}", "--interface",
+                            f"127.0.0.{source}", "-H", "Content-Type: application/json",
+                            *options, f"https://127.0.0.1:7630/api/{path}").stdout
+        body, _, code = text.rpartition("\n")
+        return int(code), json.loads(body)
+
+    def log_in(self, name, source, password=PASSWORD):
+        return self.api("login", "-d", json.dumps({"user": name, "password": password,
+                                                   "token": True}), source=source)
+
+    def test_accounts(self):
+        self.lab.wait(lambda: self.get("/health/local")[0] == 200, "node2 is healthy", 30)
+        self.lab.shell("node2", f"echo 'root:{PASSWORD}' | chpasswd")
+        refusal = self.log_in("anna", 3, "wrong")
+        self.assertEqual(refusal[0], 403)
+        self.assertEqual([self.log_in(name, 3) for name in ("root", "eve")], [refusal] * 2)
+
+        changes = ["usermod --lock", "chage --expiredate 1", "usermod --groups users",
+                   "userdel --force"]
+        for i, change in enumerate(changes):
+            self.lab.shell("node2", f"useradd -G muster u{i}; echo 'u{i}:{PASSWORD}' | chpasswd")
+            token = f"X-Muster-Token: {self.log_in(f'u{i}', 10 + i)[1]['token']}"
+            self.assertIn("result", self.api("status", "-H", token)[1])
+            self.lab.shell("node2", f"{change} u{i}")
+            self.assertEqual(self.api("me" if i % 2 else "status", "-H", token)[0], 401, change)
+
     def test_story(self):
         self.good("configure", "load", "update", "-", text=CONFIGURATION)
         self.good("node", "attribute", "node1", "set", "rack", "7")
@@ -115,10 +144,7 @@ class Web(LabTest):
         self.enter(browser, "root")
         browser.wait("document.querySelector('#refusal').innerText")
         self.enter(browser, "eve")
-        browser.wait_text("#health", "muster-view")
-        browser.open(PAGE)
-        browser.wait("!document.querySelector('#page').hidden")
-        self.leave(browser)
+        browser.wait_text("#refusal", "muster-view")
         self.enter(browser, "bert")
         browser.wait_text("#services", "mail")
         browser.click("#services [data-name=mail]")

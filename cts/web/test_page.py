@@ -150,9 +150,18 @@ class Page(unittest.TestCase):
         self.enter(cluster)
         forged = ("fetch('/api/do', {method: 'POST', headers: {'Content-Type': '%s'},"
                   " body: '{\"do\": \"move\"}'}).then(answer => answer.status)")
-        self.assertEqual(browser.value(forged % "application/json"), 403)
+        self.assertEqual(browser.value(forged % "application/json"), 401)
         self.assertEqual(browser.value(forged % "text/plain"), 415)
         self.assertEqual(cluster.asked, [])
+
+    def test_other_ports_receive_no_session(self):
+        """A browser would send a cookie to every service of the host."""
+        browser, cluster = self.browser, self.cluster(example("degraded"))
+        self.enter(cluster)
+        self.assertEqual(browser.send("Network.getCookies")["cookies"], [])
+        self.enter(self.cluster(example("healthy")))
+        browser.open(f"http://{cluster.address}/")
+        browser.wait_text("#services", "cache")
 
     def test_late_401_keeps_the_focus(self):
         """Otherwise the password is typed into the name field."""

@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Sessions and health checks of muster-web, in front of a simulated cluster."""
+
+import http.client
+import json
+import os
+import socket
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from cluster import PASSWORD, Cluster, example, free_address  # noqa: E402
+
+SKIPPED = 77
+PROGRAM = "web/muster-web"
+
+
+def request(address, path, body=None, source=1, **headers):
+    """Returns the response, with its text."""
+    connection = http.client.HTTPConnection(address, timeout=30,
+                                            source_address=(f"127.0.0.{source}", 0))
+    connection.request("GET" if body is None else "POST", path,
+                       None if body is None else json.dumps(body),
+                       {"Content-Type": "application/json", **headers})
+    response = connection.getresponse()
+    response.text = response.read().decode()
+    connection.close()
+    return response
+
+
+class Http(unittest.TestCase):
+    """Each test has its own muster-web."""
+
+    def setUp(self):
+        self.open = free_address()
+        self.page = self.enterContext(
+            Cluster(example("healthy"), "--metrics", self.open, program=PROGRAM)).address
+
+    def log_in(self, user, source=1):
+        return request(self.page, "/api/login", {"user": user, "password": PASSWORD}, source)
+
+    def test_health_is_not_rate_limited(self):
+        others = {request(self.open, "/other").status for _ in range(1000)}
+        self.assertIn(429, others)
+        self.assertEqual({request(self.open, "/health/local").status for _ in range(1000)},
+                         {200})
+
+    def test_idle_connections_do_not_starve_health(self):
+        host, port = self.open.split(":")
+        balancer = http.client.HTTPConnection(self.open, source_address=("127.0.0.2", 0))
+        self.addCleanup(balancer.close)
+        balancer.connect()
+        for i in range(400):
+            self.enterContext(socket.create_connection((host, int(port))))
+            if i % 20 == 0:
+                self.assertEqual(request(self.open, "/health/local").status, 200)
+        balancer.request("GET", "/health/local")
+        self.assertEqual(balancer.getresponse().status, 200)
+
+    def test_cookie_alone_changes_nothing(self):
+        login = self.log_in("anna")
+        cookie, guard = login.getheader("Set-Cookie").split(";")[0], json.loads(login.text)["guard"]
+        name, secret = cookie.split("=")
+        self.assertEqual(name, f"muster-{self.page.split(':')[1]}")
+        for path in "/", "/api/me", "/api/hello", "/api/status":
+            response = request(self.page, path, Cookie=cookie)
+            self.assertEqual(response.status, 200)
+            self.assertNotIn(guard, response.text)
+        self.assertEqual(request(self.page, "/api/logout", {}, Cookie=cookie).status, 403)
+        for token in secret, f"{secret}.":
+            self.assertEqual(
+                request(self.page, "/api/logout", {}, **{"X-Muster-Token": token}).status, 401)
+        self.assertEqual(request(self.page, "/api/logout", {}, Cookie=f"muster={secret}",
+                                 **{"X-Muster-Guard": guard}).status, 200)
+
+    def test_one_user_cannot_take_all_sessions(self):
+        cookie = self.log_in("anna").getheader("Set-Cookie").split(";")[0]
+        self.assertEqual({self.log_in("bert", source).status for source in range(10, 40)}, {200})
+        self.assertEqual(request(self.page, "/api/me", Cookie=cookie).status, 200)
+        self.assertEqual(self.log_in("carl").status, 200)
+
+    def test_long_request_is_refused(self):
+        self.assertEqual(request(self.page, "/api/login", {"user": "a" * 5000}).status, 413)
+
+
+if __name__ == "__main__":
+    if not os.path.exists(PROGRAM):
+        print("needs muster-web")
+        sys.exit(SKIPPED)
+    unittest.main(verbosity=2)
