@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Metrics: the state of the cluster as numbers for monitoring, in the text format
- * OpenMetrics, under the names that dashboards for ha_cluster_exporter ask for.
+ * OpenMetrics, restricted to what Prometheus' older text format has too, under the names that dashboards for ha_cluster_exporter ask for.
  *
  * They are made of the tree that crm_mon shows: what it calls a failed or a blocked
  * resource is so here, too. */
@@ -36,17 +36,18 @@ enum metric {
 struct family {
     const char *name;
     const char *help;
+    bool is_score; /* 1000000 means infinity. */
 };
 
 static const struct family families[METRICS_COUNT] = {
     [CONFIG_LAST_CHANGE] = {"ha_cluster_pacemaker_config_last_change",
-                            "When the configuration was changed last"},
+                            "When the configuration was last changed, in seconds since 1970"},
     [FAIL_COUNT] = {"ha_cluster_pacemaker_fail_count",
-                    "Failures of a resource on a node"},
+                    "Failures of a resource on a node", true},
     [LOCATION_CONSTRAINTS] = {"ha_cluster_pacemaker_location_constraints",
-                              "Scores of resources for nodes"},
+                              "Scores of resources for nodes", true},
     [MIGRATION_THRESHOLD] = {"ha_cluster_pacemaker_migration_threshold",
-                             "After how many failures a resource leaves a node"},
+                             "After how many failures a resource leaves a node", true},
     [MAINTENANCE] = {"ha_cluster_pacemaker_maintenance_mode_enabled",
                      "Whether the whole cluster is in maintenance"},
     [NODE_ATTRIBUTES] = {"ha_cluster_pacemaker_node_attributes",
@@ -83,7 +84,8 @@ add(struct metrics *metrics, enum metric metric, const struct label *labels,
         mu_text_buffer_add(text, "\"");
     }
     mu_text_buffer_add(text, "%s ", labels ? "}" : "");
-    if (value >= MU_SCORE_INFINITY || value <= -MU_SCORE_INFINITY) {
+    if (families[metric].is_score &&
+        (value >= MU_SCORE_INFINITY || value <= -MU_SCORE_INFINITY)) {
         mu_text_buffer_add(text, "%cInf\n", value > 0 ? '+' : '-');
     } else {
         mu_text_buffer_add(text, "%" PRId64 "\n", value);
@@ -288,13 +290,15 @@ add_locations(struct metrics *metrics, const struct mu_config *config)
 {
     for (uint32_t i = 0; i < config->locations_count; i++) {
         const struct mu_config_location *one = &config->locations[i];
+        bool has_role = one->role == MU_ROLE_PROMOTED || one->role == MU_ROLE_UNPROMOTED;
+        char role[32];
         const struct label labels[] = {
             {"constraint", one->id},
             {"node", one->node},
             {"resource", one->resource == MU_CONFIG_NONE
                              ? ""
                              : config->resources[one->resource].id},
-            {"role", ""},
+            {"role", has_role ? lower(mu_names_role(one->role), role, sizeof(role)) : ""},
             {NULL, NULL}};
 
         if (one->node) {

@@ -84,6 +84,22 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
 }
 
 static void
+add_down(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *id;
+    size_t i;
+
+    add_head(text, "muster_resource_down", "gauge",
+             "Resources that should run and are down, with no recovery under way");
+    json_array_foreach(json_object_get(status, "down"), i, id)
+    {
+        mu_text_buffer_add(text, "muster_resource_down{resource=\"");
+        mu_metrics_live_add_value(text, json_string_value(id));
+        mu_text_buffer_add(text, "\"} 1\n");
+    }
+}
+
+static void
 add_overrides(const json_t *status, struct mu_text_buffer *text)
 {
     const char *now = mu_field_text(status, "now");
@@ -135,8 +151,9 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
                   mu_field_is_true(device, "voting"));
     }
     add_resources(status, text);
+    add_down(status, text);
     add_overrides(status, text);
-    add_head(text, "muster_revision", "info", "Revision of the configuration");
+    add_head(text, "muster_revision_info", "gauge", "Revision of the configuration");
     mu_text_buffer_add(text, "muster_revision_info{revision=\"");
     mu_metrics_live_add_value(text, revision);
     mu_text_buffer_add(text, "\"} 1\n");
@@ -195,6 +212,47 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
     }
 }
 
+static bool
+has_row(const json_t *counts, const char *kind, const char *task, const char *result)
+{
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(json_object_get(counts, "rows"), i, row)
+    {
+        if (mu_field_is(row, "kind", kind) &&
+            (!*task || (mu_field_is(row, "task", task) && mu_field_is(row, "result", result)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* increase() misses the first event of a series unless it has seen a zero before. */
+static void
+add_zeros(const char *name, const char *kind, const json_t *counts,
+          struct mu_text_buffer *text)
+{
+    static const char *const common[][3] = {
+        {"failover", "", ""},           {"fencing", "reboot", "ok"},
+        {"fencing", "reboot", "failed"}, {"operation", "start", "ok"},
+        {"operation", "start", "failed"}, {"operation", "stop", "ok"},
+        {"operation", "stop", "failed"},  {"operation", "monitor", "failed"},
+    };
+
+    for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
+        const char *task = common[i][1];
+        const char *result = common[i][2];
+
+        if (strcmp(common[i][0], kind) == 0 && !has_row(counts, kind, task, result)) {
+            json_t *row = json_pack("{s:s, s:s}", "task", task, "result", result);
+
+            add_histogram(name, row, json_object_get(counts, "steps_ms"), text);
+            json_decref(row);
+        }
+    }
+}
+
 void
 mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
 {
@@ -224,6 +282,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
                               json_object_get(counts, "steps_ms"), text);
             }
         }
+        add_zeros(families[j].name, families[j].kind, counts, text);
     }
     if (outlook) {
         add_gauge(text, "muster_nodes_needed", "Nodes whose loss would cost a service",

@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# For "promtool test rules": each rule is silent at first, and then fires once for the
+# cluster although two nodes report the fault.
+rule_files: [../../web/muster-alerts.yml]
+tests:
+  - name: a minority does not decide what is down
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x30'}
+      - {series: 'ha_cluster_corosync_quorate{instance="b"}', values: '0x30'}
+      - {series: 'muster_resource_down{instance="b",resource="web"}', values: '1x30'}
+      - {series: 'muster_resource_down{instance="a",resource="web"}', values: '_x10 1x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: MusterServiceDown}
+      - eval_time: 12m
+        alertname: MusterServiceDown
+        exp_alerts:
+          - exp_labels: {severity: critical, resource: web}
+            exp_annotations:
+              summary: 'Resource web is down; run "muster why web".'
+  - name: one quorate partition is enough
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x10 0x20'}
+      - {series: 'ha_cluster_corosync_quorate{instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: MusterNoQuorum}
+      - eval_time: 13m
+        alertname: MusterNoQuorum
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: 'No partition has quorum; see muster-recovery(7).'
+  - name: a successful fencing is no alert
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="c",status="unclean",type="member"}', values: '0 1 0x8 1x20'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="b",node="c",status="unclean",type="member"}', values: '0 1 0x8 1x20'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: MusterNodeUnclean}
+      - eval_time: 15m
+        alertname: MusterNodeUnclean
+        exp_alerts:
+          - exp_labels: {severity: critical, node: c}
+            exp_annotations:
+              summary: 'Node c is lost and has not been fenced; run "muster status".'
+  - name: a minority does not decide who is offline
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x30'}
+      - {series: 'ha_cluster_corosync_quorate{instance="b"}', values: '0x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="b",node="a",status="online",type="member"}', values: '0x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="a",status="online",type="member"}', values: '1x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="b",status="online",type="member"}', values: '1x10 0x20'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterNodeOffline}
+      - eval_time: 17m
+        alertname: MusterNodeOffline
+        exp_alerts:
+          - exp_labels: {severity: warning, node: b}
+            exp_annotations:
+              summary: 'Node b is offline.'
+  - name: a fail count
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_pacemaker_fail_count{instance="a",node="a",resource="web"}', values: '0x10 1x20'}
+      - {series: 'ha_cluster_pacemaker_fail_count{instance="b",node="a",resource="web"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: MusterResourceFailed}
+      - eval_time: 13m
+        alertname: MusterResourceFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, node: a, resource: web}
+            exp_annotations:
+              summary: 'Resource web has failed on a; fix the cause and run "muster resource cleanup web".'
+  - name: redundancy is lost
+    interval: 1m
+    input_series:
+      - {series: 'muster_tolerated_node_failures{instance="a"}', values: '1x10 0x20'}
+      - {series: 'muster_tolerated_node_failures{instance="b"}', values: '1x10 0x20'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="a",status="online",type="member"}', values: '1x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="b",node="a",status="online",type="member"}', values: '1x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="b",status="online",type="member"}', values: '1x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="b",node="b",status="online",type="member"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: MusterNoRedundancy}
+      - eval_time: 27m
+        alertname: MusterNoRedundancy
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'The cluster cannot tolerate a node failure; run "muster audit".'
+  - name: fencing stays disabled
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_pacemaker_stonith_enabled{instance="a"}', values: '1x10 0x70'}
+      - {series: 'ha_cluster_pacemaker_stonith_enabled{instance="b"}', values: '1x10 0x70'}
+    alert_rule_test:
+      - {eval_time: 65m, alertname: MusterFencingDisabled}
+      - eval_time: 75m
+        alertname: MusterFencingDisabled
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'Fencing is disabled, so resources might run twice.'
+  - name: the quorum device fails
+    interval: 1m
+    input_series:
+      - {series: 'muster_quorum_device_voting{instance="a"}', values: '1x10 0x20'}
+      - {series: 'muster_quorum_device_voting{instance="b"}', values: '1x10 0x20'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterQuorumDeviceNotVoting}
+      - eval_time: 17m
+        alertname: MusterQuorumDeviceNotVoting
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'The quorum device gives no vote; run "corosync-qdevice-tool -s".'
+  - name: a link fails
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_corosync_ring_errors{instance="a"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterLinkFaulty}
+      - eval_time: 17m
+        alertname: MusterLinkFaulty
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'A Corosync link of a is faulty; run "corosync-cfgtool -s" there.'
+  - name: maintenance is forgotten
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_pacemaker_maintenance_mode_enabled{instance="a"}', values: '1x250'}
+      - {series: 'ha_cluster_pacemaker_maintenance_mode_enabled{instance="b"}', values: '1x250'}
+    alert_rule_test:
+      - {eval_time: 3h, alertname: MusterMaintenanceMode}
+      - eval_time: 245m
+        alertname: MusterMaintenanceMode
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'The cluster has been in maintenance for 4 hours, and recovers nothing.'
+  - name: a node stops reporting
+    interval: 1m
+    input_series:
+      - {series: 'muster_health{instance="a"}', values: '0x10 stale'}
+      - {series: 'muster_health{instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterMetricsMissing}
+      - eval_time: 18m
+        alertname: MusterMetricsMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a reports no metrics; check musterd and muster-web there.'

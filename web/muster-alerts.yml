@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Prometheus alerting rules for Muster; see muster-web(8).
+#
+# Every node reports the whole cluster, so the rules drop the label "instance". Give each
+# cluster its own job, or a label of its own.
+groups:
+  - name: muster
+    rules:
+      - alert: MusterServiceDown
+        expr: max without (instance) (muster_resource_down and ignoring (resource) ha_cluster_corosync_quorate == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Resource {{ $labels.resource }} is down; run "muster why {{ $labels.resource }}".'
+      - alert: MusterNoQuorum
+        expr: max without (instance) (ha_cluster_corosync_quorate) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No partition has quorum; see muster-recovery(7).'
+      - alert: MusterNodeUnclean
+        expr: min without (instance, status, type) (ha_cluster_pacemaker_nodes{status="unclean"}) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.node }} is lost and has not been fenced; run "muster status".'
+      - alert: MusterNodeOffline
+        expr: min without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} is offline.'
+      - alert: MusterResourceFailed
+        expr: max without (instance) (ha_cluster_pacemaker_fail_count) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Resource {{ $labels.resource }} has failed on {{ $labels.node }}; fix the cause and run "muster resource cleanup {{ $labels.resource }}".'
+      - alert: MusterNoRedundancy
+        expr: max without (instance) (muster_tolerated_node_failures) == 0 and count without (instance, node, status, type) (max without (instance) (ha_cluster_pacemaker_nodes{status="online"})) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster cannot tolerate a node failure; run "muster audit".'
+      - alert: MusterFencingDisabled
+        expr: min without (instance) (ha_cluster_pacemaker_stonith_enabled) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'Fencing is disabled, so resources might run twice.'
+      - alert: MusterQuorumDeviceNotVoting
+        expr: min without (instance) (muster_quorum_device_voting) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The quorum device gives no vote; run "corosync-qdevice-tool -s".'
+      - alert: MusterLinkFaulty
+        expr: ha_cluster_corosync_ring_errors > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A Corosync link of {{ $labels.instance }} is faulty; run "corosync-cfgtool -s" there.'
+      - alert: MusterMaintenanceMode
+        expr: max without (instance) (ha_cluster_pacemaker_maintenance_mode_enabled) == 1
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster has been in maintenance for 4 hours, and recovers nothing.'
+      - alert: MusterMetricsMissing
+        expr: count_over_time(muster_health[1d]) unless muster_health
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} reports no metrics; check musterd and muster-web there.'
