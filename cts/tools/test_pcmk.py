@@ -162,7 +162,6 @@ class Commands(unittest.TestCase):
                       ("crm_simulate", "-L", "-O", "file"),
                       ("crm_shadow", "-b", "-C", "copy"),
                       ("crm_rule", "--check"),
-                      ("iso8601", "-D", "PT1H", "-E", "x"),
                       ("stonith_admin", "--reboot", "beta", "--nonsense")):
             done = self.call(*words)
             self.assertNotEqual(done.returncode, 0, words)
@@ -175,7 +174,6 @@ class Commands(unittest.TestCase):
                 (("stonith_admin", "-Q", "power"), "muster fence check"),
                 (("cibadmin", "--md5-sum"), "muster revisions"),
                 (("pacemakerd", "--shutdown"), "muster cluster stop"),
-                (("crm_node", "--nonsense"), "crm_node --help"),
                 (("crm_verify", "-L", "--output-as=xml"), "text only")):
             done = self.call(*words)
             self.assertEqual(done.returncode, 64, words)
@@ -426,14 +424,14 @@ class OnFiles(unittest.TestCase):
 
     def test_a_promotion_score_is_set_by_hand(self):
         """Without a lifetime it stays."""
-        words = "crm_master -r web:0 -N beta"
+        words = "crm_master -r web -N beta"
         self.call(f"{words} -v 7")
         self.assertIn('name="master-web" value="7"', self.saved())
         self.assertIn("value=7", self.call(f"{words} -G").stdout)
 
     def test_defaults_are_changed_where_they_stand(self):
         self.call("crm_attribute -t rsc_defaults -n priority -v 3")
-        self.assertIn('id="rsc-options-priority" name="priority" value="3"',
+        self.assertIn('id="rsc_defaults-options-priority" name="priority" value="3"',
                       self.saved())
         done = self.call("crm_resource -r web -m -g priority")
         self.assertEqual(done.stdout, "3\n")

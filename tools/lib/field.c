@@ -2,6 +2,7 @@
 #include "tools/lib/field.h"
 
 #include <string.h>
+#include <strings.h>
 
 const char *
 mu_field_text(const json_t *object, const char *name)
@@ -42,4 +43,22 @@ mu_field_find(const json_t *array, const char *name, const char *text)
         }
     }
     return NULL;
+}
+
+const json_t *
+mu_field_find_any_case(const json_t *array, const char *name, const char *text)
+{
+    const json_t *found = mu_field_find(array, name, text);
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(array, i, one)
+    {
+        const char *own = mu_field_text(one, name);
+
+        if (!found && text && own && strcasecmp(own, text) == 0) {
+            found = one;
+        }
+    }
+    return found;
 }

@@ -27,4 +27,8 @@ int64_t mu_field_number(const json_t *object, const char *name);
 const json_t *mu_field_find(const json_t *array, const char *name,
                             const char *text);
 
+/* The same for node names, whose case does not count. An exact match wins. */
+const json_t *mu_field_find_any_case(const json_t *array, const char *name,
+                                     const char *text);
+
 #endif /* MU_TOOLS_LIB_FIELD_H */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/machines.h"
@@ -31,9 +32,7 @@ timeout_set(const char *text)
     struct itimerval timer = {0};
     int64_t ms;
 
-    if (mu_text_parse_duration(text, &ms) < 0 || ms <= 0) {
-        (void)fprintf(stderr, "crmadmin: %s: is no time such as 2s or 500ms\n",
-                      text);
+    if (mu_text_parse_duration(text, &ms) < 0 || ms < 0) {
         return false;
     }
     timer.it_value.tv_sec = ms / 1000;
@@ -42,84 +41,172 @@ timeout_set(const char *text)
     return setitimer(ITIMER_REAL, &timer, NULL) == 0;
 }
 
+struct call {
+    int command;          /* Its letter. */
+    const char *argument; /* Of the command, or null. */
+    bool is_quiet;
+    bool is_bash;
+};
+
+/* Prints an answer as the element 'tag', or as 'text'. */
+static void
+answer_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
+             const char *text)
+{
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_print(tool, tag, pairs, NULL);
+    } else {
+        mu_outlet_line(text);
+    }
+}
+
 static int
-print_coordinator(struct mu_tool *tool)
+print_coordinator(struct mu_tool *tool, const struct call *call)
 {
     json_t *nodes;
     int code = mu_pcmk_nodes(tool, &nodes);
     const char *name = mu_field_text(nodes, "coordinator");
 
     if (!code && name) {
-        (void)printf("Designated Controller is: %s\n", name);
+        answer_print(
+            tool, "dc", (const char *[]){"node_name", name, NULL},
+            mu_text_make(
+                &tool->arena, "%s%s",
+                call->is_quiet ? "" : "Designated Controller is: ", name));
     } else if (!code) {
-        (void)fprintf(stderr, "crmadmin: nobody coordinates: the cluster has "
-                              "no quorum, or is just coming together\n");
-        code = MU_PCMK_ERROR;
+        code = mu_pcmk_result_error(
+            tool, MU_PCMK_ERROR,
+            "there is no DC: the cluster has no quorum, or is starting");
     }
     json_decref(nodes);
     return code;
 }
 
 static int
-print_daemon(struct mu_tool *tool)
+print_daemon(struct mu_tool *tool, const struct call *call)
 {
+    const char *now = mu_classic_words_utc(&tool->arena, mu_tool_now_ms());
     json_t *nodes;
     int code = mu_pcmk_nodes(tool, &nodes);
 
     if (!code) {
-        (void)printf("Status of pacemakerd: 'Pacemaker is running' (last "
-                     "updated %s)\n",
-                     mu_classic_words_utc(&tool->arena, mu_tool_now_ms()));
+        answer_print(tool, "pacemakerd",
+                     (const char *[]){"sys_from", "pacemakerd", "state",
+                                      "running", "last_updated", now, NULL},
+                     call->is_quiet
+                         ? "running"
+                         : mu_text_make(&tool->arena,
+                                        "Status of pacemakerd: 'Pacemaker is "
+                                        "running' (last updated %s)",
+                                        now));
         json_decref(nodes);
     }
     return code;
 }
 
-enum form { TEXT, BASH, XML };
-
-static int
-print_nodes(struct mu_tool *tool, enum form form)
+static bool
+has(const struct mu_doc_element *element, const char *name, const char *value)
 {
-    struct mu_text_buffer text;
-    json_t *nodes;
-    const json_t *one;
-    size_t i;
-    int code = mu_pcmk_nodes_seen(tool, &nodes);
+    return mu_text_equal_or_null(mu_doc_get(element, name), value);
+}
 
-    mu_text_buffer_init(&text, &tool->arena);
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
-        const char *name = mu_field_text(one, "name");
-        long long id = mu_field_number(one, "id");
+/* Returns the name of the node of this 'type' that 'element' defines, or null.
+ */
+static const char *
+node_name_of(const struct mu_doc_element *element, const char *type)
+{
+    if (strcmp(type, "cluster") == 0) {
+        return mu_doc_is(element, "node") && !has(element, "type", "remote") &&
+                       !has(element, "type", "ping")
+                   ? mu_doc_get(element, "uname")
+                   : NULL;
+    }
+    if (strcmp(type, "guest") == 0) {
+        return mu_doc_is(element, "nvpair") &&
+                       has(element, "name", "remote-node")
+                   ? mu_doc_get(element, "value")
+                   : NULL;
+    }
+    return mu_doc_is(element, "primitive") && has(element, "type", "remote") &&
+                   has(element, "provider", "pacemaker")
+               ? mu_doc_get(element, "id")
+               : NULL;
+}
 
-        if (form == XML) {
+static void
+nodes_add(struct mu_text_buffer *text, const struct call *call,
+          const struct mu_doc_element *top, const char *type)
+{
+    for (const struct mu_doc_element *one = top; one;
+         one = mu_doc_walk(one, top)) {
+        const char *name = node_name_of(one, type);
+        const char *id = mu_doc_is(one, "node") ? mu_doc_get(one, "id") : NULL;
+
+        if (!name) {
+            continue;
+        }
+        id = id ? id : name;
+        if (mu_pcmk_result_wants_xml()) {
             mu_pcmk_result_add(
-                &text, 2, "node",
-                (const char *[]){"type", "cluster", "name", name, "id",
-                                 mu_text_make(&tool->arena, "%lld", id), NULL},
+                text, 2, "node",
+                (const char *[]){"type", type, "name", name, "id", id, NULL},
                 NULL);
+        } else if (call->is_quiet) {
+            mu_text_buffer_add(text, "%s\n", name);
+        } else if (call->is_bash) {
+            mu_text_buffer_add(text, "export %s=%s\n", name, id);
         } else {
-            mu_text_buffer_add(&text,
-                               form == BASH ? "export %s=%lld\n"
-                                            : "cluster node: %s (%lld)\n",
-                               name, id);
+            mu_text_buffer_add(text, "%s node: %s (%s)\n", type, name, id);
         }
     }
-    json_decref(nodes);
-    if (form == XML) {
-        mu_pcmk_result_begin(tool);
-        mu_outlet_xml(mu_text_make(&tool->arena, "  <nodes>\n%s  </nodes>\n",
-                                   text.data ? text.data : ""));
-        return mu_pcmk_result_end(tool, code);
+}
+
+static int
+print_nodes(struct mu_tool *tool, const struct call *call)
+{
+    static const char *const types[] = {"cluster", "guest", "remote"};
+    const char *wanted = call->argument ? call->argument : "all";
+    struct mu_text_buffer text;
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(tool, false, &edit);
+
+    if (code == MU_CIB_FILE_MISSING) {
+        mu_pcmk_result_complain(
+            tool, "error: Command failed: Input file not available");
+        return MU_PCMK_NO_INPUT;
     }
-    mu_outlet_print(text.data);
-    return code;
+    if (code) {
+        if (mu_cib_file_text(code)) {
+            mu_pcmk_result_complain(tool, "error: Command failed: %s",
+                                    mu_cib_file_text(code));
+        }
+        return mu_pcmk_exit_of(code);
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        if (!*wanted || strstr(wanted, "all") || strstr(wanted, types[i])) {
+            nodes_add(&text, call, mu_doc_root(edit.doc), types[i]);
+        }
+    }
+    mu_cib_edit_close(&edit);
+    if (mu_pcmk_result_wants_xml()) {
+        mu_outlet_xml(text.data
+                          ? mu_text_make(&tool->arena,
+                                         "  <nodes>\n%s  </nodes>\n", text.data)
+                          : "  <nodes/>\n");
+        return MU_PCMK_OK;
+    }
+    mu_outlet_print(mu_pcmk_result_is_fancy() ? "nodes:\n" : NULL);
+    mu_outlet_print(text.data || call->is_quiet ? text.data
+                                                : "No nodes configured\n");
+    return MU_PCMK_OK;
 }
 
 /* The node itself must answer: what others believe may be a moment old. */
 static int
-print_state(struct mu_tool *tool, const char *node)
+print_state(struct mu_tool *tool, const struct call *call)
 {
+    const char *node = call->argument;
     struct mu_muster_ipc *ipc;
     json_t *machines = NULL;
     const json_t *machine;
@@ -131,27 +218,33 @@ print_state(struct mu_tool *tool, const char *node)
     }
     code = mu_machines_ask(tool, ipc, NULL, &machines);
     mu_muster_ipc_close(ipc);
-    machine = mu_field_find(machines, "node", node);
+    machine = mu_field_find_any_case(machines, "node", node);
     if (code) {
         code = mu_pcmk_exit_of(code);
     } else if (!json_is_object(json_object_get(machine, "facts"))) {
-        (void)fprintf(stderr, "crmadmin: %s\n",
-                      machine ? "the node does not answer"
-                              : "there is no node of that name");
-        code = machine ? MU_PCMK_TIMEOUT : MU_PCMK_NOT_THERE;
+        code = mu_pcmk_result_error(
+            tool, machine ? MU_PCMK_TIMEOUT : MU_PCMK_NOT_THERE, "%s",
+            machine ? "the node does not answer"
+                    : "there is no node of that name");
     } else {
         tool->timeout_ms = 1;
         code = mu_pcmk_exit_of(mu_client_wait_idle(tool, &is_idle));
     }
     if (!code) {
-        (void)printf("Controller on %s in state %s: ok\n", node,
-                     is_idle ? "S_IDLE" : "S_TRANSITION_ENGINE");
+        const char *state = is_idle ? "S_IDLE" : "S_TRANSITION_ENGINE";
+
+        answer_print(tool, "crmd",
+                     (const char *[]){"node_name", node, "state", state,
+                                      "result", "ok", NULL},
+                     call->is_quiet
+                         ? state
+                         : mu_text_make(&tool->arena,
+                                        "Controller on %s in state %s: ok",
+                                        node, state));
     }
     json_decref(machines);
     return code;
 }
-
-enum { OUTPUT = 1000 };
 
 const struct option mu_pcmk_admin_options[] = {
     {"dc_lookup", no_argument, NULL, 'D'},
@@ -160,66 +253,47 @@ const struct option mu_pcmk_admin_options[] = {
     {"status", required_argument, NULL, 'S'},
     {"timeout", required_argument, NULL, 't'},
     {"bash-export", no_argument, NULL, 'B'},
-    {"output-as", required_argument, NULL, OUTPUT},
+    {"ipc-name", required_argument, NULL, 'i'}, /* Only names the client. */
     {"quiet", no_argument, NULL, 'q'},
-    {"verbose", no_argument, NULL, 'V'},
-    {"version", no_argument, NULL, '$'},
+    MU_PCMK_RESULT_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
 int
 mu_pcmk_admin_run(struct mu_tool *tool, int argc, char **argv)
 {
-    const char *node = NULL;
-    bool is_xml = false;
-    bool is_bash = false;
-    int code = MU_PCMK_OK;
-    int what = 0;
-    int c;
+    struct call call = {0};
+    int option;
 
-    while ((c = getopt_long(argc, argv, "DN::PS:t:BqV$", mu_pcmk_admin_options,
-                            NULL)) != -1) {
-        if (c == '?' || (c == 't' && !timeout_set(optarg))) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_admin_options)) != -1) {
+        if (option == '?') {
             return MU_PCMK_USAGE;
         }
-        if (c == OUTPUT) {
-            is_xml = mu_pcmk_result_is_xml(tool, optarg, &code);
-            if (code) {
-                return code;
-            }
-            continue;
+        if (option == 't' && !timeout_set(optarg)) {
+            mu_pcmk_result_select("text", false);
+            return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                        "Error parsing option -t");
         }
-        is_bash |= c == 'B';
-        optarg = c == 'N' ? mu_pcmk_optional_value(argc, argv) : optarg;
-        if (c == 'N' && optarg && strcmp(optarg, "all") != 0 &&
-            strcmp(optarg, "cluster") != 0) {
-            (void)fprintf(stderr,
-                          "crmadmin: --nodes=%s: all nodes are cluster "
-                          "nodes here\n",
-                          optarg);
-            return MU_PCMK_USAGE;
+        if (strchr("DNPS", option)) {
+            call.command = option;
+            call.argument = optarg;
         }
-        node = c == 'S' ? optarg : node;
-        what = strchr("DNPS$", c) ? c : what;
+        call.is_bash |= option == 'B';
+        call.is_quiet |= option == 'q';
     }
-    if ((is_xml || is_bash) && what != 'N') {
-        (void)fprintf(stderr, "crmadmin: --output-as=xml and --bash-export: go "
-                              "with --nodes\n");
-        return MU_PCMK_USAGE;
-    }
-    switch (what) {
+    switch (call.command) {
     case 'D':
-        return print_coordinator(tool);
+        return print_coordinator(tool, &call);
     case 'N':
-        return print_nodes(tool, is_xml ? XML : is_bash ? BASH : TEXT);
+        return print_nodes(tool, &call);
     case 'P':
-        return print_daemon(tool);
+        return print_daemon(tool, &call);
     case 'S':
-        return print_state(tool, node);
-    case '$':
-        return mu_pcmk_version(tool, argc, argv);
+        return print_state(tool, &call);
     default:
-        (void)fprintf(stderr, "crmadmin: say -D, -N or -S NODE\n");
+        mu_pcmk_result_complain(tool, "error: Must specify a command option; "
+                                      "see: crmadmin --help");
         return MU_PCMK_USAGE;
     }
 }

@@ -1,788 +1,659 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_attribute, crm_master and attrd_updater: reading and writing
- * attributes. */
+/* crm_attribute, and crm_master and crm_standby, which are short forms of it.
+ */
 
-#include <getopt.h>
 #include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #include "base/text.h"
-#include "crm/edit.h"
-#include "model/names.h"
-#include "model/option.h"
-#include "tools/lib/cib_edit.h"
+#include "model/cib_update.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
-#include "tools/lib/wish.h"
+#include "tools/pcmk/daemon.h"
+#include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
+#include "tools/pcmk/transient.h"
 
-enum verb { QUERY, UPDATE, DELETE };
+enum { LIST_OPTIONS = 1000, ALL, SOFTWARE_ERROR = 70 };
 
-/* Options without a letter. */
-enum { OUTPUT = 1000, PRIVATE };
+#define FAILED "Error performing operation: "
 
-/* What a call asks for. */
+const struct option mu_pcmk_attribute_options[] = {
+    {"name", required_argument, NULL, 'n'},
+    {"id", required_argument, NULL, 'i'},
+    {"pattern", required_argument, NULL, 'P'},
+    {"promotion", optional_argument, NULL, 'p'},
+    {"set-name", required_argument, NULL, 's'},
+    {"query", no_argument, NULL, 'G'},
+    {"update", required_argument, NULL, 'v'},
+    {"delete", no_argument, NULL, 'D'},
+    {"list-options", required_argument, NULL, LIST_OPTIONS},
+    {"all", no_argument, NULL, ALL},
+    {"default", required_argument, NULL, 'd'},
+    {"lifetime", required_argument, NULL, 'l'},
+    {"node", required_argument, NULL, 'N'},
+    {"type", required_argument, NULL, 't'},
+    {"utilization", no_argument, NULL, 'z'},
+    {"resource", required_argument, NULL, 'r'}, /* crm_master only. */
+    {"quiet", no_argument, NULL, 'q'},
+    MU_PCMK_RESULT_OPTIONS,
+    /* Deprecated spellings. */
+    {"quiet", no_argument, NULL, 'Q'},
+    {"attr-id", required_argument, NULL, 'i'},
+    {"attr-name", required_argument, NULL, 'n'},
+    {"attribute-name", required_argument, NULL, 'n'},
+    {"attr-value", required_argument, NULL, 'v'},
+    {"attribute-value", required_argument, NULL, 'v'},
+    {"get-value", no_argument, NULL, 'G'},
+    {"delete-attr", no_argument, NULL, 'D'},
+    {"node-uname", required_argument, NULL, 'U'},
+    {"uname", required_argument, NULL, 'U'},
+    {NULL, 0, NULL, 0},
+};
+
 struct call {
-    enum verb verb;
-    const char *name;
+    struct mu_tool *tool;
+    struct mu_pcmk_pairs pairs;
+    int command; /* G, v or D. */
     const char *value;
-    const char *node;     /* Null: this one, where a node matters. */
-    const char *type;     /* -t, or null */
-    const char *lifetime; /* -l, or null */
-    const char *set;      /* -s, or null */
-    const char *fallback; /* -d: value when there is none; or null. */
-    const char *delay; /* -d of attrd_updater: it counts after that; or null. */
-    const char *id;    /* -i: of the pair that holds it; or null. */
-    const char *output; /* --output-as, or null. */
-    regex_t pattern;    /* -P */
-    bool has_pattern;   /* Any name that fits is meant. */
-    bool is_quiet;
-    bool is_xml;
+    const char *fallback; /* --default */
+    const char *node;
+    const char *type; /* The last of --type and --lifetime, or null. */
+    const char *resource;
+    const char *list;
+    const char *pattern;
+    regex_t regex; /* Of 'pattern', while the command runs. */
     bool is_promotion;
-    bool is_utilization;
-    bool is_missing; /* The node, as it came out. */
-    bool is_all;     /* attrd_updater -A */
-    bool is_delay;   /* attrd_updater -Y: only how long it waits changes. */
-};
-struct fact {
-    const char *scope;
-    const char *name;
-    const char *value; /* Null: none is known. */
+    bool is_all;
+    bool is_quiet;
 };
 
-static bool
-is_meant(const struct call *call, const char *name)
-{
-    return name && regexec(&call->pattern, name, 0, NULL, 0) == 0;
-}
+/* One attempt on one version of the CIB. */
+struct work {
+    const struct call *call;
+    struct mu_pcmk_pairs pairs; /* The call's, with the node. */
+    struct mu_cib_edit *edit;
+    const json_t *nodes; /* For transient attributes of a cluster; else null. */
+    const char *set;     /* Where a pair was added, or as the call has it. */
+    const char *deleted; /* The message for when the commit has succeeded. */
+    int code;            /* Of a failure that has been reported. */
+};
 
-/* Tells whether it is about what a node forgets when it restarts. */
-static bool
-is_transient(const struct call *call)
+/* All three commands report under this name. */
+static int
+fail(const struct call *call, int code, const char *message)
 {
-    bool is_status = call->type && strcmp(call->type, "status") == 0;
-    bool is_reboot = call->lifetime && strcmp(call->lifetime, "reboot") == 0;
-
-    return is_status || (is_reboot && !call->type) ||
-           (call->is_promotion && !call->lifetime);
+    mu_pcmk_result_complain(call->tool, "crm_attribute: %s", message);
+    return code;
 }
 
 static int
-answer(struct mu_tool *tool, const struct call *call, const struct fact *fact)
+unmapped(const struct call *call)
 {
-    const char *value = fact->value ? fact->value : call->fallback;
-    struct mu_text_buffer text;
+    return fail(call, MU_PCMK_NOT_THERE,
+                mu_text_make(&call->tool->arena,
+                             "Could not map name=%s to a UUID", call->node));
+}
 
-    if (!value) {
-        (void)fprintf(stderr, "%s: no value of %s is known\n", tool->program,
-                      fact->name);
-        return MU_PCMK_NOT_THERE;
-    }
-    if (call->is_xml) {
-        mu_text_buffer_init(&text, &tool->arena);
-        mu_pcmk_result_add(&text, 1, "attribute",
-                           (const char *[]){"name", fact->name, "value", value,
-                                            "scope", fact->scope, NULL},
-                           NULL);
-        mu_outlet_xml(text.data);
-    } else if (call->is_quiet) {
+static int
+missing(const struct call *call)
+{
+    return fail(call, MU_PCMK_NOT_THERE, FAILED "No such device or address");
+}
+
+static bool
+needs_node(const struct call *call)
+{
+    enum mu_pcmk_section section = call->pairs.section;
+
+    return section == MU_PCMK_SECTION_NODES ||
+           section == MU_PCMK_SECTION_STATUS ||
+           (call->node && section != MU_PCMK_SECTION_CLUSTER &&
+            section != MU_PCMK_SECTION_TICKETS);
+}
+
+static bool
+is_matching(const struct call *call, const struct mu_doc_element *pair)
+{
+    const char *name = mu_doc_get(pair, "name");
+
+    return !call->pattern ||
+           (name && regexec(&call->regex, name, 0, NULL, 0) == 0);
+}
+
+static void
+value_print(const struct call *call, const char *name, const char *value,
+            const char *host)
+{
+    const char *scope = mu_pcmk_pairs_section_name(call->pairs.section);
+    const char *id = call->pairs.id;
+
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_print(
+            call->tool, "attribute",
+            (const char *[]){"name", name, "value", value ? value : "", "scope",
+                             scope, "id", id, "host", host, NULL},
+            NULL);
+    } else if (!call->is_quiet) {
+        (void)printf("scope=%s %s%s %s%s value=%s\n", scope, id ? "id=" : "",
+                     id ? id : "", name ? "name=" : "", name ? name : "",
+                     value ? value : "(null)");
+    } else if (value) {
         (void)puts(value);
-    } else {
-        (void)printf("scope=%s  name=%s value=%s\n", fact->scope, fact->name,
-                     value);
+    }
+}
+
+static int
+query(const struct work *work)
+{
+    const struct call *call = work->call;
+    const struct mu_doc_element *pair = NULL;
+    unsigned count = 0;
+    bool is_found = false;
+
+    while ((pair = mu_pcmk_pairs_next(&work->pairs, work->edit->doc, pair))) {
+        count++;
+        if (is_matching(call, pair)) {
+            value_print(call, mu_doc_get(pair, "name"),
+                        mu_doc_get(pair, "value"), NULL);
+            is_found = true;
+        }
+    }
+    if (count == 0 && call->fallback) {
+        value_print(call, call->pattern ? call->pattern : call->pairs.name,
+                    call->fallback, call->node);
+        return MU_PCMK_OK;
+    }
+    return is_found || count == 1 ? MU_PCMK_OK : missing(call);
+}
+
+/* Lists the selected pairs if there are several. */
+static bool
+is_ambiguous(const struct work *work, const struct mu_doc_element *first)
+{
+    const struct mu_doc *doc = work->edit->doc;
+    struct mu_tool *tool = work->call->tool;
+
+    if (!first || !mu_pcmk_pairs_next(&work->pairs, doc, first)) {
+        return false;
+    }
+    if (work->call->is_quiet) {
+        return true;
+    }
+    mu_pcmk_result_info(tool, "Multiple attributes match name=%s",
+                        mu_doc_get(first, "name"));
+    for (const struct mu_doc_element *pair = first; pair;
+         pair = mu_pcmk_pairs_next(&work->pairs, doc, pair)) {
+        const char *value = mu_doc_get(pair, "value");
+
+        mu_pcmk_result_info(tool, "  Value: %s \t(id=%s)",
+                            value ? value : "(null)", mu_doc_get(pair, "id"));
+    }
+    return true;
+}
+
+/* Reports a failure of a CIB file, and returns the exit code of any. */
+static int
+change_fail(const struct work *work, int code)
+{
+    const struct call *call = work->call;
+    const char *text = mu_cib_file_text(code);
+
+    if (!text) {
+        return mu_pcmk_exit_of(code);
+    }
+    if (call->command == 'v') {
+        mu_pcmk_result_complain(
+            call->tool, "Error setting %s=%s (section=%s, set=%s): %s",
+            work->pairs.name ? work->pairs.name : work->pairs.id, call->value,
+            mu_pcmk_pairs_section_name(work->pairs.section),
+            work->set ? work->set : "<null>", text);
+    }
+    return fail(call, mu_pcmk_exit_of(code),
+                mu_text_make(&call->tool->arena, FAILED "%s", text));
+}
+
+static int
+update(struct work *work)
+{
+    const struct call *call = work->call;
+    struct mu_doc *doc = work->edit->doc;
+    struct mu_doc_element *pair =
+        mu_doc_edit(doc, mu_pcmk_pairs_next(&work->pairs, doc, NULL));
+
+    if (is_ambiguous(work, pair)) {
+        return fail(call, MU_PCMK_MULTIPLE,
+                    "Please choose from one of the matches below and supply "
+                    "the 'id' with --attr-id");
+    }
+    if (!pair) {
+        work->set = mu_pcmk_pairs_set_id(&work->pairs, &call->tool->arena);
+        pair = mu_pcmk_pairs_add(&work->pairs, doc, &call->tool->arena);
+    }
+    if (!pair) {
+        return change_fail(work, MU_CIB_FILE_MISSING);
+    }
+    if (!mu_doc_get(pair, "value")) {
+        mu_doc_set(pair, "value", "0"); /* For "value++". */
+    }
+    mu_cib_update_set(pair, "value", call->value);
+    return MU_PCMK_OK;
+}
+
+static int
+erase(struct work *work)
+{
+    const struct mu_pcmk_pairs *pairs = &work->pairs;
+    struct mu_doc *doc = work->edit->doc;
+    const struct mu_doc_element *pair =
+        pairs->id ? mu_pcmk_pairs_by_id(pairs, doc)
+                  : mu_pcmk_pairs_next(pairs, doc, NULL);
+    const char *id = pair && !pairs->id ? mu_doc_get(pair, "id") : NULL;
+
+    if (!pairs->id && (!pair || is_ambiguous(work, pair))) {
+        return MU_PCMK_OK;
+    }
+    work->deleted = mu_text_make(
+        &work->call->tool->arena, "Deleted %s %s: id=%s%s%s name=%s",
+        mu_pcmk_pairs_section_name(pairs->section),
+        pairs->section <= MU_PCMK_SECTION_TICKETS ? "option" : "attribute",
+        id ? id : "(null)", pairs->set ? " set=" : "",
+        pairs->set ? pairs->set : "", pairs->name);
+    if (pair) {
+        mu_doc_remove(mu_doc_edit(doc, pair));
+    }
+    return MU_PCMK_OK;
+}
+
+/* Completes a change whose commit has returned 'code'. */
+static int
+change_finish(struct work *work, int code)
+{
+    if (!code && work->deleted && !work->call->is_quiet) {
+        mu_pcmk_result_info(work->call->tool, "%s", work->deleted);
+    }
+    work->deleted = NULL;
+    return code ? change_fail(work, code) : MU_PCMK_OK;
+}
+
+static int
+change_one(struct work *work)
+{
+    const struct call *call = work->call;
+    const struct mu_pcmk_pairs *pairs = &work->pairs;
+
+    if (work->nodes) {
+        return mu_pcmk_transient_set(
+            call->tool, mu_pcmk_find_node(work->nodes, pairs->node_id),
+            pairs->name, call->value, NULL);
+    }
+    return call->command == 'v' ? update(work) : erase(work);
+}
+
+/* Each attribute is a change of its own. */
+static int
+change_matching(struct work *work)
+{
+    const struct call *call = work->call;
+    const struct mu_pcmk_pairs all = work->pairs;
+    struct mu_doc *doc = mu_doc_copy(work->edit->doc);
+    const struct mu_doc_element *pair = mu_pcmk_pairs_next(&all, doc, NULL);
+    int code = pair || work->nodes || call->command == 'D' ? MU_PCMK_OK
+                                                           : missing(call);
+
+    for (; pair && !code; pair = mu_pcmk_pairs_next(&all, doc, pair)) {
+        if (is_matching(call, pair)) {
+            work->pairs.name =
+                mu_arena_strdup(&call->tool->arena, mu_doc_get(pair, "name"));
+            code = change_one(work);
+            if (!code && !work->nodes) {
+                code = change_finish(work, mu_cib_edit_commit(work->edit));
+            }
+        }
+    }
+    mu_doc_free(doc);
+    return code;
+}
+
+/* Returns an exit code for what cannot be done with any CIB. */
+static int
+call_check(const struct call *call)
+{
+    const struct mu_pcmk_pairs *pairs = &call->pairs;
+    bool is_transient = pairs->section == MU_PCMK_SECTION_STATUS;
+
+    if (call->command == 'D' && !pairs->name && !call->pattern) {
+        return fail(call, MU_PCMK_USAGE,
+                    "Error: must specify attribute name or pattern to delete");
+    }
+    if (call->pattern && call->command != 'G' && !is_transient) {
+        return fail(call, MU_PCMK_USAGE,
+                    "Error: pattern can only be used with query, or with "
+                    "till-reboot update or delete");
+    }
+    if (call->command == 'v' && !pairs->name && !call->pattern &&
+        (!pairs->id || (is_transient && !call->tool->file))) {
+        return fail(call, SOFTWARE_ERROR,
+                    "Error: must specify attribute name or pattern to update");
+    }
+    if (pairs->section == MU_PCMK_SECTION_UNKNOWN) {
+        return fail(call, MU_PCMK_NO_CIB, FAILED "No message of desired type");
+    }
+    if (pairs->section == MU_PCMK_SECTION_TICKETS && !call->tool->file) {
+        return fail(call, MU_PCMK_USAGE,
+                    "--type=tickets works only on a file; use crm_ticket");
     }
     return MU_PCMK_OK;
 }
 
 static int
-query_transient(struct mu_tool *tool, const struct call *call)
+work_do(struct work *work)
 {
+    const struct call *call = work->call;
+    int code;
+
+    if (needs_node(call) &&
+        !mu_pcmk_pairs_select_node(&work->pairs, work->edit->doc, call->node)) {
+        return unmapped(call);
+    }
+    code = call_check(call);
+    if (code) {
+        return code;
+    }
+    if (call->pattern) {
+        work->pairs.name = NULL;
+        work->pairs.id = NULL;
+    }
+    if (call->command == 'G') {
+        return query(work);
+    }
+    return call->pattern ? change_matching(work) : change_one(work);
+}
+
+static int
+attempt(struct mu_cib_edit *edit, void *context)
+{
+    struct work *work = context;
+    const struct call *call = work->call;
+
+    *work = (struct work){.call = call,
+                          .pairs = call->pairs,
+                          .edit = edit,
+                          .set = call->pairs.set};
+    work->code = work_do(work);
+    return work->code ? MU_TOOL_FAILED : MU_TOOL_OK;
+}
+
+static int
+open_fail(const struct call *call, int code)
+{
+    const char *text = mu_cib_file_text(code);
+
+    if (!text) {
+        return mu_pcmk_exit_of(code);
+    }
+    if (code == MU_CIB_FILE_DENIED && needs_node(call)) {
+        return unmapped(call);
+    }
+    return fail(call, mu_pcmk_exit_of(code),
+                mu_text_make(&call->tool->arena, "%s%s",
+                             code == MU_CIB_FILE_DENIED
+                                 ? FAILED
+                                 : "Could not connect to the CIB: ",
+                             text));
+}
+
+static int
+run_on_cib(const struct call *call)
+{
+    struct work work = {.call = call};
+    struct mu_cib_edit edit;
+    int code;
+
+    if (call->command != 'G') {
+        code = mu_cib_edit_run(call->tool, attempt, &work);
+        if (!work.edit) {
+            return open_fail(call, code);
+        }
+        return work.code ? work.code : change_finish(&work, code);
+    }
+    code = mu_cib_edit_open(call->tool, false, &edit);
+    if (code) {
+        return open_fail(call, code);
+    }
+    (void)attempt(&edit, &work);
+    mu_cib_edit_close(&edit);
+    return work.code;
+}
+
+/* A cluster keeps transient attributes outside its configuration, in no set. */
+static int
+run_on_daemon(struct call *call)
+{
+    struct mu_cib_edit edit = {0};
+    struct work work = {.call = call, .pairs = call->pairs, .edit = &edit};
     json_t *nodes;
-    const json_t *node;
-    json_t *value;
-    const char *name;
-    int code = mu_pcmk_nodes_seen(tool, &nodes);
+    int code = mu_pcmk_nodes(call->tool, &nodes);
 
     if (code) {
         return code;
     }
-    node = mu_pcmk_find_node(nodes, call->node);
-    if (!node && tool->file && (!call->node || !*call->node)) {
-        (void)fprintf(stderr,
-                      "%s: which node? A file knows no local one: name "
-                      "it with -N\n",
-                      tool->program);
-        code = MU_PCMK_USAGE;
-    } else if (call->has_pattern) {
-        json_object_foreach(json_object_get(node, "attributes"), name, value)
-        {
-            if (is_meant(call, name)) {
-                (void)answer(
-                    tool, call,
-                    &(struct fact){"status", name, json_string_value(value)});
-            }
-        }
-    } else {
-        code = answer(
-            tool, call,
-            &(struct fact){"status", call->name,
-                           mu_field_text(json_object_get(node, "attributes"),
-                                         call->name)});
+    if (!call->node) {
+        call->node =
+            mu_arena_strdup(&call->tool->arena, mu_field_text(nodes, "local"));
     }
-    json_decref(nodes);
-    return code;
-}
-
-static int run_transient(struct mu_tool *tool, const struct call *call);
-
-/* Does with each attribute that the node has and the pattern fits what the call
- * wants with one. */
-static int
-change_matching(struct mu_tool *tool, const struct call *call, const char *node)
-{
-    json_t *nodes = NULL;
-    json_t *value;
-    const char *name;
-    int code = mu_pcmk_nodes(tool, &nodes);
-
-    json_object_foreach(
-        json_object_get(mu_pcmk_find_node(nodes, node), "attributes"), name,
-        value)
-    {
-        struct call one = *call;
-
-        one.has_pattern = false;
-        one.name = name;
-        one.node = node;
-        if (!code && is_meant(call, name)) {
-            code = run_transient(tool, &one);
-        }
-    }
+    edit.doc = mu_pcmk_transient_cib(&call->tool->arena, nodes);
+    work.nodes = nodes;
+    work.pairs.set = NULL;
+    code = call->node ? work_do(&work) : MU_PCMK_NOT_CONNECTED;
+    mu_doc_free(edit.doc);
     json_decref(nodes);
     return code;
 }
 
 static int
-run_transient(struct mu_tool *tool, const struct call *call)
+run_in_section(struct call *call)
 {
-    const char *node = call->node;
-    const char *delay = call->delay ? call->delay : "0";
-    json_t *nodes = NULL;
-    int code;
-
-    if (call->verb == QUERY) {
-        return query_transient(tool, call);
-    }
-    if (!node || !*node) {
-        /* Agents run with their node's name in the environment. */
-        node = getenv("OCF_RESKEY_CRM_meta_on_node");
-    }
-    if (!node || !*node) {
-        code = mu_pcmk_nodes(tool, &nodes);
-        if (code) {
-            return code;
-        }
-        node = mu_arena_strdup(&tool->arena, mu_field_text(nodes, "local"));
-        json_decref(nodes);
-    }
-    if (!node) {
-        return MU_PCMK_NOT_CONNECTED;
-    }
-    if (call->has_pattern) {
-        return change_matching(tool, call, node);
-    }
-    return mu_pcmk_exit_of(mu_wish_send(
-        tool, "attribute",
-        (const char *[]){"node", node, "name", call->name,
-                         call->verb == UPDATE ? "value" : "delay",
-                         call->verb == UPDATE ? call->value : delay,
-                         call->verb == UPDATE ? "delay" : NULL, delay, NULL}));
-}
-
-/* Where options of the whole cluster stand: section, set, and the id of a new
- * set. */
-static const struct section {
-    const char *type;
-    const char *set;
-    const char *id;
-    enum mu_option_scope scope;
-} sections[] = {
-    {"crm_config", "cluster_property_set", "cib-bootstrap-options",
-     MU_SCOPE_CLUSTER},
-    {"rsc_defaults", "meta_attributes", "rsc-options", MU_SCOPE_RESOURCE},
-    {"op_defaults", "meta_attributes", "op-options", MU_SCOPE_OPERATION},
-};
-
-/* Returns null when it is about a node. Neither a node nor a lifetime: it is
- * about the cluster. */
-static const struct section *
-section_of(const struct call *call)
-{
-    if (!call->type) {
-        return call->node || call->lifetime ? NULL : &sections[0];
-    }
-    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
-        if (strcmp(call->type, sections[i].type) == 0) {
-            return &sections[i];
-        }
-    }
-    return NULL;
-}
-
-/* All values that the pattern fits, of the cluster or of a node. */
-static void
-answer_matching(struct mu_tool *tool, const struct call *call,
-                const struct mu_doc *doc)
-{
-    const struct section *section = section_of(call);
-    const struct mu_doc_element *top = mu_doc_root(doc);
-    const char *set = section                ? section->set
-                      : call->is_utilization ? "utilization"
-                                             : "instance_attributes";
-
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
-        const struct mu_doc_element *parent = mu_doc_parent(one);
-        const struct mu_doc_element *owner =
-            parent ? mu_doc_parent(parent) : NULL;
-
-        if (mu_doc_is(one, "nvpair") && owner && mu_doc_is(parent, set) &&
-            (section ? mu_doc_is(owner, section->type)
-                     : mu_doc_is(owner, "node") &&
-                           mu_text_equal_or_null(mu_doc_get(owner, "uname"),
-                                                 call->node)) &&
-            is_meant(call, mu_doc_get(one, "name"))) {
-            (void)answer(tool, call,
-                         &(struct fact){section ? section->type : "nodes",
-                                        mu_doc_get(one, "name"),
-                                        mu_doc_get(one, "value")});
-        }
-    }
-}
-
-/* The pair that sets the option, in the set that was named or in any. */
-static const struct mu_doc_element *
-option_find(const struct mu_doc *doc, const struct section *section,
-            const struct call *call)
-{
-    const struct mu_doc_element *top = mu_doc_root(doc);
-
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
-        const struct mu_doc_element *set = mu_doc_parent(one);
-        const char *name = mu_doc_get(one, "name");
-        const char *id = set ? mu_doc_get(set, "id") : NULL;
-
-        if (mu_doc_is(one, "nvpair") && name && mu_doc_is(set, section->set) &&
-            mu_doc_is(mu_doc_parent(set), section->type) &&
-            (call->id ? mu_text_equal_or_null(mu_doc_get(one, "id"), call->id)
-                      : mu_option_is_same(section->scope, name, call->name)) &&
-            (!call->set || (id && strcmp(id, call->set) == 0))) {
-            return one;
-        }
-    }
-    return NULL;
-}
-
-static int
-query_config(struct mu_tool *tool, const struct call *call)
-{
-    const struct section *section = section_of(call);
-    struct mu_cib_edit edit;
-    const char *value = NULL;
-    const char *name = call->name ? call->name : call->id;
-    int code = mu_cib_edit_open(tool, false, &edit);
+    struct mu_tool *tool = call->tool;
+    enum mu_pcmk_section section = call->pairs.section;
+    struct utsname host;
+    int code = tool->file ? MU_PCMK_OK : call_check(call);
 
     if (code) {
-        return mu_pcmk_exit_of(code);
+        return code;
     }
-    if (call->has_pattern) {
-        answer_matching(tool, call, edit.doc);
-        mu_cib_edit_close(&edit);
-        return MU_PCMK_OK;
+    if (section != MU_PCMK_SECTION_CLUSTER &&
+        section != MU_PCMK_SECTION_TICKETS) {
+        call->node = mu_pcmk_transient_target(call->node);
     }
-    if (section) {
-        const struct mu_doc_element *pair =
-            option_find(edit.doc, section, call);
-
-        value = pair ? mu_doc_get(pair, "value") : NULL;
-        name = pair ? mu_doc_get(pair, "name") : name;
-    } else if (call->node) {
-        value = mu_edit_get(edit.doc, call->node,
-                            call->is_utilization ? MU_EDIT_UTILIZATION
-                                                 : MU_EDIT_PARAMS,
-                            call->name);
+    if (section == MU_PCMK_SECTION_STATUS && !tool->file) {
+        return run_on_daemon(call);
     }
-    code =
-        answer(tool, call,
-               &(struct fact){section ? section->type : "nodes", name, value});
-    mu_cib_edit_close(&edit);
-    return code;
+    if (!call->node && needs_node(call) && tool->file) {
+        call->node = mu_arena_strdup(&tool->arena,
+                                     uname(&host) == 0 ? host.nodename : "");
+    } else if (!call->node && needs_node(call)) {
+        code = mu_pcmk_transient_local(tool, &call->node);
+    }
+    return code ? code : run_on_cib(call);
 }
 
-/* An option in the set that is named; agents keep notes in sets of their own.
- * Without a name it is changed where it is, and added to the first set. */
+/* Runs 'call' with 'type' as the default of --type. */
 static int
-change_property(struct mu_cib_edit *edit, const struct call *call)
+run(struct call call, const char *type)
 {
-    const struct section *section = section_of(call);
-    const struct mu_doc_element *pair = option_find(edit->doc, section, call);
-    const struct mu_doc_element *root = mu_doc_root(edit->doc);
-    const struct mu_doc_element *parent;
-    const struct mu_doc_element *set;
-    struct mu_doc_element *one;
-    const char *id = call->set ? call->set : section->id;
-
-    if (pair && call->verb == DELETE) {
-        mu_doc_remove(mu_doc_edit(edit->doc, pair));
-    } else if (pair) {
-        mu_doc_set(mu_doc_edit(edit->doc, pair), "value", call->value);
-    }
-    if (pair || call->verb == DELETE) {
-        return MU_TOOL_OK;
-    }
-    if (!call->name) {
-        return mu_tool_fail(edit->tool,
-                            "--id %s: there is none; to make it name "
-                            "it with -n, too",
-                            call->id);
-    }
-    root = mu_doc_is(root, "cib") ? mu_doc_first_named(root, "configuration")
-                                  : root;
-    if (!root) {
-        return mu_tool_fail(edit->tool, "there is no configuration");
-    }
-    parent = mu_doc_first_named(root, section->type);
-    parent = parent ? parent
-                    : mu_doc_add(mu_doc_edit(edit->doc, root), section->type);
-    set = mu_doc_find(parent, id);
-    set = set || call->set ? set : mu_doc_first_named(parent, section->set);
-    if (!set) {
-        one = mu_doc_add(mu_doc_edit(edit->doc, parent), section->set);
-        mu_doc_set(one, "id", id);
-        set = one;
-    }
-    one = mu_doc_add(mu_doc_edit(edit->doc, set), "nvpair");
-    mu_doc_set(one, "id",
-               call->id ? call->id
-                        : mu_text_make(&edit->tool->arena, "%s-%s",
-                                       mu_doc_get(set, "id"), call->name));
-    mu_doc_set(one, "name", call->name);
-    mu_doc_set(one, "value", call->value);
-    return MU_TOOL_OK;
-}
-
-static int
-change(struct mu_cib_edit *edit, void *context)
-{
-    struct call *call = context;
-    const char *value = call->verb == UPDATE ? call->value : NULL;
-    enum mu_edit_set set =
-        call->is_utilization ? MU_EDIT_UTILIZATION : MU_EDIT_PARAMS;
-    struct mu_report report;
-
-    if (section_of(call)) {
-        return change_property(edit, call);
-    }
-    if (!call->node) {
-        return MU_TOOL_NO_DAEMON;
-    }
-    /* Removing what is not there is no error for agents. */
-    if (!value && !mu_edit_get(edit->doc, call->node, set, call->name)) {
-        return MU_TOOL_OK;
-    }
-    mu_report_init(&report, &edit->tool->arena);
-    if (mu_edit_node(edit->doc, call->node,
-                     &(struct mu_edit_value){set, call->name, value},
-                     &report)) {
-        call->is_missing = report.count > 0 &&
-                           report.items[0].reason == MU_REPORT_REASON_MISSING;
-        return mu_tool_fail(edit->tool, "%s",
-                            report.count ? report.items[0].text : "refused");
-    }
-    return MU_TOOL_OK;
-}
-
-static int
-run_config(struct mu_tool *tool, const struct call *call)
-{
-    struct call copy = *call;
-    json_t *nodes;
     int code;
 
-    if (!section_of(call) && (!copy.node || !*copy.node)) {
-        code = mu_pcmk_nodes(tool, &nodes);
-        if (code) {
-            return code;
-        }
-        copy.node =
-            mu_arena_strdup(&tool->arena, mu_field_text(nodes, "local"));
-        json_decref(nodes);
+    call.pairs.section = mu_pcmk_pairs_section(call.type ? call.type : type);
+    if (call.pattern &&
+        regcomp(&call.regex, call.pattern, REG_EXTENDED | REG_NOSUB) != 0) {
+        return fail(&call, MU_PCMK_USAGE,
+                    "--pattern is not a valid regular expression");
     }
-    if (copy.verb == QUERY) {
-        return query_config(tool, &copy);
-    }
-    code = mu_pcmk_exit_of(mu_cib_edit_run(tool, change, &copy));
-    return copy.is_missing ? MU_PCMK_NOT_THERE : code;
-}
-
-static int
-run(struct mu_tool *tool, const struct call *call)
-{
-    return is_transient(call) ? run_transient(tool, call)
-                              : run_config(tool, call);
-}
-
-/* Does what was read with 'code', in the form that was asked for. */
-static int
-finish(struct mu_tool *tool, struct call *call, int code)
-{
-    if (!code) {
-        call->is_xml = mu_pcmk_result_is_xml(tool, call->output, &code);
-    }
-    if (!code && call->is_xml) {
-        mu_pcmk_result_begin(tool);
-        code = mu_pcmk_result_end(tool, run(tool, call));
-    } else if (!code) {
-        code = run(tool, call);
-    }
-    if (call->has_pattern) {
-        regfree(&call->pattern);
+    code = run_in_section(&call);
+    if (call.pattern) {
+        regfree(&call.regex);
     }
     return code;
 }
 
-const struct option mu_pcmk_attribute_options[] = {
-    {"name", required_argument, NULL, 'n'},
-    {"attr-name", required_argument, NULL, 'n'},
-    {"attribute-name", required_argument, NULL, 'n'},
-    {"update", required_argument, NULL, 'v'},
-    {"attr-value", required_argument, NULL, 'v'},
-    {"attribute-value", required_argument, NULL, 'v'},
-    {"update-both", required_argument, NULL, 'B'},
-    {"update-delay", no_argument, NULL, 'Y'},
-    {"query", no_argument, NULL, 'G'},
-    {"get-value", no_argument, NULL, 'G'},
-    {"delete", no_argument, NULL, 'D'},
-    {"delete-attr", no_argument, NULL, 'D'},
-    {"node", required_argument, NULL, 'N'},
-    {"node-uname", required_argument, NULL, 'N'},
-    {"type", required_argument, NULL, 't'},
-    {"lifetime", required_argument, NULL, 'l'},
-    {"set-name", required_argument, NULL, 's'},
-    {"default", required_argument, NULL, 'd'},
-    {"delay", required_argument, NULL, 'w'},
-    {"promotion", optional_argument, NULL, 'p'},
-    {"private", no_argument, NULL, PRIVATE},
-    {"pattern", required_argument, NULL, 'P'},
-    {"id", required_argument, NULL, 'i'},
-    {"output-as", required_argument, NULL, OUTPUT},
-    {"utilization", no_argument, NULL, 'z'},
-    {"quiet", no_argument, NULL, 'q'},
-    {"verbose", no_argument, NULL, 'V'},
-    {"all", no_argument, NULL, 'A'},
-    {"refresh", no_argument, NULL, 'R'},
-    {"resource", required_argument, NULL, 'r'}, /* crm_master only. */
-    {NULL, 0, NULL, 0},
-};
-
-static int
-pattern_take(struct call *call, const struct mu_tool *tool, const char *text)
-{
-    if (call->has_pattern) {
-        regfree(&call->pattern);
-    }
-    call->has_pattern =
-        regcomp(&call->pattern, text, REG_EXTENDED | REG_NOSUB) == 0;
-    if (!call->has_pattern) {
-        (void)fprintf(stderr,
-                      "%s: --pattern: \"%s\" is no regular "
-                      "expression\n",
-                      tool->program, text);
-    }
-    return call->has_pattern ? 0 : -1;
-}
-
-/* Takes an option that says what to do. False when it is none. */
-static bool
-take_verb(struct call *call, int option, bool is_updater)
-{
-    switch (option) {
-    case 'v':
-    case 'U':
-    case 'B':
-        call->verb = UPDATE;
-        call->value = optarg;
-        return true;
-    case 'Q':
-        call->is_quiet = call->is_quiet || !is_updater;
-        if (!is_updater) {
-            return true;
-        }
-        call->verb = QUERY;
-        return true;
-    case 'G':
-        call->verb = QUERY;
-        return true;
-    case 'D':
-        call->verb = DELETE;
-        return true;
-    default:
-        return false;
-    }
-}
-
-/* "master-" and the resource without its copy's number. */
+/* Returns the name of the promotion score; null without a resource. */
 static const char *
-promotion_name(struct mu_tool *tool, const char *resource)
+score_name(struct mu_tool *tool, const char *resource)
 {
-    char *name;
-
     if (!resource || !*resource) {
         resource = getenv("OCF_RESOURCE_INSTANCE");
     }
-    if (!resource) {
-        return NULL;
-    }
-    name = mu_text_make(&tool->arena, "master-%s", resource);
-    if (strchr(name, ':')) {
-        *strchr(name, ':') = '\0';
-    }
-    return name;
+    return resource && *resource
+               ? mu_text_make(&tool->arena, "master-%s", resource)
+               : NULL;
 }
 
-/* Takes any other option. */
 static void
-take_option(struct call *call, struct mu_tool *tool, int option,
-            bool is_updater)
+option_take(struct call *call, int option)
 {
-    switch (option) {
-    case 'n':
-        call->name = optarg;
-        break;
-    case 'N':
-        call->node = optarg;
-        break;
-    case 't':
-        call->type = optarg;
-        break;
-    case 'l':
-        call->lifetime = optarg;
-        break;
-    case 's':
-        call->set = optarg;
-        break;
-    case 'd':
-        if (is_updater) {
-            call->delay = optarg;
-        } else {
-            call->fallback = optarg;
+    const struct {
+        int option;
+        const char **value;
+    } values[] = {
+        {'n', &call->pairs.name},    {'i', &call->pairs.id},
+        {'s', &call->pairs.set},     {'P', &call->pattern},
+        {'d', &call->fallback},      {'l', &call->type},
+        {'t', &call->type},          {'N', &call->node},
+        {'U', &call->node},          {'r', &call->resource},
+        {LIST_OPTIONS, &call->list},
+    };
+
+    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
+        if (values[i].option == option) {
+            *values[i].value = optarg;
         }
-        break;
-    case 'w':
-        call->delay = optarg;
-        break;
-    case 'p':
-        if (!is_updater) {
-            call->is_promotion = true;
-            call->name = promotion_name(tool, optarg);
-        }
-        break;
-    case 'r':
-        call->name = promotion_name(tool, optarg);
-        break;
-    case 'i':
-        call->id = optarg;
-        break;
-    case OUTPUT:
-        call->output = optarg;
-        break;
-    case 'Y':
-        call->is_delay = true;
-        break;
-    case 'z':
-        call->is_utilization = true;
-        break;
-    case 'A':
-        call->is_all = true;
-        break;
-    case 'q':
-        call->is_quiet = true;
-        break;
-    default:
-        break;
     }
+    if (option == 'G' || option == 'v' || option == 'D') {
+        call->command = option;
+        call->value = option == 'v' ? optarg : NULL;
+    } else if (option == 'p') {
+        call->is_promotion = true;
+        call->pairs.name = score_name(call->tool, optarg);
+    } else if (option == 'z') {
+        call->pairs.is_utilization = true;
+        call->type = "nodes";
+    }
+    call->is_quiet |= option == 'q' || option == 'Q';
+    call->is_all |= option == ALL;
 }
 
-/* What is not known would be kept in a place that nobody meant. */
-static int
-check(const struct call *call, const struct mu_tool *tool)
+static bool
+call_parse(struct mu_tool *tool, int argc, char **argv, struct call *ret_call)
 {
-    const char *trouble = NULL;
+    int option;
 
-    if (call->lifetime && strcmp(call->lifetime, "reboot") != 0 &&
-        strcmp(call->lifetime, "forever") != 0) {
-        trouble = "--lifetime: there are reboot and forever";
-    } else if (call->type &&
-               !mu_names_is_among(call->type, "crm_config nodes status "
-                                              "rsc_defaults op_defaults")) {
-        trouble =
-            "--type: there are crm_config, nodes, status, rsc_defaults and "
-            "op_defaults; for tickets see crm_ticket";
-    } else if (call->id && !section_of(call)) {
-        trouble = "--id: goes with options of the cluster only";
-    } else if (call->has_pattern && call->verb != QUERY &&
-               !is_transient(call)) {
-        trouble = "--pattern: changes only what lasts until a reboot: say "
-                  "--lifetime=reboot, or name each with -n";
-    }
-    if (trouble) {
-        (void)fprintf(stderr, "%s: %s\n", tool->program, trouble);
-    }
-    return trouble ? MU_PCMK_USAGE : MU_PCMK_OK;
-}
-
-static int
-parse(struct call *call, struct mu_tool *tool, int argc, char **argv,
-      bool is_updater)
-{
-    bool is_master = call->is_promotion;
-    int c;
-
-    opterr = 0;
-    while ((c = getopt_long(argc, argv,
-                            is_updater ? "n:v:U:B:QYDN:t:l:S:d:pAqRV"
-                                       : "n:v:GQDN:U:t:l:s:i:d:p::P:r:zqV",
-                            mu_pcmk_attribute_options, NULL)) != -1) {
-        if (c == 'U' && !is_updater) {
-            c = 'N'; /* The old spelling of a node's name. */
+    *ret_call = (struct call){.tool = tool, .command = 'G'};
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_attribute_options)) != -1) {
+        if (option == '?') {
+            return false;
         }
-        if (c == 'R') {
-            exit(MU_PCMK_OK); /* All nodes know all attributes. */
-        }
-        if (c == '?' || (c == 'P' && is_updater) || (c == 'r' && !is_master)) {
-            (void)fprintf(stderr,
-                          "%s: an option is not known or lacks its value\n",
-                          tool->program);
-            return MU_PCMK_USAGE;
-        }
-        if (c == 'P' && pattern_take(call, tool, optarg)) {
-            return MU_PCMK_USAGE;
-        }
-        optarg = c == 'p' && !is_updater ? mu_pcmk_optional_value(argc, argv)
-                                         : optarg;
-        if (!take_verb(call, c, is_updater)) {
-            take_option(call, tool, c, is_updater);
-        }
+        option_take(ret_call, option);
     }
-    if (call->is_promotion && !call->name) {
-        call->name = promotion_name(tool, NULL);
-    }
-    if (!call->name && !call->id && !call->has_pattern &&
-        (is_updater || call->verb != QUERY || call->is_promotion ||
-         pattern_take(call, tool, ""))) {
-        (void)fprintf(stderr, "%s: which attribute? Name one with -n\n",
-                      tool->program);
-        return MU_PCMK_USAGE;
-    }
-    /* The lifetime of attrd_updater is always the same, whatever it is told. */
-    return is_updater ? MU_PCMK_OK : check(call, tool);
+    return true;
 }
 
 int
 mu_pcmk_attribute_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {0};
-    int code = parse(&call, tool, argc, argv, false);
+    struct call call;
 
-    return finish(tool, &call, code);
+    if (!call_parse(tool, argc, argv, &call)) {
+        return MU_PCMK_USAGE;
+    }
+    if (call.list) {
+        return mu_pcmk_daemon_list_options(tool, call.list, call.is_all);
+    }
+    if (call.resource) {
+        return fail(&call, MU_PCMK_USAGE, "Unknown option -r");
+    }
+    if (call.is_promotion && !call.pairs.name) {
+        return fail(&call, MU_PCMK_USAGE,
+                    "-p/--promotion must be called from an OCF resource agent "
+                    "or with a resource ID specified");
+    }
+    return run(call, call.is_promotion ? "status"
+                     : call.node       ? "nodes"
+                                       : "crm_config");
 }
 
 int
 mu_pcmk_attribute_master(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {.is_promotion = true, .lifetime = "forever"};
-    int code = parse(&call, tool, argc, argv, false);
+    struct call call;
 
-    return finish(tool, &call, code);
+    if (!call_parse(tool, argc, argv, &call)) {
+        return MU_PCMK_ERROR;
+    }
+    if (!call.pairs.name) {
+        call.pairs.name = score_name(tool, call.resource);
+    }
+    if (!call.pairs.name) {
+        mu_pcmk_result_complain(tool, "error: No resource specified");
+        (void)puts("\nUsage: crm_master <command> [<options>]\n\n"
+                   "This command is deprecated. Use crm_attribute with the "
+                   "--promotion option\ninstead.");
+        return MU_PCMK_ERROR;
+    }
+    return run(call, "forever");
 }
 
-/* Without a lifetime it stands until somebody takes it back. */
+/* Tells whether the node has a permanent standby attribute. */
+static bool
+is_standby_permanent(struct call *call)
+{
+    struct mu_pcmk_pairs pairs = call->pairs;
+    struct mu_cib_edit edit;
+    bool is_found;
+
+    if (mu_cib_edit_open(call->tool, false, &edit)) {
+        return false;
+    }
+    pairs.section = MU_PCMK_SECTION_NODES;
+    is_found = mu_pcmk_pairs_select_node(&pairs, edit.doc, call->node) &&
+               mu_pcmk_pairs_next(&pairs, edit.doc, NULL);
+    mu_cib_edit_close(&edit);
+    return is_found;
+}
+
+/* Without a lifetime, an update is permanent; query and delete cover both. */
 int
 mu_pcmk_attribute_standby(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {.name = "standby", .type = "nodes", .fallback = "off"};
-    int code = parse(&call, tool, argc, argv, false);
+    struct call call;
+    int code;
 
-    if (!code && strcmp(call.name, "standby") != 0) {
-        (void)fprintf(stderr, "crm_standby: -n: it is about standby only\n");
-        code = MU_PCMK_USAGE;
+    if (!call_parse(tool, argc, argv, &call)) {
+        return MU_PCMK_ERROR;
     }
-    if (!code && call.lifetime && strcmp(call.lifetime, "reboot") == 0) {
-        call.type = "status";
+    if (call.pairs.name && strcmp(call.pairs.name, "standby") != 0) {
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR,
+                                    "for other attributes use crm_attribute");
     }
-    return finish(tool, &call, code);
-}
-
-/* Who asks after a change gets it, whether it counts already or not. */
-static const char *
-last_said(const json_t *node, const char *name)
-{
-    const json_t *waiting = json_object_get(node, "waiting");
-
-    return mu_field_text(json_object_get(waiting, name)
-                             ? waiting
-                             : json_object_get(node, "attributes"),
-                         name);
-}
-
-int
-mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
-{
-    struct call call = {.lifetime = "reboot"};
-    const json_t *one;
-    json_t *nodes;
-    size_t i;
-    int code = parse(&call, tool, argc, argv, true);
-    bool is_found = false;
-
-    if (code) {
-        return code;
+    call.pairs.name = "standby";
+    if (call.type || call.command == 'v') {
+        return run(call, "forever");
     }
-    if (call.verb != QUERY) {
-        return run_transient(tool, &call);
-    }
-    code = mu_pcmk_nodes(tool, &nodes);
-    if (!code && call.is_delay) {
-        one = mu_pcmk_find_node(nodes, call.node);
-        call.value =
-            one ? mu_arena_strdup(&tool->arena, last_said(one, call.name))
-                : NULL;
-        call.verb = UPDATE;
-        json_decref(nodes);
-        /* What has no value yet waits as its first change says. */
-        return call.value ? run_transient(tool, &call) : MU_PCMK_OK;
-    }
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
-        const char *name = mu_field_text(one, "name");
-        const char *value = last_said(one, call.name);
-
-        if (value && name &&
-            (call.is_all || one == mu_pcmk_find_node(nodes, call.node))) {
-            (void)printf("name=\"%s\" host=\"%s\" value=\"%s\"\n", call.name,
-                         name, value);
-            is_found = true;
+    if (call.command == 'D') {
+        code = run(call, "forever");
+        if (code == MU_PCMK_OK || code == MU_PCMK_NOT_THERE) {
+            code = run(call, "reboot");
         }
+        return code == MU_PCMK_NOT_THERE ? MU_PCMK_OK : code;
     }
-    json_decref(nodes);
-    if (!code && !is_found) {
-        (void)fprintf(stderr, "attrd_updater: no value of %s is known\n",
-                      call.name);
-        code = MU_PCMK_NOT_THERE;
-    }
-    return code;
+    call.node = mu_pcmk_transient_target(call.node);
+    code = call.node ? MU_PCMK_OK : mu_pcmk_transient_local(tool, &call.node);
+    call.fallback = call.fallback ? call.fallback : "off";
+    return code ? code
+                : run(call, is_standby_permanent(&call) ? "forever" : "reboot");
 }

@@ -47,7 +47,7 @@ static const struct {
 } commands[] = {
     {"crm_attribute", mu_pcmk_attribute_run, mu_pcmk_attribute_options},
     {"crm_master", mu_pcmk_attribute_master, mu_pcmk_attribute_options},
-    {"attrd_updater", mu_pcmk_attribute_updater, mu_pcmk_attribute_options},
+    {"attrd_updater", mu_pcmk_attribute_updater, mu_pcmk_updater_options},
     {"crm_failcount", mu_pcmk_attribute_failcount, mu_pcmk_failures_options},
     {"crm_node", mu_pcmk_node_run, mu_pcmk_node_options},
     {"crm_resource", mu_pcmk_resource_run, mu_pcmk_resource_options},

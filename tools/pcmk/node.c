@@ -9,6 +9,8 @@
 #include "tools/lib/cib_edit.h"
 #include "tools/lib/field.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
+#include "tools/pcmk/transient.h"
 
 static int
 name_of(const json_t *nodes, const char *id)
@@ -27,6 +29,9 @@ name_of(const json_t *nodes, const char *id)
             (void)puts(mu_field_text(one, "name"));
             code = MU_PCMK_OK;
         }
+    }
+    if (code) {
+        (void)fprintf(stderr, "Node is not known to cluster\n");
     }
     return code;
 }
@@ -71,9 +76,9 @@ const struct option mu_pcmk_node_options[] = {
     {"partition", no_argument, NULL, 'p'},
     {"quorum", no_argument, NULL, 'q'},
     {"quiet", no_argument, NULL, 'Q'},
-    {"verbose", no_argument, NULL, 'V'},
     {"remove", required_argument, NULL, 'R'},
     {"force", no_argument, NULL, 'f'},
+    MU_PCMK_COMMON_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
@@ -109,13 +114,9 @@ mu_pcmk_node_run(struct mu_tool *tool, int argc, char **argv)
     int code;
     int c;
 
-    opterr = 0;
-    while ((c = getopt_long(argc, argv, "nN:ilpqQVR:f", mu_pcmk_node_options,
-                            NULL)) != -1) {
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv,
+                                      mu_pcmk_node_options)) != -1) {
         if (c == '?') {
-            (void)fprintf(stderr,
-                          "crm_node: an option is not known or lacks its "
-                          "value\n");
             return MU_PCMK_USAGE;
         }
         tool->is_forced |= c == 'f';
@@ -125,8 +126,12 @@ mu_pcmk_node_run(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (what == 0) {
-        (void)fprintf(stderr, "crm_node: say -n, -N ID, -i, -l, -p or -q\n");
+        (void)fprintf(stderr, "crm_node: specify -n, -N ID, -i, -l, -p or -q\n");
         return MU_PCMK_USAGE;
+    }
+    if (what == 'n' && mu_pcmk_transient_target(NULL)) {
+        (void)puts(mu_pcmk_transient_target(NULL));
+        return MU_PCMK_OK;
     }
     code = mu_pcmk_nodes(tool, &nodes);
     if (code) {

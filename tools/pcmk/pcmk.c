@@ -7,7 +7,6 @@
 #include "tools/lib/cib_file.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
-#include "tools/lib/live.h"
 #include "tools/lib/snapshot.h"
 
 int
@@ -76,7 +75,8 @@ mu_pcmk_find_node(const json_t *nodes, const char *name)
 {
     const char *wanted = name && *name ? name : mu_field_text(nodes, "local");
 
-    return wanted ? mu_live_node(nodes, wanted) : NULL;
+    return mu_field_find_any_case(json_object_get(nodes, "nodes"), "name",
+                                  wanted);
 }
 
 char *

@@ -84,6 +84,7 @@ extern const struct option mu_pcmk_shadow_options[];
 extern const struct option mu_pcmk_simulate_options[];
 extern const struct option mu_pcmk_stonith_options[];
 extern const struct option mu_pcmk_ticket_options[];
+extern const struct option mu_pcmk_updater_options[];
 extern const struct option mu_pcmk_verify_options[];
 
 /* Returns the file of a shadow copy, there or not; null for what is no name. */

@@ -380,6 +380,9 @@ mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv)
 int
 mu_pcmk_result_finish(struct mu_tool *tool, int code)
 {
-    return mu_pcmk_result_end(tool,
-                              result.is_stopped ? result.stop_code : code);
+    if (result.is_stopped &&
+        (code == MU_PCMK_USAGE || result.stop_code != MU_PCMK_USAGE)) {
+        code = result.stop_code;
+    }
+    return mu_pcmk_result_end(tool, code);
 }

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/pcmk/pairs.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "model/option.h"
+
+static const struct {
+    const char *name;
+    const char *parent; /* Null: <cib>. */
+    const char *set;
+    const char *set_id; /* Null: made from the node's id. */
+    enum mu_option_scope scope;
+} sections[] = {
+    [MU_PCMK_SECTION_CLUSTER] = {"crm_config", "configuration",
+                                 "cluster_property_set",
+                                 "cib-bootstrap-options", MU_SCOPE_CLUSTER},
+    [MU_PCMK_SECTION_TICKETS] = {"tickets", "status", "instance_attributes",
+                                 "status-tickets", MU_SCOPE_NODE},
+    [MU_PCMK_SECTION_RSC_DEFAULTS] = {"rsc_defaults", "configuration",
+                                      "meta_attributes", "rsc_defaults-options",
+                                      MU_SCOPE_RESOURCE},
+    [MU_PCMK_SECTION_OP_DEFAULTS] = {"op_defaults", "configuration",
+                                     "meta_attributes", "op_defaults-options",
+                                     MU_SCOPE_OPERATION},
+    [MU_PCMK_SECTION_NODES] = {"nodes", "configuration", "instance_attributes",
+                               NULL, MU_SCOPE_NODE},
+    [MU_PCMK_SECTION_STATUS] = {"status", NULL, "instance_attributes", NULL,
+                                MU_SCOPE_NODE},
+};
+
+enum mu_pcmk_section
+mu_pcmk_pairs_section(const char *type)
+{
+    enum mu_pcmk_section section = MU_PCMK_SECTION_CLUSTER;
+
+    if (mu_text_casecmp(type, "reboot") == 0) {
+        return MU_PCMK_SECTION_STATUS;
+    }
+    if (mu_text_casecmp(type, "forever") == 0) {
+        return MU_PCMK_SECTION_NODES;
+    }
+    while (section < MU_PCMK_SECTION_UNKNOWN &&
+           strcmp(sections[section].name, type) != 0) {
+        section++;
+    }
+    return section;
+}
+
+const char *
+mu_pcmk_pairs_section_name(enum mu_pcmk_section section)
+{
+    return sections[section].name;
+}
+
+static bool
+has(const struct mu_doc_element *element, const char *name, const char *value)
+{
+    return mu_text_equal_or_null(mu_doc_get(element, name), value);
+}
+
+/* Returns the name of the node that 'element' defines, or null. */
+static const char *
+node_name_of(const struct mu_doc_element *element)
+{
+    if (mu_doc_is(element, "node")) {
+        return mu_doc_get(element, "uname");
+    }
+    if (mu_doc_is(element, "nvpair")) {
+        return has(element, "name", "remote-node") &&
+                       mu_doc_is(mu_doc_parent(element), "meta_attributes")
+                   ? mu_doc_get(element, "value")
+                   : NULL;
+    }
+    if ((mu_doc_is(element, "primitive") && has(element, "type", "remote") &&
+         has(element, "provider", "pacemaker")) ||
+        (mu_doc_is(element, "node_state") &&
+         has(element, "remote_node", "true"))) {
+        return mu_doc_get(element, "id");
+    }
+    return NULL;
+}
+
+bool
+mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
+                          const char *name)
+{
+    const struct mu_doc_element *top = mu_doc_root(doc);
+    const struct mu_doc_element *found = NULL;
+
+    /* Of names that differ only in case, the exact one wins. */
+    for (const struct mu_doc_element *one = top; one;
+         one = mu_doc_walk(one, top)) {
+        const char *own = node_name_of(one);
+
+        if (own && strcmp(own, name) == 0) {
+            found = one;
+            break;
+        }
+        if (own && !found && mu_text_casecmp(own, name) == 0) {
+            found = one;
+        }
+    }
+    if (!found) {
+        return false;
+    }
+    pairs->is_remote =
+        !mu_doc_is(found, "node") || has(found, "type", "remote");
+    pairs->node_id =
+        pairs->is_remote ? node_name_of(found) : mu_doc_get(found, "id");
+    return pairs->node_id != NULL;
+}
+
+/* Returns the element that holds the section, or null. */
+static const struct mu_doc_element *
+section_parent(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
+{
+    const struct mu_doc_element *root = mu_doc_root(doc);
+    const char *parent = sections[pairs->section].parent;
+
+    return parent && !mu_doc_is(root, parent) ? mu_doc_first_named(root, parent)
+                                              : root;
+}
+
+static const struct mu_doc_element *
+section_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
+{
+    const struct mu_doc_element *parent = section_parent(pairs, doc);
+
+    return parent ? mu_doc_first_named(parent, sections[pairs->section].name)
+                  : NULL;
+}
+
+static bool
+is_of_node(const struct mu_pcmk_pairs *pairs)
+{
+    return !sections[pairs->section].set_id;
+}
+
+/* Returns the section, or the node's entry in it; or null. */
+static const struct mu_doc_element *
+owner_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
+{
+    const struct mu_doc_element *section = section_find(pairs, doc);
+
+    if (!section || !is_of_node(pairs)) {
+        return section;
+    }
+    return mu_doc_first_with(
+        section,
+        pairs->section == MU_PCMK_SECTION_NODES ? "node" : "node_state", "id",
+        pairs->node_id);
+}
+
+static const char *
+set_name(const struct mu_pcmk_pairs *pairs)
+{
+    return pairs->is_utilization && is_of_node(pairs)
+               ? "utilization"
+               : sections[pairs->section].set;
+}
+
+static bool
+is_selected(const struct mu_pcmk_pairs *pairs,
+            const struct mu_doc_element *pair)
+{
+    const char *name = mu_doc_get(pair, "name");
+
+    return mu_doc_is(pair, "nvpair") &&
+           (!pairs->id || has(pair, "id", pairs->id)) &&
+           (!pairs->name ||
+            (name && mu_option_is_same(sections[pairs->section].scope, name,
+                                       pairs->name)));
+}
+
+const struct mu_doc_element *
+mu_pcmk_pairs_next(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
+                   const struct mu_doc_element *pair)
+{
+    const struct mu_doc_element *top = owner_find(pairs, doc);
+
+    for (pair = pair ? mu_doc_walk(pair, top) : top; pair;
+         pair = mu_doc_walk(pair, top)) {
+        const struct mu_doc_element *set = mu_doc_parent(pair);
+
+        if (is_selected(pairs, pair) &&
+            (pairs->section == MU_PCMK_SECTION_STATUS ||
+             mu_doc_is(set, set_name(pairs))) &&
+            (!pairs->set || has(set, "id", pairs->set))) {
+            return pair;
+        }
+    }
+    return NULL;
+}
+
+const struct mu_doc_element *
+mu_pcmk_pairs_by_id(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
+{
+    const struct mu_doc_element *top = section_find(pairs, doc);
+    const struct mu_doc_element *pair = top;
+
+    while (pair && !is_selected(pairs, pair)) {
+        pair = mu_doc_walk(pair, top);
+    }
+    return pair;
+}
+
+const char *
+mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
+{
+    if (pairs->set || !is_of_node(pairs)) {
+        return pairs->set ? pairs->set : sections[pairs->section].set_id;
+    }
+    return mu_text_make(arena, "%s-%s%s", sections[pairs->section].name,
+                        pairs->node_id,
+                        pairs->is_utilization ? "-utilization" : "");
+}
+
+/* Returns the child with this name and 'id' (null: any), added if missing. */
+static struct mu_doc_element *
+child_get(struct mu_doc_element *parent, const char *name, const char *id)
+{
+    struct mu_doc_element *child =
+        id ? mu_doc_first_with(parent, name, "id", id)
+           : mu_doc_first_named(parent, name);
+
+    child = child ? child : mu_doc_add(parent, name);
+    if (id) {
+        mu_doc_set(child, "id", id);
+    }
+    return child;
+}
+
+/* Returns the element that holds the sets, or null. */
+static struct mu_doc_element *
+holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
+{
+    struct mu_doc_element *owner = mu_doc_edit(doc, owner_find(pairs, doc));
+    struct mu_doc_element *parent =
+        mu_doc_edit(doc, section_parent(pairs, doc));
+
+    if (pairs->section == MU_PCMK_SECTION_STATUS) {
+        return owner ? child_get(owner, "transient_attributes", pairs->node_id)
+                     : NULL;
+    }
+    if (owner || !parent || (is_of_node(pairs) && !pairs->is_remote)) {
+        return owner;
+    }
+    owner = child_get(parent, sections[pairs->section].name, NULL);
+    if (is_of_node(pairs)) {
+        owner = mu_doc_add(owner, "node");
+        mu_doc_set(owner, "type", "remote");
+        mu_doc_set(owner, "id", pairs->node_id);
+        mu_doc_set(owner, "uname", pairs->node_id);
+    }
+    return owner;
+}
+
+struct mu_doc_element *
+mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc,
+                  struct mu_arena *arena)
+{
+    struct mu_doc_element *holder = holder_get(pairs, doc);
+    const char *set_id = mu_pcmk_pairs_set_id(pairs, arena);
+    const char *name = pairs->name ? pairs->name : pairs->id;
+    char *id = mu_text_make(arena, "%s-%s", set_id, name);
+    struct mu_doc_element *pair;
+
+    if (!holder) {
+        return NULL;
+    }
+    for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
+        *at = '.';
+    }
+    pair = child_get(child_get(holder, set_name(pairs), set_id), "nvpair",
+                     pairs->id ? pairs->id : id);
+    mu_doc_set(pair, "name", name);
+    return pair;
+}

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Transient attributes, and attrd_updater, the command that dampens them. */
+#include "tools/pcmk/transient.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "model/cib_update.h"
+#include "model/names.h"
+#include "tools/lib/field.h"
+#include "tools/lib/wish.h"
+#include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
+
+const struct option mu_pcmk_updater_options[] = {
+    {"name", required_argument, NULL, 'n'},
+    {"update", required_argument, NULL, 'U'},
+    {"update-both", required_argument, NULL, 'B'},
+    {"update-delay", no_argument, NULL, 'Y'},
+    {"query", no_argument, NULL, 'Q'},
+    {"delete", no_argument, NULL, 'D'},
+    {"refresh", no_argument, NULL, 'R'},
+    {"delay", required_argument, NULL, 'd'},
+    {"set", required_argument, NULL, 's'},
+    {"node", required_argument, NULL, 'N'},
+    {"all", no_argument, NULL, 'A'},
+    {"lifetime", required_argument, NULL, 'l'},
+    {"private", no_argument, NULL, 'p'},
+    MU_PCMK_RESULT_OPTIONS,
+    /* Deprecated spellings. */
+    {"attr-name", required_argument, NULL, 'n'},
+    {"attr-value", required_argument, NULL, 'v'},
+    {"get-value", no_argument, NULL, 'Q'},
+    {"delete-attr", no_argument, NULL, 'D'},
+    {"node-uname", required_argument, NULL, 'N'},
+    {"set-name", required_argument, NULL, 's'},
+    {"section", required_argument, NULL, 'S'},
+    {"type", required_argument, NULL, 't'},
+    {"quiet", no_argument, NULL, 'q'},
+    {NULL, 0, NULL, 0},
+};
+
+struct call {
+    int command; /* Its letter. */
+    const char *name;
+    const char *value;
+    const char *node;
+    const char *delay;
+    bool is_all;
+};
+
+const char *
+mu_pcmk_transient_target(const char *name)
+{
+    const char *own = getenv("OCF_RESKEY_CRM_meta_on_node");
+
+    if (name && *name && !mu_names_is_among(name, "auto localhost")) {
+        return name;
+    }
+    return own && *own ? own : NULL;
+}
+
+int
+mu_pcmk_transient_local(struct mu_tool *tool, const char **ret_name)
+{
+    json_t *nodes;
+    int code = mu_pcmk_nodes(tool, &nodes);
+
+    *ret_name = mu_arena_strdup(&tool->arena, mu_field_text(nodes, "local"));
+    json_decref(nodes);
+    return code || *ret_name ? code : MU_PCMK_NOT_CONNECTED;
+}
+
+struct mu_doc *
+mu_pcmk_transient_cib(struct mu_arena *arena, json_t *nodes)
+{
+    struct mu_doc *doc = mu_doc_new("cib");
+    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
+    struct mu_doc_element *list =
+        mu_doc_add(mu_doc_add(root, "configuration"), "nodes");
+    struct mu_doc_element *status = mu_doc_add(root, "status");
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
+    {
+        const char *id = mu_field_text(one, "name");
+        struct mu_doc_element *node = mu_doc_add(list, "node");
+        struct mu_doc_element *state = mu_doc_add(status, "node_state");
+        const char *name;
+        json_t *value;
+
+        mu_doc_set(node, "id", id ? id : "");
+        mu_doc_set(node, "uname", id ? id : "");
+        mu_doc_set(state, "id", id ? id : "");
+        json_object_foreach(json_object_get(one, "attributes"), name, value)
+        {
+            struct mu_doc_element *pair = mu_doc_add(state, "nvpair");
+
+            mu_doc_set(pair, "id",
+                       mu_text_make(arena, "status-%lld-%s",
+                                    (long long)mu_field_number(one, "id"),
+                                    name));
+            mu_doc_set(pair, "name", name);
+            mu_doc_set(pair, "value",
+                       json_is_string(value) ? json_string_value(value) : "");
+        }
+    }
+    return doc;
+}
+
+/* Returns the value last set, even while it is dampened; or null. */
+static const char *
+latest_value(const json_t *node, const char *name)
+{
+    const json_t *waiting = json_object_get(node, "waiting");
+
+    return mu_field_text(json_object_get(waiting, name)
+                             ? waiting
+                             : json_object_get(node, "attributes"),
+                         name);
+}
+
+int
+mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
+                      const char *name, const char *value, const char *delay)
+{
+    if (value) {
+        const char *old = latest_value(node, name);
+        struct mu_doc *doc = mu_doc_new("nvpair");
+        struct mu_doc_element *pair = mu_doc_edit(doc, mu_doc_root(doc));
+
+        mu_doc_set(pair, "value", old ? old : "0");
+        mu_cib_update_set(pair, "value", value);
+        value = mu_arena_strdup(&tool->arena, mu_doc_get(pair, "value"));
+        mu_doc_free(doc);
+    }
+    return mu_pcmk_exit_of(mu_wish_send(
+        tool, "attribute",
+        (const char *[]){"node", mu_field_text(node, "name"), "name", name,
+                         "delay", delay ? delay : "0", value ? "value" : NULL,
+                         value, NULL}));
+}
+
+static int
+query(struct mu_tool *tool, const struct call *call, const json_t *nodes)
+{
+    const json_t *wanted = mu_pcmk_find_node(nodes, call->node);
+    const json_t *one;
+    bool is_found = false;
+    size_t i;
+
+    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
+    {
+        const char *host = mu_field_text(one, "name");
+        const char *value = latest_value(one, call->name);
+
+        if (!value || !host || (!call->is_all && one != wanted)) {
+            continue;
+        }
+        is_found = true;
+        mu_pcmk_result_info(tool, "name=\"%s\" host=\"%s\" value=\"%s\"",
+                            call->name, host, value);
+        if (mu_pcmk_result_wants_xml()) {
+            mu_pcmk_result_print(tool, "attribute",
+                                 (const char *[]){"name", call->name, "value",
+                                                  value, "host", host, NULL},
+                                 NULL);
+        }
+    }
+    return is_found
+               ? MU_PCMK_OK
+               : mu_pcmk_result_error(
+                     tool, MU_PCMK_NOT_THERE,
+                     "Could not query value of %s: attribute does not exist",
+                     call->name);
+}
+
+static int
+change(struct mu_tool *tool, const struct call *call, const json_t *nodes)
+{
+    const json_t *node = mu_pcmk_find_node(nodes, call->node);
+    const char *value = call->value;
+
+    if (!node) {
+        return mu_pcmk_result_error(
+            tool, MU_PCMK_ERROR, "Could not update %s: there is no node %s",
+            call->name, call->node ? call->node : "on this host yet");
+    }
+    if (call->command == 'Y') {
+        value = latest_value(node, call->name);
+        if (!value) {
+            return MU_PCMK_OK; /* Its first update brings its own delay. */
+        }
+    }
+    return mu_pcmk_transient_set(tool, node, call->name, value, call->delay);
+}
+
+int
+mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
+{
+    struct call call = {.command = 'Q'};
+    json_t *nodes;
+    int option;
+    int code;
+
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_updater_options)) != -1) {
+        if (option == '?') {
+            return MU_PCMK_USAGE;
+        }
+        if (strchr("UvBYQDR", option)) {
+            call.command = option;
+            call.value = strchr("UvB", option) ? optarg : NULL;
+        }
+        call.name = option == 'n' ? optarg : call.name;
+        call.node = option == 'N' ? optarg : call.node;
+        call.delay = option == 'd' ? optarg : call.delay;
+        call.is_all |= option == 'A';
+    }
+    if (call.command == 'R') {
+        return MU_PCMK_OK; /* All nodes have all attributes. */
+    }
+    if (!call.name) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "Command requires --name argument");
+    }
+    if (strchr("BY", call.command) && !call.delay) {
+        mu_pcmk_result_info(
+            tool, "Warning: '%c' command given without required --delay",
+            call.command);
+    }
+    call.node = mu_pcmk_transient_target(call.node);
+    code = mu_pcmk_nodes(tool, &nodes);
+    if (!code) {
+        code = call.command == 'Q' ? query(tool, &call, nodes)
+                                   : change(tool, &call, nodes);
+    }
+    json_decref(nodes);
+    return code;
+}
