@@ -481,6 +481,18 @@ START_TEST(a_successor_ends_the_incident_of_a_lost_sender)
 }
 END_TEST
 
+START_TEST(a_sender_that_leaves_hands_its_incidents_over)
+{
+    incident_setup(OURS, "enabled", "true");
+    ck_assert_uint_eq(after(100, &down_stand), 1);
+    set_node(OURS, MU_NODE_STATE_LEAVING);
+    ck_assert_uint_eq(after(100, &busy_stand), 0);
+    set_node(OURS, MU_NODE_STATE_ACTIVE);
+    ck_assert_uint_eq(after(100, &idle_stand) + after(QUIET_MS, &idle_stand), 0);
+    ck_assert_uint_eq(book.incidents.faults_count, 0);
+}
+END_TEST
+
 START_TEST(a_member_of_release_0_2_is_no_sender)
 {
     incident_setup(OTHER, "enabled", "true");
@@ -562,6 +574,7 @@ main(void)
     tcase_add_test(tcase, times_look_as_date_writes_them);
     tcase_add_test(tcase, the_loss_of_the_sender_is_one_incident);
     tcase_add_test(tcase, a_successor_ends_the_incident_of_a_lost_sender);
+    tcase_add_test(tcase, a_sender_that_leaves_hands_its_incidents_over);
     tcase_add_test(tcase, a_member_of_release_0_2_is_no_sender);
     tcase_add_test(tcase, a_lesser_fault_outlasts_its_incident);
     tcase_add_test(tcase, repeated_failures_are_one_incident);

@@ -303,7 +303,8 @@ choose_owner(const struct mu_state *state)
     return best ? best->id : 0;
 }
 
-/* A daemon that restarts keeps its incidents; a node that reboots does not. */
+/* A daemon that crashes and restarts keeps its incidents. A node that leaves hands them
+ * over while it can still record that, so that it does not report them when it returns. */
 static void
 replace_lost_owners(struct update *update)
 {
@@ -315,6 +316,7 @@ replace_lost_owners(struct update *update)
 
         if (*fault->summary &&
             (!owner || owner->state == MU_NODE_STATE_DOWN ||
+             owner->state == MU_NODE_STATE_LEAVING ||
              (owner->state == MU_NODE_STATE_UNCLEAN && has_quorum(state)))) {
             fault->owner = choose_owner(state);
         }
