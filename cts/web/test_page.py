@@ -118,6 +118,20 @@ class Page(unittest.TestCase):
         browser.wait_text("#health", "Outage")
         browser.wait_text("#news", "no quorum")
 
+    def test_picture_grows_with_its_failover(self):
+        browser, cluster = self.browser, self.cluster(example("degraded"))
+        failover = {"id": "f", "node": "gamma", "lost": cluster.status["now"], "lost_ms": 1,
+                    "settled_after_ms": None, "steps": []}
+        cluster.history["failovers"] = [failover]
+        cluster.timelines["f"] = failover
+        self.enter(cluster)
+        browser.wait("timelines.has('f')")
+        browser.wait_text("#failovers", "not over yet")
+        self.assertEqual(browser.value("document.querySelectorAll('.picture').length"), 0)
+        failover["fence_done_after_ms"] = 300
+        cluster.tell()
+        browser.wait_text("#failovers", "fence gamma")
+
     def test_heading_claims_only_what_is_true(self):
         browser, cluster = self.browser, self.cluster(example("healthy"))
         cluster.status["cluster"].update(tolerates=0, verdict="web is not recovered")
