@@ -265,7 +265,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         {"fencing", "muster_fencing_seconds", "How long fencing took"},
         {"failover", "muster_failover_seconds",
          "From a loss to the moment when all was settled"},
-        {"plan", "muster_plan_seconds", "How long the making of a plan took"},
+        {"plan", "muster_plan_seconds", "How long this node took to plan for the status"},
     };
     const json_t *outlook = json_object_get(counts, "outlook");
     const json_t *row;
