@@ -23,7 +23,7 @@
 #include "daemon/alerts.h"
 #include "daemon/outlook.h"
 
-enum { MU_API_USER_SIZE = 64, MU_API_GROUPS_SIZE = 1024 };
+enum { MU_API_USER_SIZE = 64, MU_API_CAUSE_SIZE = 96 };
 
 /* Who is asking, as the kernel says. Clients that may not even read never get
  * here. */
@@ -35,8 +35,10 @@ struct mu_api_credentials {
     bool may_submit;             /* Jobs: member of the group muster-job. */
     bool is_job_only;            /* And may do nothing else. */
     char user[MU_API_USER_SIZE]; /* Name for the record. */
-    char groups[MU_API_GROUPS_SIZE]; /* Names, with a blank after each. */
-    bool has_more_groups; /* That have no room there. */
+    bool is_unnamed;             /* The uid has no name; 'user' is "uid N". */
+    const char *groups; /* Names, each followed by a newline, or null. Valid until the
+                           client is gone. */
+    char incomplete[MU_API_CAUSE_SIZE]; /* Why a name might be missing, or empty. */
 };
 
 /* How a survey begins that asks for what the run of a job has printed: its number, an

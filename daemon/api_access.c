@@ -111,17 +111,18 @@ limits_of(struct mu_api *api, uint64_t client)
 {
     const struct mu_api_credentials *who = client_find(api->access, client);
     const struct mu_state *state = mu_api_state(api);
+    struct mu_acl_user user;
     bool is_reader;
 
     if (!who || who->uid == 0 || !state || !state->config) {
         return NULL;
     }
     is_reader = !is_enabled(state);
+    user = (struct mu_acl_user){who->user, who->groups ? who->groups : ""};
     return is_reader && who->may_change
                ? NULL
-               : mu_acl_view_make(&api->access->view, state,
-                                  &(struct mu_acl_user){who->user, who->groups},
-                                  is_reader, api->host.wall_ms(api->host.context));
+               : mu_acl_view_make(&api->access->view, state, &user, is_reader,
+                                  api->host.wall_ms(api->host.context));
 }
 
 bool
@@ -131,6 +132,22 @@ mu_api_access_is_limited(struct mu_api *api, uint64_t client)
 }
 
 /* ---- What is asked for ------------------------------------------------------------ */
+
+/* An incomplete lookup must not let a client skip a role that denies something. */
+static int
+identity_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
+               struct mu_errbuf *err)
+{
+    if (!who->incomplete[0] || view->is_reader || !view->cib ||
+        !mu_acl_might_deny(view->cib, &view->user, who->is_unnamed)) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "permission denied: cannot determine which deny roles apply to user "
+                  "\"%s\": %s; try again, or check the name service with \"id %u\"",
+                  who->user, who->incomplete, who->uid);
+    return -EACCES;
+}
 
 int
 mu_api_access_admit(struct mu_api *api, const struct mu_api_call *call,
@@ -146,10 +163,7 @@ mu_api_access_admit(struct mu_api *api, const struct mu_api_call *call,
     if (!view || kind->is_open || (kind->is_job && call->credentials->is_job_only)) {
         return 0;
     }
-    if (call->credentials->has_more_groups) {
-        mu_errbuf_set(err, "%s is in more groups than can be looked at, and the "
-                           "roles of some may be missing",
-                      view->user.name);
+    if (identity_check(view, call->credentials, err) < 0) {
         return -EACCES;
     }
     if (view->is_blind) {

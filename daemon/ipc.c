@@ -43,6 +43,7 @@ struct mu_ipc {
     struct mu_ipc_handler handler;
     int fd;
     char path[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
+    struct mu_ipc_peers *peers;
     struct client *clients;
     uint32_t clients_count;
     uint32_t others_count; /* Of them, not root's. */
@@ -58,6 +59,7 @@ struct client {
     uint64_t id;
     int fd;
     struct mu_api_credentials credentials;
+    char *groups; /* Of 'credentials'; on the heap. */
     struct mu_frame_reader reader;
     struct mu_instant request_since; /* When an unfinished request began. */
     bool is_answer_due;              /* A request waits for its response. */
@@ -377,6 +379,7 @@ client_free(struct client *client)
     if (client->is_told) {
         ipc->handler.gone(ipc->handler.context, client->id);
     }
+    free(client->groups);
     free(client);
 }
 
@@ -469,15 +472,19 @@ static int
 client_new(struct mu_ipc *ipc, int fd, const struct mu_api_credentials *peer)
 {
     struct client *client = calloc(1, sizeof(*client));
+    char *groups = strdup(peer->groups ? peer->groups : "");
     int error;
 
-    if (!client) {
+    if (!client || !groups) {
+        free(client);
+        free(groups);
         return -ENOMEM;
     }
     client->ipc = ipc;
     client->id = ipc->next_id++;
     client->fd = fd;
     client->credentials = *peer;
+    client->credentials.groups = client->groups = groups;
     mu_frame_reader_init(&client->reader, MU_FRAME_REQUEST_SIZE_MAX);
     client->tokens_milli = TOKENS_MAX * 1000;
     client->tokens_at = mu_clock_now();
@@ -489,6 +496,7 @@ client_new(struct mu_ipc *ipc, int fd, const struct mu_api_credentials *peer)
                                            .function = client_is_ready,
                                            .user = client});
     if (error < 0) {
+        free(groups);
         free(client);
         return error;
     }
@@ -500,28 +508,25 @@ client_new(struct mu_ipc *ipc, int fd, const struct mu_api_credentials *peer)
 }
 
 static void
-ipc_accept(struct mu_ipc *ipc, int fd)
+ipc_accept(void *user, int fd, const struct mu_api_credentials *peer, const char *refusal)
 {
-    struct mu_api_credentials peer;
+    struct mu_ipc *ipc = user;
     struct mu_errbuf err;
-    int error = mu_ipc_peer_get(fd, &peer, &err);
 
-    if (!error && (ipc->clients_count >= CLIENTS_COUNT_MAX ||
-                   (peer.uid != 0 && ipc->others_count >= OTHERS_COUNT_MAX))) {
-        mu_errbuf_set(&err, "too many clients: try again later");
-        error = -EBUSY;
-    } else if (error && error != -EACCES) {
-        mu_errbuf_set(&err, "cannot find out who you are: %s",
-                      strerror(-error));
+    if (!refusal && (ipc->clients_count >= CLIENTS_COUNT_MAX ||
+                     (peer->uid != 0 && ipc->others_count >= OTHERS_COUNT_MAX))) {
+        refusal = "too many clients: try again later";
     }
-    if (!error) {
-        error = client_new(ipc, fd, &peer);
+    if (!refusal) {
+        int error = client_new(ipc, fd, peer);
+
         if (!error) {
             return;
         }
         mu_errbuf_set(&err, "cannot take another client: %s", strerror(-error));
+        refusal = err.text;
     }
-    refuse(fd, err.text);
+    refuse(fd, refusal);
     close(fd);
 }
 
@@ -537,7 +542,7 @@ ipc_is_ready(void *user, int fd, int events)
         if (client_fd < 0) {
             return; /* EAGAIN; on EMFILE the peer waits in the backlog. */
         }
-        ipc_accept(ipc, client_fd);
+        mu_ipc_peers_identify(ipc->peers, client_fd);
     }
 }
 
@@ -591,8 +596,13 @@ mu_ipc_new(struct mu_loop *loop, const char *path,
     memcpy(ipc->path, path, strlen(path));
     mu_loop_timer_init(&ipc->sweep, loop, ipc_sweep, ipc);
     mu_loop_timer_init(&ipc->work, loop, ipc_work, ipc);
-    error = ipc_listen(ipc, err);
+    ipc->peers = mu_ipc_peers_new(loop, ipc_accept, ipc);
+    if (!ipc->peers) {
+        mu_errbuf_set(err, "out of memory");
+    }
+    error = ipc->peers ? ipc_listen(ipc, err) : -ENOMEM;
     if (error) {
+        mu_ipc_peers_free(ipc->peers);
         if (ipc->fd >= 0) {
             close(ipc->fd);
         }
@@ -613,6 +623,7 @@ mu_ipc_free(struct mu_ipc *ipc)
         client_write(ipc->clients);
         client_free(ipc->clients);
     }
+    mu_ipc_peers_free(ipc->peers);
     mu_loop_timer_disarm(&ipc->work);
     mu_loop_timer_disarm(&ipc->sweep);
     mu_loop_fd_remove(ipc->loop, ipc->fd);

@@ -2,19 +2,31 @@
 #ifndef MU_DAEMON_IPC_PEER_H
 #define MU_DAEMON_IPC_PEER_H
 
-/* Ipc_peer: who is at the other end of a Unix socket, and what may they do?
+/* Identifies the process at the other end of a Unix socket.
  *
- * Asks the kernel for user, group and supplementary groups as they were when
- * the peer connected. Names come from /etc/group and /etc/passwd alone: a
- * directory service that hangs must not hang us. */
+ * The kernel reports its user and groups as they were when it connected, and
+ * daemon/passwd.h resolves them. Root, hacluster and the daemon's own user are accepted
+ * without the name service. Any other peer is refused if its lookup fails. */
 
-#include "base/attr.h"
-#include "base/errbuf.h"
 #include "daemon/api.h"
+#include "daemon/loop.h"
 
-/* Finds out who is at the other end of 'fd'. 0, -EACCES when they may not even
- * read (with a sentence for them), or another negative errno. */
-MU_NODISCARD int mu_ipc_peer_get(int fd, struct mu_api_credentials *ret_peer,
-                                 struct mu_errbuf *err);
+struct mu_ipc_peers;
+
+/* Receives 'fd' with either the peer's credentials or the reason for refusing it. Both
+ * are borrowed. */
+typedef void mu_ipc_peer_function(void *user, int fd,
+                                  const struct mu_api_credentials *peer,
+                                  const char *refusal);
+
+/* Returns null without memory. */
+struct mu_ipc_peers *mu_ipc_peers_new(struct mu_loop *loop,
+                                      mu_ipc_peer_function *function, void *user);
+
+/* Closes the connections that still wait for a lookup. Null is accepted. */
+void mu_ipc_peers_free(struct mu_ipc_peers *peers);
+
+/* Takes 'fd' and passes it to the function, now or from the loop. */
+void mu_ipc_peers_identify(struct mu_ipc_peers *peers, int fd);
 
 #endif /* MU_DAEMON_IPC_PEER_H */

@@ -34,6 +34,7 @@
 #include "job/spec.h"
 
 enum {
+    LOOKUP_S = 30, /* For the name service. */
     ARENA_SIZE_MAX = 1 << 20,
     ORDER_SIZE_MAX = 64 << 10,
     HEAD_SIZE_MAX = 8 << 20, /* So much of what is printed is kept from the start, */
@@ -235,24 +236,65 @@ command_refuse(int fd, const char *format, ...)
     _exit(EXIT_NOT_RUN);
 }
 
-/* Becomes the command; in the child. */
-static _Noreturn void
-command_become(struct run *run, const struct passwd *user, int print_fd, int refuse_fd)
-{
-    const struct mu_job_spec *spec = &run->order.spec;
-    const char *folder = spec->folder[0] ? spec->folder : user->pw_dir;
-    sigset_t none;
-    char **words = mu_arena_new(&run->arena, char *, spec->words_count + 1);
+static int lookup_refuse_fd; /* For the signal handler. */
 
-    (void)setsid();
-    setting_write("/proc/self/oom_score_adj", OOM_SCORE);
-    (void)setpriority(PRIO_PROCESS, 0, NICENESS);
+static void
+on_lookup_timeout(int signal_number)
+{
+    static const char text[] = "the name service lookup of the job's user timed out";
+
+    (void)signal_number;
+    (void)!write(lookup_refuse_fd, text, sizeof(text));
+    _exit(EXIT_NOT_RUN);
+}
+
+/* Switches to the job's user, who must have the same uid on all nodes; in the child. */
+static const struct passwd *
+user_become(const struct mu_job_order *order, int refuse_fd)
+{
+    const struct passwd *user;
+
+    lookup_refuse_fd = refuse_fd;
+    (void)signal(SIGALRM, on_lookup_timeout);
+    (void)alarm(LOOKUP_S);
+    /* Without a name where it was submitted, the number is all there is. */
+    user = strncmp(order->user, "uid ", 4) == 0 ? getpwuid(order->spec.uid)
+                                                : getpwnam(order->user);
+    if (!user) {
+        command_refuse(refuse_fd, "user %s is not known on %s", order->user, order->node);
+    }
+    if (user->pw_uid != order->spec.uid) {
+        command_refuse(refuse_fd,
+                       "user %s has uid %u on %s, and %u where the job was submitted; "
+                       "give it the same one everywhere",
+                       order->user, (unsigned)user->pw_uid, order->node,
+                       (unsigned)order->spec.uid);
+    }
     if (getuid() == 0 && (initgroups(user->pw_name, user->pw_gid) < 0 ||
                           setresgid(user->pw_gid, user->pw_gid, user->pw_gid) < 0 ||
                           setresuid(user->pw_uid, user->pw_uid, user->pw_uid) < 0)) {
         command_refuse(refuse_fd, "cannot become user %s: %s", user->pw_name,
                        strerror(errno));
     }
+    (void)alarm(0);
+    return user;
+}
+
+/* Becomes the command; in the child. */
+static _Noreturn void
+command_become(struct run *run, int print_fd, int refuse_fd)
+{
+    const struct mu_job_spec *spec = &run->order.spec;
+    const struct passwd *user;
+    const char *folder;
+    sigset_t none;
+    char **words = mu_arena_new(&run->arena, char *, spec->words_count + 1);
+
+    (void)setsid();
+    setting_write("/proc/self/oom_score_adj", OOM_SCORE);
+    (void)setpriority(PRIO_PROCESS, 0, NICENESS);
+    user = user_become(&run->order, refuse_fd);
+    folder = spec->folder[0] ? spec->folder : user->pw_dir;
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     (void)umask(022);
     if (chdir(folder) < 0) {
@@ -295,28 +337,6 @@ run_refuse(struct run *run, const char *format, ...)
     return false;
 }
 
-/* The same name must mean the same person on all nodes. */
-static const struct passwd *
-user_find(struct run *run)
-{
-    const struct mu_job_order *order = &run->order;
-    const struct passwd *user;
-
-    /* Without a name where it was submitted, the number is all there is. */
-    user = strncmp(order->user, "uid ", 4) == 0 ? getpwuid(order->spec.uid)
-                                                : getpwnam(order->user);
-    if (!user) {
-        (void)run_refuse(run, "user %s is not known on %s", order->user, order->node);
-    } else if (user->pw_uid != order->spec.uid) {
-        (void)run_refuse(run, "user %s has uid %u on %s, and %u where the job was "
-                              "submitted; give it the same one everywhere",
-                         order->user, (unsigned)user->pw_uid, order->node,
-                         (unsigned)order->spec.uid);
-        user = NULL;
-    }
-    return user;
-}
-
 /* Whether the run's schedule is started here. Who stops it unlocks the file first, and
  * then ends the runs whose orders are locked: one of us sees the other. */
 static bool
@@ -344,16 +364,12 @@ is_scheduled(const struct run *run)
 static bool
 run_begin(struct run *run)
 {
-    const struct passwd *user = user_find(run);
     char text[MU_ERRBUF_SIZE] = "";
     int ends[2];
     int words[2];
     ssize_t size;
     pid_t pid;
 
-    if (!user) {
-        return false;
-    }
     if (!is_scheduled(run)) {
         run->result = (struct mu_job_result){.how = MU_JOB_STOPPED, .text = ""};
         (void)sleep(1); /* The cluster learns of it, and may try here again till then. */
@@ -368,7 +384,7 @@ run_begin(struct run *run)
         return run_refuse(run, "no process: %s", strerror(errno));
     }
     if (pid == 0) {
-        command_become(run, user, ends[1], words[1]);
+        command_become(run, ends[1], words[1]);
     }
     (void)close(ends[1]);
     (void)close(words[1]);

@@ -6,6 +6,7 @@ The daemon asks the lists, whatever the user runs: all of it happens as real use
 a real node.
 """
 
+import concurrent.futures
 import json
 import os
 import re
@@ -32,6 +33,13 @@ role webmaster read xpath:/cib write ref:web write xpath:"/cib/status" \\
 acl_target anna look
 acl_target bert webmaster
 property enable-acl=true
+"""
+USERDB = "/run/userdb"
+DIRECTORY = """\
+role outsider deny ref:web
+acl_target dora webmaster
+acl_target finn webmaster
+acl_group contractors outsider
 """
 
 
@@ -85,6 +93,62 @@ class Access(LabTest):
         self.assertIn("primitive web", done.stdout)
         done = self.lab.run("node1", *ask, f"--groups={others}", *show, check=False)
         self.assertIn("anna may not use the cluster", done.stderr)
+
+    def directory_add(self, kind, name, number, **fields):
+        """A user or group that only the NSS module of systemd knows."""
+        record = {f"{kind}Name": name, "uid" if kind == "user" else "gid": number, **fields}
+        self.lab.write("node1", f"{USERDB}/{name}.{kind}", json.dumps(record))
+        self.lab.run("node1", "ln", "-s", f"{name}.{kind}", f"{USERDB}/{number}.{kind}")
+
+    def test_directory_service(self):
+        self.lab.shell("node1", f"mkdir -p {USERDB}; sed -i -E"
+                                " 's/^(passwd|group):.*/\\1: files systemd/' /etc/nsswitch.conf")
+        self.addCleanup(self.lab.shell, "node1", f"rm -r {USERDB}")
+        self.directory_add("user", "dora", 50001, gid=GROUP)
+        self.directory_add("user", "finn", 50002, gid=GROUP)
+        self.directory_add("group", "contractors", 50100)
+        self.lab.shell("node1", f"cd {USERDB}; echo {{}} >finn:contractors.membership;"
+                                " mkfifo 50003.user; chmod -R a+rX .")
+        self.good("configure", "load", "replace", "-", text=CONFIGURATION + DIRECTORY)
+        self.addCleanup(self.good, "configure", "load", "replace", "-", text=CONFIGURATION)
+
+        def command(uid, groups, *words):
+            # Unlike setpriv, this does not ask the name service itself.
+            become = (f"import os, sys; os.setgroups([{groups}]); os.setgid({GROUP});"
+                      f" os.setuid({uid}); os.execvp('muster', ['muster', *sys.argv[1:]])")
+            return ["python3", "-c", become, *words]
+
+        def ask(*arguments):
+            done = self.lab.run("node1", *command(*arguments), check=False)
+            return done.stdout + done.stderr
+
+        self.assertIn("primitive web", ask(50001, GROUP, "configure", "show"))
+        ask(50001, GROUP, "resource", "meta", "web", "set", "priority", "7")
+        self.assertRegex(self.good("revisions"), "dora.*priority")
+        # The deny role applies by the process's groups, and by the directory's members.
+        for uid, groups in ((50001, 50100), (50002, GROUP)):
+            seen = ask(uid, groups, "configure", "show")
+            self.assertIn("property", seen)
+            self.assertNotIn("primitive web", seen)
+        self.assertIn("no entry for gid 50199", ask(50001, 50199, "configure", "show"))
+
+        # Opening the FIFO blocks the lookup. Other users are served meanwhile.
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            blocked = pool.submit(ask, 50003, GROUP, "configure", "show")
+            self.lab.wait(lambda: self.lab.processes("node1", "muster-passwd 50003"),
+                          "the lookup runs", 20)
+            self.assertIn("primitive web", self.configuration())
+            self.assertIn("primitive web", self.as_user("anna", "configure", "show").stdout)
+            self.assertIn("lookup timed out", blocked.result())
+        self.assertTrue(self.lab.processes("node1", "muster-passwd 50003"))
+
+    def test_haclient_has_the_rights_of_muster(self):
+        self.good("configure", "load", "update", "-", text=CONFIGURATION)
+        haclient = self.lab.shell("node1", "groupadd -f haclient; getent group haclient")
+        group = haclient.split(":")[2]
+        stop = ["muster", "resource", "stop", "web"]
+        self.assertIn("in the role look", self.run_as("anna", *stop, group=group).stderr)
+        self.assertEqual(self.run_as("bert", *stop, group=group).returncode, 0)
 
     def everything(self):
         """All that a request could change."""

@@ -120,8 +120,9 @@ END_TEST
 
 START_TEST(groups_have_roles_and_strangers_none)
 {
-    ck_assert_ptr_null(strstr(seen_by("dora", "day night "), "\"n1\""));
-    ck_assert_ptr_nonnull(strstr(seen_by("dora", "day night "), "\"web\""));
+    ck_assert_ptr_null(strstr(seen_by("dora", "late night\n"), "\"web\""));
+    ck_assert_ptr_null(strstr(seen_by("dora", "day\nnight\n"), "\"n1\""));
+    ck_assert_ptr_nonnull(strstr(seen_by("dora", "day\nnight\n"), "\"web\""));
     ck_assert_ptr_null(strstr(seen_by("eve", "day "), "\"web\""));
     ck_assert_ptr_null(strstr(seen_by("eve", "day "), "root"));
 }

@@ -108,21 +108,28 @@ is_matched(const struct mu_doc_element *permission,
            (!attribute || mu_doc_get(element, attribute));
 }
 
-static void
-permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
-                 const char *role)
+static enum mark
+mark_of(const struct mu_doc_element *permission)
 {
     /* Before schema 2.0 the element was called like its kind. */
     const char *kind = mu_doc_is(permission, "acl_permission")
                            ? mu_doc_get(permission, "kind")
                            : mu_doc_name(permission);
+
+    return !kind                        ? MARK_NONE
+           : strcmp(kind, "read") == 0  ? MARK_READ
+           : strcmp(kind, "write") == 0 ? MARK_WRITE
+           : strcmp(kind, "deny") == 0  ? MARK_DENY
+                                        : MARK_NONE;
+}
+
+static void
+permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
+                 const char *role)
+{
     const char *xpath = mu_doc_get(permission, "xpath");
     const char *id = mu_doc_get(permission, "id");
-    enum mark mark = !kind                        ? MARK_NONE
-                     : strcmp(kind, "read") == 0  ? MARK_READ
-                     : strcmp(kind, "write") == 0 ? MARK_WRITE
-                     : strcmp(kind, "deny") == 0  ? MARK_DENY
-                                                  : MARK_NONE;
+    enum mark mark = mark_of(permission);
     const char *rule = mu_text_make(acl->arena, "%s in the role %s",
                                     id ? id : "a permission", role);
     struct mu_errbuf err = {.text = ""};
@@ -160,6 +167,20 @@ role_apply(struct mu_acl *acl, const struct mu_doc_element *acls, const char *id
     }
 }
 
+bool
+mu_acl_is_member(const struct mu_acl_user *user, const char *name)
+{
+    for (const char *group = user->groups; *group;) {
+        size_t length = strcspn(group, "\n");
+
+        if (length == strlen(name) && memcmp(group, name, length) == 0) {
+            return true;
+        }
+        group += length + (group[length] ? 1 : 0);
+    }
+    return false;
+}
+
 static bool
 is_for(const struct mu_doc_element *holder, const struct mu_acl_user *user)
 {
@@ -169,10 +190,46 @@ is_for(const struct mu_doc_element *holder, const struct mu_acl_user *user)
         return false;
     }
     return mu_doc_is(holder, "acl_group")
-               ? mu_names_is_among(name, user->groups)
+               ? mu_acl_is_member(user, name)
                : (mu_doc_is(holder, "acl_target") ||
                   mu_doc_is(holder, "acl_user")) &&
                      strcmp(name, user->name) == 0;
+}
+
+static bool
+has_deny(const struct mu_doc_element *parent)
+{
+    const struct mu_doc_element *one = parent ? mu_doc_first(parent) : NULL;
+
+    while (one && mark_of(one) != MARK_DENY) {
+        one = mu_doc_next(one);
+    }
+    return one != NULL;
+}
+
+bool
+mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
+                  bool is_unnamed)
+{
+    const struct mu_doc_element *acls = section_find(cib, "acls");
+    const struct mu_doc_element *holder = acls ? mu_doc_first(acls) : NULL;
+
+    for (; holder; holder = mu_doc_next(holder)) {
+        if (mu_doc_is(holder, "acl_role") || is_for(holder, user) ||
+            (!is_unnamed && !mu_doc_is(holder, "acl_group"))) {
+            continue;
+        }
+        for (const struct mu_doc_element *one = mu_doc_first(holder); one;
+             one = mu_doc_next(one)) {
+            const char *id = mu_doc_get(one, "id");
+
+            if (mark_of(one) == MARK_DENY ||
+                (id && has_deny(mu_doc_first_with(acls, "acl_role", "id", id)))) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static void

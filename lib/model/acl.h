@@ -21,7 +21,7 @@
 
 struct mu_acl_user {
     const char *name;
-    const char *groups; /* Names with a blank after each. */
+    const char *groups; /* Names, each followed by a newline. */
 };
 
 enum mu_acl_access { /* In the order of what it allows. */
@@ -31,6 +31,14 @@ enum mu_acl_access { /* In the order of what it allows. */
 };
 
 struct mu_acl;
+
+/* Tells whether 'user' is in the group called 'name'. */
+bool mu_acl_is_member(const struct mu_acl_user *user, const char *name);
+
+/* Tells whether 'cib' denies something to a group that 'user' is not known to be in; with
+ * 'is_unnamed', also to any user. */
+bool mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
+                       bool is_unnamed);
 
 /* Tells whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
  * root nor hacluster. */

@@ -121,7 +121,7 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
         const char *name = either(one, "name", "id");
 
         if (name && (mu_doc_is(one, "acl_group")
-                         ? mu_names_is_among(name, user->groups)
+                         ? mu_acl_is_member(user, name)
                          : !mu_doc_is(one, "acl_role") &&
                                strcmp(name, user->name) == 0)) {
             holder_add(access, one);

@@ -52,7 +52,7 @@ mu_cib_file_user(struct mu_tool *tool, const char *name)
 
         if (group) {
             user.groups =
-                mu_text_make(&tool->arena, "%s%s ", user.groups, group->gr_name);
+                mu_text_make(&tool->arena, "%s%s\n", user.groups, group->gr_name);
         }
     }
     return user;
