@@ -282,9 +282,13 @@ class Cli(LabTest):
         self.assertEqual(call("crm_master", "-l", "reboot", "-G", "-q"),
                          "7\n")
         self.assertEqual(
-            call("crm_attribute", "-l", "reboot", "-N", "node1", "-n",
-                 "master-db", "-G", node="node2"),
-            "scope=status  name=master-db value=7\n")
+            call("crm_attribute", "-l", "reboot", "-N", "NODE1", "-n",
+                 "master-db:0", "-G", node="node2"),
+            "scope=status  name=master-db:0 value=7\n")
+        call("crm_attribute", "-t", "reboot", "-P", "^master-", "-v", "value+=3")
+        self.assertEqual(self.good("node", "status-attr", "node1", "show",
+                                   "master-db:0").split("=")[-1], "10\n")
+        self.assertEqual(call("crmadmin", "-N", "-q").split(), self.lab.nodes)
         call("attrd_updater", "-n", "pingd", "-U", "100", "-d", "5")
         self.assertEqual(call("attrd_updater", "-n", "pingd", "-Q"),
                          'name="pingd" host="node1" value="100"\n')
