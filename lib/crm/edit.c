@@ -558,7 +558,7 @@ is_place_of(const struct mu_doc_element *location, const char *resource,
         return false;
     }
     named = place_node(location);
-    return !node || (named && strcmp(named, node) == 0);
+    return !node || (named && mu_text_casecmp(named, node) == 0);
 }
 
 /* Removes preferences of 'resource', and bans if 'with_bans'; for one node

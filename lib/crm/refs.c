@@ -514,7 +514,7 @@ mu_refs_remove_node(struct mu_workspace *workspace, struct mu_doc_element *node)
             mu_doc_first_with(object, "fencing-level", "target", uname);
 
         if (mu_doc_is(object, "rsc_location") && named &&
-            strcmp(named, uname) == 0) {
+            mu_text_casecmp(named, uname) == 0) {
             mu_report_info(workspace->report, id,
                            "constraint \"%.80s\" is removed with its node",
                            id ? id : "");

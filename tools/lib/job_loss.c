@@ -31,7 +31,8 @@ mu_job_loss_of(const json_t *jobs, const char *node)
 
         json_array_foreach(json_object_get(job, "runs"), k, run)
         {
-            if (mu_field_is(run, "node", node)) {
+            if (mu_field_text(run, "node") &&
+                mu_text_casecmp(mu_field_text(run, "node"), node) == 0) {
                 (void)json_array_append_new(
                     losses, json_pack("{s:O, s:O, s:s}", "id", json_object_get(job, "id"),
                                       "name", json_object_get(job, "name"), "fate",
