@@ -719,7 +719,6 @@ check_reported(const char *const *expected, size_t expected_count)
 START_TEST(verify_names_options_without_effect)
 {
     static const char *const expected[] = {
-        "start-delay=5s of start",
         "enabled=false has no effect here",
         "requires=quorum has no effect",
         "no option \"pcmk_host_lst\"; probably pcmk_host_list",

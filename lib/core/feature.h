@@ -28,6 +28,8 @@ enum {
     MU_FEATURE_LINKED_PEER = 8,
     /* A member can report incidents for the whole cluster. */
     MU_FEATURE_INCIDENTS = 8,
+    /* start-delay delays operations that do not recur, and extends their deadline. */
+    MU_FEATURE_START_DELAY = 8,
 };
 
 #endif /* MU_CORE_FEATURE_H */

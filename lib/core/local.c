@@ -332,6 +332,12 @@ params_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive,
     effect->meta = params.meta;
     effect->meta_count = params.meta_count;
     effect->timeout_ms = params.timeout_ms;
+    /* The deadline of the operation includes this delay. A delayed recurring
+     * operation is left out of the plan instead: see foresee/start_delay.h. */
+    if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->interval_ms == 0 &&
+        mu_state_level(&core->state) >= MU_FEATURE_START_DELAY) {
+        effect->delay_ms = params.start_delay_ms;
+    }
 }
 
 /* This daemon has never run the removed resource. Without its parameters most agents

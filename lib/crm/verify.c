@@ -840,22 +840,12 @@ op_effects_check(struct verify *verify, const struct mu_doc_element *primitive,
                  const struct mu_verify_agent *agent)
 {
     const char *id = mu_doc_get(primitive, "id");
-    const char *delay = mu_doc_get(op, "start-delay");
     const struct mu_option *option = NULL;
-    int64_t delay_ms;
 
     while ((option = mu_option_next(MU_SCOPE_OPERATION, option))) {
         effect_check(verify, id, option, mu_doc_get(op, option->name));
     }
     op_sets_check(verify, id, op, agent);
-    if (delay && interval_of(op) == 0 &&
-        mu_text_parse_duration(delay, &delay_ms) == 0 && delay_ms > 0) {
-        mu_report_warning(
-            verify->report, NULL, id,
-            "\"%.80s\": start-delay=%.80s of %.80s has no effect: "
-            "it is for monitors",
-            id, delay, mu_doc_get(op, "name"));
-    }
 }
 
 static void

@@ -61,8 +61,8 @@ struct mu_action {
                              target of fencing; NONE for pseudo actions. */
     int64_t interval_ms;
     int64_t timeout_ms;
-    int64_t start_delay_ms; /* How long after its start a resource is monitored
-                               first. */
+    int64_t start_delay_ms; /* Delay before it runs; for a recurring
+                               operation, before its first run. */
     int32_t expected_rc;    /* 0; 7 for a probe of a stopped resource; ... */
     int32_t priority;       /* Higher first where limits make actions wait. */
     bool is_failure_fatal;  /* Start failures ban the node at once. */
