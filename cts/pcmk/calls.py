@@ -8,7 +8,7 @@ a Sequence. The same seed gives the same sequence."""
 from dataclasses import dataclass, field
 from pathlib import Path
 
-EMPTY = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" num_updates="0" \
+EMPTY = """<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" \
 admin_epoch="0">
   <configuration>
     <crm_config/>
