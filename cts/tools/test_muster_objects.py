@@ -28,6 +28,15 @@ class Objects(OnFile):
     def show(self, *words):
         return self.good("configure", "show", *words)
 
+    def test_the_members_of_a_deleted_container_stay_stopped(self):
+        self.good("configure", "group", "both", "one", "two")
+        self.good("configure", "clone", "copies", "both")
+        self.good("resource", "stop", "copies")
+        self.good("configure", "delete", "copies")
+        self.good("configure", "delete", "both")
+        for name in ("one", "two"):
+            self.assertIn("target-role=Stopped", self.show(name))
+
     def test_a_program_changes_objects(self):
         self.good("configure", "filter", "sed s/192.0.2.1/192.0.2.7/", "one")
         self.assertIn("192.0.2.7", self.show("one"))

@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/panic.h"
 #include "base/text.h"
 #include "crm/apply.h"
+#include "crm/edit.h"
 #include "crm/grammar.h"
 #include "crm/refs.h"
 #include "crm/values.h"
@@ -537,6 +539,44 @@ delete_check(struct mu_workspace *workspace,
     return 0;
 }
 
+/* Without its stopped group or clone a member would start. */
+static void
+members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *container)
+{
+    const char *role =
+        mu_edit_get(workspace->doc, mu_doc_get(container, "id"), MU_EDIT_META, "target-role");
+
+    if (!role || strcasecmp(role, "Stopped") != 0) {
+        return;
+    }
+    for (struct mu_doc_element *child = mu_doc_first(container); child;
+         child = mu_doc_next(child)) {
+        const char *id = mu_doc_get(child, "id");
+        struct mu_doc_element *set;
+        struct mu_doc_element *pair;
+
+        if (mu_kinds_of(child) == MU_KIND_NONE ||
+            mu_edit_get(workspace->doc, id, MU_EDIT_META, "target-role")) {
+            continue;
+        }
+        set = mu_doc_first_named(child, "meta_attributes");
+        if (!set || mu_doc_get(set, "id-ref") || mu_doc_first_named(set, "rule")) {
+            set = mu_doc_make(workspace->doc, "meta_attributes");
+            mu_doc_append(child, set);
+            mu_workspace_claim_new(workspace, set,
+                                   mu_text_make(workspace->arena, "%s-meta_attributes", id));
+        }
+        pair = mu_doc_make(workspace->doc, "nvpair");
+        mu_doc_append(set, pair);
+        mu_workspace_claim_new(
+            workspace, pair,
+            mu_text_make(workspace->arena, "%s-target-role", mu_doc_get(set, "id")));
+        mu_doc_set(pair, "name", "target-role");
+        mu_doc_set(pair, "value", role);
+        mu_report_info(workspace->report, id, "resource \"%.80s\" is kept, and stays stopped", id);
+    }
+}
+
 /* Deletes one object, and the containers that are empty without it. */
 static void
 object_delete(struct mu_workspace *workspace, struct mu_doc_element *object)
@@ -554,6 +594,7 @@ object_delete(struct mu_workspace *workspace, struct mu_doc_element *object)
                 heir = mu_doc_get(child, "id");
             }
         }
+        members_keep_stopped(workspace, object);
         mu_apply_free_members(workspace, object);
     }
     while (object) {
