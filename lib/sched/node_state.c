@@ -167,7 +167,7 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
     }
     if (status->is_member_unknown) {
         mu_node_state_set_unclean(sched, node->index,
-                                  "it has never been seen by this cluster");
+                                  "it has not joined since the cluster started");
         return false;
     }
     if (status->join == MU_JOIN_BANNED) {
@@ -264,7 +264,7 @@ mu_node_state_run(struct mu_sched *sched)
         if (node->is_unseen) {
             if (sched->is_fencing_enabled && sched->options->startup_fencing) {
                 mu_node_state_set_unclean(
-                    sched, i, "it has never been seen by this cluster");
+                    sched, i, "it has not joined since the cluster started");
             }
             continue;
         }

@@ -794,7 +794,7 @@ is_vacant(const struct report *report, const struct mu_tree_item *clone)
         if (one->role == MU_ROLE_PROMOTED || !one->is_managed || one->is_disabled) {
             return false;
         }
-        has_copy = has_copy || one->nodes_count > 0;
+        has_copy = has_copy || (one->nodes_count > 0 && !one->is_unknown);
     }
     return has_copy;
 }

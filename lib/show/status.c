@@ -256,7 +256,10 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
     bool is_member = node && (node->state == MU_NODE_STATE_ACTIVE ||
                               node->state == MU_NODE_STATE_LEAVING);
     bool is_online = planned ? planned->is_online : is_member;
-    bool is_starting = is_waiting(sight) && node && node->id == sight->node_id;
+    bool is_starting =
+        is_waiting(sight) && node &&
+        !strstr(mu_text_make(build->arena, ", %s,", sight->awaited),
+                mu_text_make(build->arena, ", %s,", node->name));
     bool is_unclean = planned ? planned->is_unclean && !is_starting
                               : node && node->state == MU_NODE_STATE_UNCLEAN;
     bool is_pending = is_starting || (node && node->state == MU_NODE_STATE_PENDING) ||

@@ -194,7 +194,8 @@ mu_why_node(const struct mu_why *why, uint32_t node)
         return "remote nodes run nothing yet";
     }
     if (state->is_unclean) {
-        return "the node is lost and has to be fenced";
+        return status->is_member_unknown ? "the node has not joined since the cluster was down"
+                                         : "the node is lost and has to be fenced";
     }
     if (!state->is_online) {
         return "the node is offline";
@@ -562,7 +563,8 @@ mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
                                            : NULL;
     }
     return strcmp(text, NO_QUORUM) == 0
-               ? "start nodes until this partition has quorum"
+               ? "start more nodes; if they are powered off and stay off, run: muster cluster "
+                 "force-start"
            : about->choice == MU_CHOICE_STOP_ALL
                ? "muster configure property stop-all-resources=false"
                : NULL;
