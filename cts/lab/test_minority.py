@@ -99,6 +99,17 @@ class LastManStanding(Minority):
         self.good("--wait", "resource", "stop", "web")
         self.assertEqual(self.resource("web")["nodes"], [])
 
+        self.boot_alone("node2", "node1, node3")
+        self.lab.boot("node3")
+        self.lab.wait(lambda: self.lab.cluster("node2").get("waiting_for") == "node1",
+                      "a majority waits for the node that has made changes alone")
+        self.assertEqual([one["state"] for one in self.status("node2")["nodes"]],
+                         ["unclean", "pending", "pending"])
+        self.good("cluster", "force-start", "--yes", node="node2")
+        for node in ("node2", "node3"):
+            self.lab.wait(lambda n=node: "Activity blocked" not in self.lab.shell(
+                n, "corosync-quorumtool -s || :"), f"Corosync on {node} has quorum")
+
 
 class DeadQuorumDevice(Minority):
     @classmethod

@@ -62,6 +62,7 @@ struct mu_apply {
     uint32_t sender_id;          /* Node id of the sender. */
     uint64_t sender_incarnation;
     MU_VEC(struct mu_outcome) outcomes;
+    bool has_forced_start;       /* A user's force-start was applied. */
 };
 
 /* Applies one agreed message other than VIEW and SNAPSHOT; the position moves

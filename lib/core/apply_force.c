@@ -159,6 +159,7 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
             &confirmed, "%s%s",
             confirmed.length ? ", " : "; treated as powered off: ", node->name);
     }
+    apply->has_forced_start = confirmed.length > 0;
     if (!mu_apply_may_complete(state)) {
         state->is_forced = true;
         mu_apply_epoch_begin(

@@ -186,7 +186,7 @@ static void
 consider(struct mu_core *core)
 {
     mu_view_consider(core);
-    mu_local_heed_fencing(core);
+    mu_fenced_consider(core);
     mu_client_expire(core);
     mu_transfer_resend(core, false);
     mu_client_withdraw(core);
@@ -460,5 +460,8 @@ mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply)
 {
     for (size_t i = 0; i < apply->outcomes.count; i++) {
         outcome_settle(core, &apply->outcomes.items[i]);
+    }
+    if (apply->has_forced_start) {
+        mu_force_unblock(core);
     }
 }

@@ -82,6 +82,13 @@ struct mu_core_exec {
     char params_digest[MU_CORE_DIGEST_SIZE];
 };
 
+/* The stops of a node that was fenced and still runs, in rounds. */
+struct mu_core_fenced {
+    MU_VEC(const char *) active; /* Resources for the next round. */
+    size_t round_count;          /* Resources in this round. */
+    size_t running_count;        /* Those whose stop has not finished. */
+};
+
 /* A recurring operation that this node repeats. */
 struct mu_core_recurring {
     char resource[MU_NAME_SIZE_MAX]; /* Empty: free. */
@@ -337,7 +344,7 @@ struct mu_core {
     size_t memory_live; /* Used after what is gone was last forgotten. */
     MU_VEC(struct mu_core_memory) memories;
     bool is_fenced;            /* We were, and still run: our work is ended. */
-    uint32_t ends_count;       /* Stops of it that are under way. */
+    struct mu_core_fenced fenced;
     bool is_recurring_stale;   /* The state's history may have changed. */
     struct mu_instant lease;   /* The newest TICK of this view came then. */
     bool is_behind;            /* Nothing came for long: idle, or frozen? */
@@ -490,6 +497,9 @@ void mu_durable_hello(const struct mu_core *core, struct mu_body_hello *hello);
 bool mu_durable_has_jobs(const struct mu_core *core);
 /* Starts the state from the disk's configuration. */
 void mu_durable_load(struct mu_core *core);
+/* After the first view of a cold start: marks the absent nodes as down, if this disk says
+ * so of all of them and they are in the ring. */
+void mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply);
 /* Compares the disk with a state that was just received. */
 void mu_durable_compare(struct mu_core *core);
 /* Stores what must be on disk for the current view. Called after every event
@@ -521,8 +531,8 @@ void mu_local_check_moves(struct mu_core *core);
 void mu_local_note_move(struct mu_core *core, const char *resource);
 /* Starts recurring operations that are due. Called after every event. */
 void mu_local_consider(struct mu_core *core);
-/* Ends what we run, or this machine, once we learn that we were fenced. */
-void mu_local_heed_fencing(struct mu_core *core);
+/* Runs an agent outside any plan; the result goes to mu_fenced_result(). */
+void mu_local_run_unplanned(struct mu_core *core, const char *resource, const char *op_name);
 struct mu_instant mu_local_deadline(const struct mu_core *core);
 /* Whether what this node is told to begin may begin now. When it may not because
  * older messages can wait, asks for the word that ends them. */
@@ -566,6 +576,12 @@ bool mu_client_is_outdated(const struct mu_core *core, const struct mu_core_owed
 void mu_client_expire(struct mu_core *core);
 void mu_client_shutdown(struct mu_core *core);
 
+/* fenced.c: stops the resources, or resets the machine, once this node learns that it was
+ * fenced. Called after every event. */
+void mu_fenced_consider(struct mu_core *core);
+void mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
+                      const struct mu_event_op_result *event);
+
 /* force.c: "cluster force-start"; and the confirmation that one node is off, while this
  * node waits to start from its disk. */
 void mu_force_start(struct mu_core *core, const struct mu_event_request *event);
@@ -578,6 +594,8 @@ void mu_force_consider(struct mu_core *core);
 bool mu_force_is_pending(const struct mu_core *core);
 /* The ring has other nodes: what was confirmed does not count any more. */
 void mu_force_cancel(struct mu_core *core);
+/* Makes the local Corosync quorate. With a quorum device each node must do that itself. */
+void mu_force_unblock(struct mu_core *core);
 
 /* conflict.c: the state is replaced, so what was found against the former one is void. */
 void mu_conflict_reset(struct mu_core *core);

@@ -50,7 +50,13 @@ struct promise {
     uint64_t covered_index;
     uint32_t ids[MU_NODES_COUNT_MAX];
     uint32_t count;
-    struct mu_span kept; /* As encoded by mu_state_visit_kept(). */
+    struct mu_span kept; /* As encoded by kept_visit(). */
+};
+
+struct kept {
+    struct mu_state *state;
+    uint32_t down_ids[MU_NODES_COUNT_MAX]; /* Nodes that are known to run nothing. */
+    uint32_t down_count;
 };
 
 static struct mu_core_record
@@ -109,20 +115,35 @@ steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
 }
 
 static void
+ids_visit(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
+{
+    mu_archive_count(archive, count);
+    if (*count > MU_NODES_COUNT_MAX) {
+        mu_assert(archive->reader);
+        archive->reader->has_failed = true;
+        *count = 0;
+    }
+    for (uint32_t i = 0; i < *count; i++) {
+        mu_archive_u32(archive, &ids[i]);
+    }
+}
+
+static void
+kept_visit(struct mu_archive *archive, struct kept *kept)
+{
+    mu_state_visit_kept(archive, kept->state);
+    if (mu_archive_more(archive, kept->down_count > 0)) {
+        ids_visit(archive, kept->down_ids, &kept->down_count);
+    }
+}
+
+static void
 promise_visit(struct mu_archive *archive, struct promise *promise)
 {
     mu_archive_u64(archive, &promise->epoch);
     mu_archive_u64(archive, &promise->covered_epoch);
     mu_archive_u64(archive, &promise->covered_index);
-    mu_archive_count(archive, &promise->count);
-    if (promise->count > MU_NODES_COUNT_MAX) {
-        mu_assert(archive->reader);
-        archive->reader->has_failed = true;
-        promise->count = 0;
-    }
-    for (uint32_t i = 0; i < promise->count; i++) {
-        mu_archive_u32(archive, &promise->ids[i]);
-    }
+    ids_visit(archive, promise->ids, &promise->count);
     mu_archive_span(archive, &promise->kept);
 }
 
@@ -223,12 +244,13 @@ static void
 kept_load(struct mu_core *core)
 {
     struct mu_state *state = &core->state;
+    struct kept kept = {.state = state};
 
     /* What an earlier version has stored does not tell; a new cluster has removed
      * nothing. */
     state->removed_index = core->promised_epoch > 0 ? UINT64_MAX : 0;
     if (core->kept.size > 0 && !mu_body_decode(&core->state_arena, core->kept,
-                                               mu_state_visit_kept, state)) {
+                                               kept_visit, &kept)) {
         state->locks_count = 0;
         state->tickets_count = 0;
         state->removed_count = 0;
@@ -314,6 +336,72 @@ mu_durable_load(struct mu_core *core)
     }
 }
 
+/* Without this, a restart of the last daemon would fence a node on which an administrator
+ * has stopped the cluster. A node outside the ring might have been forced to start, and a
+ * newer promise might have had it as a member. */
+void
+mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply)
+{
+    struct mu_state *state = &core->state;
+    struct kept kept = {
+        .state = mu_arena_new(&core->scratch, struct mu_state, 1)};
+    uint32_t absent = 0;
+
+    if (core->is_damaged || core->kept.size == 0 ||
+        !mu_body_decode(&core->scratch, core->kept, kept_visit, &kept)) {
+        return;
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].body.promised_epoch > core->promised_epoch ||
+            core->hellos[i].body.is_damaged) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < kept.down_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node(state, kept.down_ids[i]);
+
+        if (node && node->state == MU_NODE_STATE_UNKNOWN &&
+            mu_view_has_ring_node(core, node->id) && !mu_view_find_hello(core, node->id)) {
+            kept.down_ids[absent++] = node->id;
+        }
+    }
+    if (absent == 0 || state->members_count + absent != state->nodes_count) {
+        return;
+    }
+    for (uint32_t i = 0; i < absent; i++) {
+        struct mu_state_node *node = mu_state_get_node(state, kept.down_ids[i]);
+
+        mu_apply_node_forget(apply, node);
+        mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN,
+                            "it was down before the cluster stopped");
+    }
+    mu_apply_completeness(apply);
+}
+
+static uint32_t
+down_list(const struct mu_state *state, uint32_t *ids)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_KEPT_DOWN && i < state->nodes_count;
+         i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_DOWN &&
+            !mu_state_find_member(state, state->nodes[i].id)) {
+            ids[count++] = state->nodes[i].id;
+        }
+    }
+    return count;
+}
+
+static bool
+is_kept_empty(const struct mu_state *state)
+{
+    uint32_t ids[MU_NODES_COUNT_MAX];
+
+    return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
+           down_list(state, ids) == 0;
+}
+
 static size_t
 ticket_size(const struct mu_status_ticket *ticket)
 {
@@ -332,6 +420,7 @@ static struct mu_span
 kept_encode(struct mu_core *core)
 {
     struct mu_state state = core->state;
+    struct kept *kept = mu_arena_new(&core->scratch, struct kept, 1);
     struct mu_removed removed;
     size_t size = 0;
     uint32_t tickets = 0;
@@ -357,7 +446,9 @@ kept_encode(struct mu_core *core)
                               size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0);
     state.removed = removed.items;
     state.removed_count = removed.count;
-    return mu_body_encode(&core->scratch, mu_state_visit_kept, &state);
+    kept->state = &state;
+    kept->down_count = down_list(&state, kept->down_ids);
+    return mu_body_encode(&core->scratch, kept_visit, kept);
 }
 
 /* Beside a promise of the past they would be taken for the newest. */
@@ -368,8 +459,7 @@ is_kept_due(struct mu_core *core)
 
     if (core->promised_epoch != core->state.epoch ||
         core->promised_epoch == 0 ||
-        (core->is_kept_stored && core->state.locks_count == 0 &&
-         core->state.tickets_count == 0 && core->state.removed_count == 0 &&
+        (core->is_kept_stored && is_kept_empty(&core->state) &&
          core->state.removed_index == core->kept_removed_index &&
          core->is_kept_empty)) {
         return false;
@@ -402,9 +492,7 @@ promise_persist(struct mu_core *core, struct promise *promise)
     core->kept = (struct mu_span){
         mu_arena_copy(&core->kept_arena, kept.data, kept.size), kept.size};
     core->is_kept_stored = true;
-    core->is_kept_empty = core->state.locks_count == 0 &&
-                          core->state.tickets_count == 0 &&
-                          core->state.removed_count == 0;
+    core->is_kept_empty = is_kept_empty(&core->state);
     core->kept_removed_index = core->state.removed_index;
     promise->kept = kept;
     core->epoch_persist_id = core->next_persist_id++;

@@ -26,6 +26,8 @@ enum {
     MU_FEATURE_RENAME = 8,
     /* A HELLO can report that a lost node still answers on a link. */
     MU_FEATURE_LINKED_PEER = 8,
+    /* A promise records the nodes that are down. */
+    MU_FEATURE_KEPT_DOWN = 8,
     /* A member can report incidents for the whole cluster. */
     MU_FEATURE_INCIDENTS = 8,
     /* start-delay delays operations that do not recur, and extends their deadline. */

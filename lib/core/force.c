@@ -149,6 +149,15 @@ unconfirmed_find(struct mu_core *core, const char *names)
 }
 
 void
+mu_force_unblock(struct mu_core *core)
+{
+    if (!core->is_quorate) {
+        core->is_unblocked = true;
+        (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
+    }
+}
+
+void
 mu_force_start(struct mu_core *core, const struct mu_event_request *event)
 {
     const char *obstacle = obstacle_find(core);
@@ -160,10 +169,7 @@ mu_force_start(struct mu_core *core, const struct mu_event_request *event)
             mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
         return;
     }
-    if (!core->is_quorate) {
-        core->is_unblocked = true;
-        (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
-    }
+    mu_force_unblock(core);
     force_enqueue(core, *event, absent_list(core))->obstacle =
         "cannot force a start: Corosync did not grant quorum; see the log of "
         "musterd and "

@@ -727,138 +727,14 @@ mu_local_cancel(struct mu_core *core, uint64_t op_id)
     }
 }
 
-static void
-end_begin(struct mu_core *core, const char *resource, uint32_t primitive,
-          uint32_t attempt)
+void
+mu_local_run_unplanned(struct mu_core *core, const char *resource, const char *op_name)
 {
     struct mu_core_exec *exec = exec_add(core, MU_CORE_EXEC_END);
 
-    exec->attempt = attempt;
     text_copy(exec->resource, sizeof(exec->resource), resource);
-    text_copy(exec->op_name, sizeof(exec->op_name), "stop");
-    (void)effect_fill(core, exec, primitive);
-    core->ends_count++;
-}
-
-static void
-ends_finish(struct mu_core *core)
-{
-    if (core->ends_count == 0) {
-        mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
-        core->phase = MU_CORE_ENDED;
-    }
-}
-
-/* All at once: what runs here has been started elsewhere. What fails because
- * something else still used it gets a second chance. */
-static void
-end_result(struct mu_core *core, const struct mu_core_exec *exec,
-           const struct mu_event_op_result *event)
-{
-    uint32_t primitive =
-        mu_state_find_primitive(core->state.config, exec->resource);
-
-    core->ends_count--;
-    if (event->end != MU_OP_END_EXITED || event->rc != 0) {
-        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-                      "%s does not end on this node, which was fenced: %s",
-                      exec->resource,
-                      event->exit_reason ? event->exit_reason : "it says no "
-                                                                "reason");
-        if (exec->attempt == 0 && primitive != MU_CONFIG_NONE) {
-            end_begin(core, exec->resource, primitive, 1);
-        }
-    }
-    ends_finish(core);
-}
-
-/* Ends whatever this daemon has looked after. */
-static void
-ends_begin(struct mu_core *core)
-{
-    size_t count = core->memories.count;
-    const char **resources = mu_arena_new(&core->scratch, const char *, count + 1);
-
-    mu_jobs_stop_all(core);
-    for (size_t i = 0; i < core->execs.count; i++) {
-        struct mu_core_exec *exec = &core->execs.items[i];
-
-        if (exec->exec_id != 0) {
-            mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;
-            exec->op_id = 0;
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        resources[i] = mu_arena_strdup(&core->scratch,
-                                       core->memories.items[i].resource);
-    }
-    for (size_t i = 0; i < count; i++) {
-        uint32_t primitive =
-            mu_state_find_primitive(core->state.config, resources[i]);
-
-        if (primitive != MU_CONFIG_NONE &&
-            core->state.config->resources[primitive].agent_class !=
-                MU_AGENT_FENCE) {
-            end_begin(core, resources[i], primitive, 0);
-        }
-    }
-    ends_finish(core);
-}
-
-static void
-reset_self(struct mu_core *core, const char *why)
-{
-    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why);
-    (void)mu_core_add(core, MU_EFFECT_RESET);
-    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
-    core->phase = MU_CORE_ENDED;
-}
-
-/* Tells whether we must be fenced, say because a stop failed, and nobody can do it:
- * there is no quorum, or no device has worked. */
-static bool
-is_out_of_reach(struct mu_core *core)
-{
-    const struct mu_state_fence *fence =
-        mu_state_find_fence(&core->state, core->node_id);
-
-    return fence && fence->state == MU_FENCE_PAUSING &&
-           fence->target_incarnation == core->incarnation;
-}
-
-void
-mu_local_heed_fencing(struct mu_core *core)
-{
-    const struct mu_state_node *self =
-        mu_state_find_node(&core->state, core->node_id);
-    struct mu_config_options options;
-
-    if (core->has_watchdog && core->phase == MU_CORE_ACTIVE &&
-        is_out_of_reach(core)) {
-        reset_self(core, "this node must be fenced, and nobody can do it: it "
-                         "resets itself, as it has a watchdog");
-        return;
-    }
-
-    if (core->is_fenced || core->phase != MU_CORE_ACTIVE || !self ||
-        !self->was_fenced || self->state != MU_NODE_STATE_DOWN ||
-        self->incarnation != core->incarnation || !core->state.config) {
-        return;
-    }
-    core->is_fenced = true;
-    mu_config_options_at(core->state.config, core->wall_ms, &options, NULL);
-    if (strcmp(options.fencing_reaction, "panic") == 0) {
-        reset_self(core, "this node was fenced and still runs: it resets itself "
-                         "(fence-reaction=panic)");
-        return;
-    }
-    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-                  "this node was fenced and still runs: it ends its services "
-                  "and leaves the cluster (fence-reaction=stop)");
-    core->is_shutting = true;
-    core->shutdown_deadline =
-        mu_instant_after(core->now, options.shutdown_escalation_ms);
-    ends_begin(core);
+    text_copy(exec->op_name, sizeof(exec->op_name), op_name);
+    (void)effect_fill(core, exec, mu_state_find_primitive(core->state.config, resource));
 }
 
 static struct mu_core_recurring *
@@ -975,7 +851,7 @@ mu_local_result(struct mu_core *core, const struct mu_event_op_result *event)
     exec = *found;
     found->exec_id = 0;
     if (exec.kind == MU_CORE_EXEC_END) {
-        end_result(core, &exec, event);
+        mu_fenced_result(core, &exec, event);
     } else if (exec.kind == MU_CORE_EXEC_RECURRING) {
         recurring_result(core, &exec, event);
     } else if (exec.op_id != 0 && exec.is_probe_for_stop) {

@@ -614,6 +614,9 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     core->is_changed = true;
     core->is_recurring_stale = true;
     mu_apply_view(&apply, view);
+    if (view->is_cold) {
+        mu_durable_restore_down(core, &apply);
+    }
     mu_core_settle_outcomes(core, &apply);
     for (uint32_t i = 0; i < view->members_count; i++) {
         has_joiners |= view->members[i].is_joiner;
