@@ -112,7 +112,8 @@ on_timer(void *user)
         return; /* A change may make it our task again. */
     }
     if (!mu_core_is_idle(core)) {
-        mu_loop_timer_arm(&watch->timer, mu_instant_after(now, CALM_MS));
+        mu_loop_timer_arm(&watch->timer,
+                          mu_instant_after(now, watch->has_fault ? FAULT_CALM_MS : CALM_MS));
         return;
     }
     devices = devices_digest(mu_core_get_state(core));
