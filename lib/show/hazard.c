@@ -228,7 +228,8 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
                          votes->device.host ? " " : "",
                          votes->device.host ? votes->device.host : "", unvoted),
             "check corosync-qnetd on its host and corosync-qdevice on the "
-            "nodes; see: corosync-qdevice-tool -s"};
+            "nodes (after a forced start the device has no votes until all nodes are back); "
+            "see: corosync-qdevice-tool -s"};
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         struct mu_audit_fault fault =

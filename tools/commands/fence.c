@@ -11,6 +11,7 @@
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
 #include "tools/lib/machines.h"
+#include "tools/lib/muster_status.h"
 #include "tools/lib/outlet.h"
 
 static void
@@ -153,7 +154,9 @@ print_fencing(const json_t *row)
     mu_outlet_format("%s of %s: %s", mu_field_text(row, "action"),
                      target ? target : "a removed node",
                      mu_field_text(row, "state"));
-    print_part(row, "device", ", device ", "");
+    print_part(row, "device",
+               mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
+               "");
     print_part(row, "by", ", executed by ", "");
     if (mu_field_number(row, "attempt") > 1) {
         mu_outlet_format(", attempt %lld",

@@ -367,7 +367,8 @@ node_note(const struct page *page, const json_t *node)
         mu_text_buffer_add(&note, "%s%s", when ? " " : "", when ? when : "");
         mu_text_buffer_add(&note, "%s%s%s",
                            when && !page->view->is_utc ? " ago" : "",
-                           device ? " by " : "", device ? device : "");
+                           !device ? "" : mu_muster_status_is_confirmation(device) ? ": " : " by ",
+                           device ? device : "");
         if (mu_field_text(one, "cause")) {
             mu_text_buffer_add(&note, " (%s)", mu_field_text(one, "cause"));
         }
