@@ -18,6 +18,7 @@
 #include "base/encoding.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "tools/lib/capture.h"
 #include "tools/lib/outlet.h"
 
 enum {
@@ -27,6 +28,7 @@ enum {
     WIDTH_MAX = 400,
     WORD_LENGTH_MAX = 64,
     WARNINGS_COUNT_MAX = 20,
+    DECOMPRESS_MS = 60000,
 };
 
 static void
@@ -321,6 +323,25 @@ mu_tool_read_file(struct mu_tool *tool, const char *path, char **ret_text,
     return error;
 }
 
+/* Scheduler inputs are stored compressed. If bzip2 fails, the bytes stay as they
+ * are, and the caller says that they are compressed. */
+static void
+decompress(struct mu_tool *tool, const char *path, char **bytes, size_t *size)
+{
+    struct mu_capture capture = {.timeout_ms = DECOMPRESS_MS,
+                                 .size_max = MU_DOCUMENT_SIZE_MAX};
+    size_t text_size;
+    char *text;
+
+    if (strncmp(*bytes, "BZh", 3) == 0 && strcmp(path, "-") != 0 &&
+        mu_capture_run(&tool->arena, &capture,
+                       (const char *[]){"bzip2", "-dcq", "--", path, NULL}, &text,
+                       &text_size) == 0) {
+        *bytes = text;
+        *size = text_size;
+    }
+}
+
 int
 mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
                   size_t *ret_size)
@@ -341,6 +362,7 @@ mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
         return mu_tool_fail(tool, "%s: cannot be read: %s; check the name",
                             thing, strerror(-error));
     }
+    decompress(tool, path, &bytes, ret_size);
     text = (struct mu_span){(const unsigned char *)bytes, *ret_size};
     if (mu_encoding_decode(&tool->arena, text, &text, &err) ||
         mu_encoding_check(text, &err)) {

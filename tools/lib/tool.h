@@ -153,7 +153,8 @@ MU_NODISCARD int mu_tool_read_file(struct mu_tool *tool, const char *path,
                                    char **ret_text, size_t *ret_size);
 
 /* The same for a text that people or other systems wrote: it comes as UTF-8, see
- * base/encoding.h. Says itself what is wrong. Returns an exit code. */
+ * base/encoding.h; a bzip2 file is decompressed.
+ * Says itself what is wrong. Returns an exit code. */
 MU_NODISCARD int mu_tool_read_text(struct mu_tool *tool, const char *path,
                                    char **ret_text, size_t *ret_size);
 
