@@ -1,38 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "doc/doc_patch.h"
 
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "doc/doc_path.h"
+#include "base/vec.h"
+#include "doc/doc_match.h"
 
-/* An element as it was and as it is. */
-struct pair {
-    const struct mu_doc_element *from;
-    const struct mu_doc_element *to;
-    const char *path;
-};
-
-/* A patch in the making. What goes is said first: positions count without it. */
+/* A patch in the making. Deletions come first: positions count without them. */
 struct maker {
     struct mu_arena *arena;
     struct mu_doc *patch;
-    struct pair *pairs; /* Still to be compared, and done. */
-    size_t pairs_count;
-    bool is_deleting;
-    bool has_change;
+    bool is_exact;
+    bool is_ordered;
 };
 
-/* A change that is carried out. */
-struct step {
-    const struct mu_doc_element *change;
-    struct mu_doc_element *element;
-    struct mu_doc_element *parent; /* Where it is to be put; null: nowhere. */
-    int64_t position;
-    size_t number;
+/* A child or an attribute, in the old or the new version of an element. */
+struct slot {
+    const struct mu_doc_element *node;
+    struct slot *twin; /* In the other version, or null. */
+    bool is_skipped;   /* It no longer counts in positions. */
+    bool is_moved;
+};
+
+struct row {
+    struct slot *items;
+    size_t count;
+    size_t capacity;
 };
 
 /* Which of its namesakes an element is, from 1; of those with its id, as two of a
@@ -53,24 +48,6 @@ number_of(const struct mu_doc_element *element, bool is_of_all)
                       : 0;
     }
     return number;
-}
-
-/* The element of 'parent' that 'like' has become, or was; null: none. */
-static const struct mu_doc_element *
-child_find(const struct mu_doc_element *parent,
-           const struct mu_doc_element *like)
-{
-    const char *id = mu_doc_get(like, "id");
-    unsigned left = number_of(like, false);
-
-    for (const struct mu_doc_element *one =
-             mu_doc_first_named(parent, mu_doc_name(like));
-         one; one = mu_doc_next_named(one, mu_doc_name(like))) {
-        if (mu_text_equal_or_null(mu_doc_get(one, "id"), id) && --left == 0) {
-            return one;
-        }
-    }
-    return NULL;
 }
 
 static const char *
@@ -115,7 +92,6 @@ change_add(struct maker *maker, const char *operation, const char *path)
 
     mu_doc_set(change, "operation", operation);
     mu_doc_set(change, "path", path);
-    maker->has_change = true;
     return change;
 }
 
@@ -131,27 +107,77 @@ attribute_add(struct mu_doc_element *list, const char *name, const char *value)
     }
 }
 
+static size_t
+position_of(const struct row *row, const struct slot *slot)
+{
+    size_t position = 0;
+
+    for (const struct slot *one = row->items; one != slot; one++) {
+        position += !one->is_skipped;
+    }
+    return position;
+}
+
+/* Marks 'slot' of 'after' as moved if it is not where its twin was. */
+static void
+move_note(const struct row *before, const struct row *after, struct slot *slot)
+{
+    size_t old_position = position_of(before, slot->twin);
+    size_t position = position_of(after, slot);
+
+    slot->is_moved = old_position != position;
+    if (slot->is_moved) {
+        (old_position > position ? slot->twin : slot)->is_skipped = true;
+    }
+}
+
+/* Returns a slot for each attribute of 'to'. */
+static struct row
+attribute_moves(const struct maker *maker, const struct mu_doc_element *from,
+                const struct mu_doc_element *to)
+{
+    struct row before = {.count = mu_doc_attributes_count(from)};
+    struct row after = {.count = mu_doc_attributes_count(to)};
+
+    before.items = mu_arena_new(maker->arena, struct slot, before.count + 1);
+    after.items = mu_arena_new(maker->arena, struct slot, after.count + 1);
+    for (unsigned i = 0; maker->is_ordered && i < before.count; i++) {
+        for (unsigned k = 0; k < after.count; k++) {
+            if (mu_text_equal(mu_doc_attribute_name(from, i),
+                              mu_doc_attribute_name(to, k)) &&
+                mu_text_equal(mu_doc_attribute_value(from, i),
+                              mu_doc_attribute_value(to, k))) {
+                after.items[k].twin = &before.items[i];
+                move_note(&before, &after, &after.items[k]);
+            }
+        }
+    }
+    return after;
+}
+
 static void
 attributes_compare(struct maker *maker, const struct mu_doc_element *from,
                    const struct mu_doc_element *to, const char *path)
 {
     struct mu_doc_element *list = mu_doc_make(maker->patch, "change-list");
+    struct row moves = attribute_moves(maker, from, to);
     struct mu_doc_element *change;
     struct mu_doc_element *result;
 
+    for (unsigned i = 0; i < mu_doc_attributes_count(to); i++) {
+        const char *name = mu_doc_attribute_name(to, i);
+        const char *value = mu_doc_attribute_value(to, i);
+
+        if (moves.items[i].is_moved ||
+            !mu_text_equal_or_null(mu_doc_get(from, name), value)) {
+            attribute_add(list, name, value);
+        }
+    }
     for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
         const char *name = mu_doc_attribute_name(from, i);
 
         if (!mu_doc_get(to, name)) {
             attribute_add(list, name, NULL);
-        }
-    }
-    for (unsigned i = 0; i < mu_doc_attributes_count(to); i++) {
-        const char *name = mu_doc_attribute_name(to, i);
-        const char *value = mu_doc_attribute_value(to, i);
-
-        if (!mu_text_equal_or_null(mu_doc_get(from, name), value)) {
-            attribute_add(list, name, value);
         }
     }
     if (!mu_doc_first(list)) {
@@ -166,235 +192,161 @@ attributes_compare(struct maker *maker, const struct mu_doc_element *from,
     }
 }
 
-static unsigned
-position_of(const struct mu_doc_element *element)
+static struct row
+row_make(const struct maker *maker, const struct mu_doc_element *parent)
 {
-    unsigned position = 0;
+    struct row row = {.count = 0};
 
-    for (const struct mu_doc_element *one =
-             mu_doc_first(mu_doc_parent(element));
-         one != element; one = mu_doc_next(one)) {
-        position++;
+    for (const struct mu_doc_element *node = mu_doc_first_node(parent); node;
+         node = mu_doc_next_node(node)) {
+        if (mu_doc_kind(node) == MU_DOC_ELEMENT ||
+            (maker->is_exact && mu_doc_kind(node) == MU_DOC_COMMENT)) {
+            mu_vec_add(maker->arena, &row)->node = node;
+        }
     }
-    return position;
+    return row;
 }
 
-/* Says which elements of 'pair' go, or else what becomes of the others, and notes
- * those that stay for the same. */
+/* A comment has no name, so its twin has the same text at the same position. */
+static struct slot *
+twin_find(const struct row *after, const struct mu_doc_element *node, size_t position)
+{
+    const struct mu_doc_element *twin = NULL;
+
+    if (mu_doc_kind(node) == MU_DOC_COMMENT) {
+        return position < after->count &&
+                       mu_doc_match_trees(node, after->items[position].node, false)
+                   ? &after->items[position]
+                   : NULL;
+    }
+    if (after->count > 0) {
+        twin = mu_doc_match_twin(mu_doc_parent(after->items[0].node), node);
+    }
+    for (size_t i = 0; twin && i < after->count; i++) {
+        if (after->items[i].node == twin) {
+            return &after->items[i];
+        }
+    }
+    return NULL;
+}
+
 static void
-elements_compare(struct maker *maker, struct pair pair)
+position_set(const struct maker *maker, struct mu_doc_element *change, size_t position)
 {
-    unsigned position = 0;
-    unsigned passed = 0; /* Behind the last one that keeps its place. */
+    mu_doc_set(change, "position", mu_text_make(maker->arena, "%zu", position));
+}
 
-    if (!maker->is_deleting) {
-        attributes_compare(maker, pair.from, pair.to, pair.path);
-    }
-    for (const struct mu_doc_element *one = mu_doc_first(pair.from);
-         one && maker->is_deleting; one = mu_doc_next(one)) {
-        if (!child_find(pair.to, one)) {
-            (void)change_add(maker, "delete",
-                             path_of(maker->arena, pair.path, one));
-        }
-    }
-    for (const struct mu_doc_element *one = mu_doc_first(pair.to); one;
-         one = mu_doc_next(one), position++) {
-        const struct mu_doc_element *old = child_find(pair.from, one);
-        const char *path =
-            old ? path_of(maker->arena, pair.path, old) : pair.path;
-        struct mu_doc_element *change = NULL;
+static void
+deletion_add(struct maker *maker, const struct mu_doc_element *node,
+             const char *parent, size_t position)
+{
+    bool is_comment = mu_doc_kind(node) == MU_DOC_COMMENT;
+    struct mu_doc_element *change =
+        change_add(maker, "delete",
+                   is_comment ? mu_text_make(maker->arena, "%s/comment", parent)
+                              : path_of(maker->arena, parent, node));
 
-        if (old) {
-            maker->pairs[maker->pairs_count++] = (struct pair){old, one, path};
-        }
-        if (old && position_of(old) >= passed) {
-            passed = position_of(old) + 1;
-        } else if (!maker->is_deleting) {
-            change = change_add(maker, old ? "move" : "create", path);
-            mu_doc_set(change, "position",
-                       mu_text_make(maker->arena, "%u", position));
-        }
-        if (change && !old) {
-            mu_doc_append(change, mu_doc_make_copy(maker->patch, one));
+    if (is_comment) {
+        position_set(maker, change, position);
+    }
+}
+
+static void
+moves_note(const struct maker *maker, const struct row *before, const struct row *after)
+{
+    const struct slot *passed = before->items; /* The last that kept its place. */
+
+    for (struct slot *slot = after->items; slot != after->items + after->count; slot++) {
+        if (!slot->twin) {
+            slot->is_skipped = true;
+        } else if (maker->is_exact) {
+            move_note(before, after, slot);
+        } else {
+            slot->is_moved = slot->twin < passed;
+            passed = slot->is_moved ? passed : slot->twin;
         }
     }
 }
 
-struct mu_doc *
-mu_doc_patch_make(struct mu_arena *arena, const struct mu_doc *from,
-                  const struct mu_doc *to)
+/* Adds the deletions below 'from' or, without 'is_deleting', the other changes.
+ * Depth is bounded by the parser. */
+static void
+/* NOLINTNEXTLINE(misc-no-recursion) */
+elements_compare(struct maker *maker, const struct mu_doc_element *from,
+                 const struct mu_doc_element *to, const char *path, bool is_deleting)
 {
-    struct maker maker = {.arena = arena, .patch = mu_doc_new("diff")};
-    const struct mu_doc_element *root = mu_doc_root(to);
-    size_t count = 0;
+    struct row before = row_make(maker, from);
+    struct row after = row_make(maker, to);
+    size_t kept = 0;
 
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
-        count++;
-    }
-    maker.pairs = mu_arena_new(arena, struct pair, count);
-    mu_doc_set(mu_doc_edit(maker.patch, mu_doc_root(maker.patch)), "format",
-               "2");
-    for (int i = 0; i < 2; i++) {
-        maker.is_deleting = i == 0;
-        maker.pairs[0] = (struct pair){mu_doc_root(from), mu_doc_root(to),
-                                       path_of(arena, "", mu_doc_root(from))};
-        maker.pairs_count = 1;
-        for (size_t k = 0; k < maker.pairs_count; k++) {
-            elements_compare(&maker, maker.pairs[k]);
+    for (size_t i = 0; i < before.count; i++) {
+        const struct mu_doc_element *node = before.items[i].node;
+        struct slot *twin = twin_find(&after, node, kept);
+
+        before.items[i].is_skipped = !twin;
+        if (twin) {
+            twin->twin = &before.items[i];
+            kept++;
+        }
+        if (is_deleting && !twin) {
+            deletion_add(maker, node, path, kept);
+        } else if (is_deleting && mu_doc_first_node(node)) {
+            elements_compare(maker, node, twin->node, path_of(maker->arena, path, node), true);
         }
     }
-    if (!maker.has_change) {
+    if (is_deleting) {
+        return;
+    }
+    attributes_compare(maker, from, to, path);
+    moves_note(maker, &before, &after);
+    for (size_t i = 0; i < after.count; i++) {
+        const struct slot *slot = &after.items[i];
+
+        if (!slot->twin) {
+            struct mu_doc_element *change = change_add(maker, "create", path);
+
+            position_set(maker, change, i);
+            mu_doc_append(change, mu_doc_make_copy(maker->patch, slot->node));
+        } else if (mu_doc_kind(slot->node) == MU_DOC_ELEMENT) {
+            const char *own = path_of(maker->arena, path, slot->twin->node);
+
+            elements_compare(maker, slot->twin->node, slot->node, own, false);
+            if (slot->is_moved) {
+                position_set(maker, change_add(maker, "move", own), i);
+            }
+        }
+    }
+}
+
+static struct mu_doc *
+patch_make(struct maker maker, const struct mu_doc *from, const struct mu_doc *to)
+{
+    const char *path = path_of(maker.arena, "", mu_doc_root(from));
+    struct mu_doc_element *root;
+
+    maker.patch = mu_doc_new("diff");
+    root = mu_doc_edit(maker.patch, mu_doc_root(maker.patch));
+    mu_doc_set(root, "format", "2");
+    elements_compare(&maker, mu_doc_root(from), mu_doc_root(to), path, true);
+    elements_compare(&maker, mu_doc_root(from), mu_doc_root(to), path, false);
+    if (!mu_doc_first(root)) {
         mu_doc_free(maker.patch);
         return NULL;
     }
     return maker.patch;
 }
 
-static int
-element_find(struct mu_arena *arena, struct mu_doc *doc,
-             const struct mu_doc_element *change,
-             struct mu_doc_element **ret_element, struct mu_errbuf *err)
+struct mu_doc *
+mu_doc_patch_make(struct mu_arena *arena, const struct mu_doc *from,
+                  const struct mu_doc *to)
 {
-    const char *path = mu_doc_get(change, "path");
-    struct mu_doc_path found = {.count = 0};
-
-    if (!path || mu_doc_path_find(doc, path, arena, &found, err) < 0) {
-        mu_errbuf_set(err, "a change has no path that can be read");
-        return -EBADMSG;
-    }
-    if (found.count == 0 &&
-        mu_text_equal_or_null(mu_doc_get(change, "operation"), "delete")) {
-        *ret_element = NULL; /* What is not there is deleted already. */
-        return 0;
-    }
-    if (found.count == 0) {
-        mu_errbuf_set(err, "there is no element %s", path);
-        return -ENOENT;
-    }
-    *ret_element = mu_doc_edit(doc, found.items[0]);
-    return 0;
+    return patch_make((struct maker){.arena = arena}, from, to);
 }
 
-static void
-attributes_apply(struct mu_doc_element *element,
-                 const struct mu_doc_element *change)
+struct mu_doc *
+mu_doc_patch_make_exact(struct mu_arena *arena, const struct mu_doc *from,
+                        const struct mu_doc *to, bool is_ordered)
 {
-    const struct mu_doc_element *list =
-        mu_doc_first_named(change, "change-list");
-
-    for (const struct mu_doc_element *one = list ? mu_doc_first(list) : NULL;
-         one; one = mu_doc_next(one)) {
-        const char *name = mu_doc_get(one, "name");
-        const char *value = mu_doc_get(one, "value");
-
-        if (name && value && mu_text_equal_or_null(mu_doc_get(one, "operation"), "set")) {
-            mu_doc_set(element, name, value);
-        } else if (name) {
-            mu_doc_unset(element, name);
-        }
-    }
-}
-
-/* Changes 'step->element', or leaves in 'step' what is to be put where. */
-static int
-step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
-{
-    const char *operation = mu_doc_get(step->change, "operation");
-    const char *position = mu_doc_get(step->change, "position");
-    const struct mu_doc_element *parent = mu_doc_parent(step->element);
-
-    if (position && mu_text_parse_int64(position, &step->position) < 0) {
-        mu_errbuf_set(err, "%s is no position", position);
-        return -EBADMSG;
-    }
-    if (mu_text_equal_or_null(operation, "modify")) {
-        attributes_apply(step->element, step->change);
-        return 0;
-    }
-    if (mu_text_equal_or_null(operation, "create") && mu_doc_first(step->change)) {
-        step->parent = step->element;
-        step->element = mu_doc_make_copy(doc, mu_doc_first(step->change));
-        return 0;
-    }
-    if (parent && mu_text_equal_or_null(operation, "move")) {
-        step->parent = mu_doc_edit(doc, parent);
-    } else if (!parent || !mu_text_equal_or_null(operation, "delete")) {
-        mu_errbuf_set(err, "a change neither deletes, modifies, creates nor "
-                           "moves an element");
-        return -EBADMSG;
-    }
-    mu_doc_remove(step->element);
-    return 0;
-}
-
-static void
-step_place(struct mu_doc *doc, const struct step *step)
-{
-    const struct mu_doc_element *next = mu_doc_first(step->parent);
-
-    for (int64_t i = 0; next && i < step->position; i++) {
-        next = mu_doc_next(next);
-    }
-    if (next) {
-        mu_doc_insert_before(mu_doc_edit(doc, next), step->element);
-    } else {
-        mu_doc_append(step->parent, step->element);
-    }
-}
-
-/* By position; else as they were said. */
-static int
-step_cmp(const void *a, const void *b)
-{
-    const struct step *left = a;
-    const struct step *right = b;
-
-    if (left->position != right->position) {
-        return left->position < right->position ? -1 : 1;
-    }
-    return left->number < right->number ? -1 : 1;
-}
-
-int
-mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc,
-                   const struct mu_doc *patch, struct mu_errbuf *err)
-{
-    const struct mu_doc_element *root = mu_doc_root(patch);
-    struct step *steps;
-    size_t count = 0;
-    int rc = 0;
-
-    if (!mu_doc_is(root, "diff") ||
-        !mu_text_equal_or_null(mu_doc_get(root, "format"), "2")) {
-        mu_errbuf_set(err, "this is no <diff format=\"2\">; make it with "
-                           "crm_diff");
-        return -EBADMSG;
-    }
-    for (const struct mu_doc_element *one = mu_doc_first(root); one;
-         one = mu_doc_next(one)) {
-        count++;
-    }
-    steps = mu_arena_new(arena, struct step, count + 1);
-    count = 0;
-    /* Paths are those of before. */
-    for (const struct mu_doc_element *change =
-             mu_doc_first_named(root, "change");
-         change && rc == 0; change = mu_doc_next_named(change, "change")) {
-        struct step *step = &steps[count];
-
-        step->change = change;
-        step->number = count++;
-        rc = element_find(arena, doc, change, &step->element, err);
-    }
-    for (size_t i = 0; i < count && rc == 0; i++) {
-        rc = steps[i].element ? step_apply(doc, &steps[i], err) : 0;
-    }
-    qsort(steps, count, sizeof(*steps), step_cmp);
-    for (size_t i = 0; i < count && rc == 0; i++) {
-        if (steps[i].parent) {
-            step_place(doc, &steps[i]);
-        }
-    }
-    return rc;
+    return patch_make(
+        (struct maker){.arena = arena, .is_exact = true, .is_ordered = is_ordered}, from, to);
 }

@@ -10,9 +10,11 @@
 #include "doc/doc_path.h"
 #include "model/names.h"
 
+enum mark { MARK_READ = 1, MARK_WRITE = 2, MARK_DENY = 4 };
+
 struct permission {
     const char *xpath;
-    enum mu_cib_access_mark mark;
+    enum mark mark;
 };
 
 struct mu_cib_access {
@@ -57,9 +59,9 @@ permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
             attribute ? mu_text_make(access->arena, "[@%s]", attribute) : "");
     }
     *mu_vec_add(access->arena, &access->permissions) = (struct permission){
-        xpath, *kind == 'r'   ? MU_CIB_ACCESS_READ
-               : *kind == 'w' ? MU_CIB_ACCESS_WRITE
-                              : MU_CIB_ACCESS_DENY};
+        xpath, *kind == 'r'   ? MARK_READ
+               : *kind == 'w' ? MARK_WRITE
+                              : MARK_DENY};
 }
 
 static void
@@ -131,11 +133,26 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
     return access;
 }
 
-unsigned
-mu_cib_access_marks(const struct mu_cib_access *access,
-                    const struct mu_doc_element *element)
+static unsigned
+marks_of(const struct mu_cib_access *access, const struct mu_doc_element *element)
 {
     return mu_map_find(&access->marks, (uintptr_t)element);
+}
+
+enum mu_acl_access
+mu_cib_access_get(const struct mu_cib_access *access,
+                  const struct mu_doc_element *element)
+{
+    unsigned marks = 0;
+
+    for (; element && !(marks_of(access, element) & MARK_DENY);
+         element = mu_doc_parent(element)) {
+        marks |= marks_of(access, element);
+    }
+    if (marks & MARK_WRITE) {
+        return MU_ACL_WRITE;
+    }
+    return marks ? MU_ACL_READ : MU_ACL_HIDDEN;
 }
 
 /* Reduces 'node' to what is readable in it, and the ids on the way there.
@@ -144,11 +161,11 @@ static bool
 /* NOLINTNEXTLINE(misc-no-recursion) */
 purge(const struct mu_cib_access *access, struct mu_doc_element *node)
 {
-    unsigned marks = mu_cib_access_marks(access, node);
+    unsigned marks = marks_of(access, node);
     struct mu_doc_element *next;
     bool is_kept = false;
 
-    if (marks && !(marks & MU_CIB_ACCESS_DENY)) {
+    if (marks && !(marks & MARK_DENY)) {
         return true;
     }
     for (unsigned i = mu_doc_attributes_count(node); i > 0; i--) {
@@ -179,7 +196,7 @@ mu_cib_access_filter(const struct mu_cib_access *access)
     for (size_t i = 0; i < own.permissions.count; i++) {
         struct mu_doc_path found = {.count = 0};
 
-        if (own.permissions.items[i].mark == MU_CIB_ACCESS_DENY) {
+        if (own.permissions.items[i].mark == MARK_DENY) {
             found = selected(&own, copy, &own.permissions.items[i]);
         }
         for (size_t k = 0; k < found.count; k++) {
@@ -200,8 +217,8 @@ mu_cib_access_filter(const struct mu_cib_access *access)
 static bool
 is_writable(unsigned marks, bool is_parent_writable)
 {
-    return !(marks & MU_CIB_ACCESS_DENY) &&
-           ((marks & MU_CIB_ACCESS_WRITE) || is_parent_writable);
+    return !(marks & MARK_DENY) &&
+           ((marks & MARK_WRITE) || is_parent_writable);
 }
 
 /* Anybody may create an element that has only an id, except among the ACLs. */
@@ -226,11 +243,11 @@ is_allowed(const struct mu_cib_access *access,
            const struct mu_doc_element *before,
            const struct mu_doc_element *after, struct rights outer)
 {
-    unsigned marks = mu_cib_access_marks(access, before);
+    unsigned marks = marks_of(access, before);
     struct rights own = {
         is_writable(marks, outer.before),
         is_writable((access->is_replacement ? 0 : marks) |
-                        mu_cib_access_marks(access, after),
+                        marks_of(access, after),
                     outer.after)};
 
     if (!after) {
@@ -262,6 +279,9 @@ bool
 mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after,
                      bool is_replacement)
 {
+    if (access->permissions.count == 0) {
+        return mu_doc_match_trees(mu_doc_root(access->cib), mu_doc_root(after), false);
+    }
     access->is_replacement = is_replacement;
     marks_set(access, after);
     return is_allowed(access, mu_doc_root(access->cib), mu_doc_root(after),

@@ -12,12 +12,6 @@
 #include "doc/doc.h"
 #include "model/acl.h"
 
-enum mu_cib_access_mark {
-    MU_CIB_ACCESS_READ = 1,
-    MU_CIB_ACCESS_WRITE = 2,
-    MU_CIB_ACCESS_DENY = 4,
-};
-
 struct mu_cib_access;
 
 /* Collects the permissions that 'cib' gives 'user'. Borrows 'cib'. */
@@ -25,9 +19,9 @@ struct mu_cib_access *mu_cib_access_make(struct mu_arena *arena,
                                          const struct mu_doc *cib,
                                          const struct mu_acl_user *user);
 
-/* Returns the marks of the permissions that select this very element of the CIB. */
-unsigned mu_cib_access_marks(const struct mu_cib_access *access,
-                             const struct mu_doc_element *element);
+/* Returns what the user may do with an element of the CIB. */
+enum mu_acl_access mu_cib_access_get(const struct mu_cib_access *access,
+                                     const struct mu_doc_element *element);
 
 /* Returns a copy of the CIB with what the user may read, or null if that is
  * nothing. The caller frees it. */

@@ -264,9 +264,8 @@ has_form(struct check *check, const struct mu_doc_element *element)
     return false;
 }
 
-/* Tells whether 'pair' sets an option that schema 3.0 removed. */
-static bool
-is_removed(const struct mu_doc_element *pair)
+bool
+mu_cib_schema_is_removed(const struct mu_doc_element *pair)
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
     const char *owner = mu_doc_name(mu_doc_parent(set));
@@ -363,7 +362,7 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
                           err);
         }
         if (version >= MU_CIB_SCHEMA_SUPPORTED && mu_doc_is(one, "nvpair") &&
-            is_removed(one)) {
+            mu_cib_schema_is_removed(one)) {
             return refuse(one, "this option was removed in schema 3.0", err);
         }
     }

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/overlap.h"
 #include "model/config.h"
+#include "tools/lib/cib_facts.h"
 #include "tools/lib/cib_file.h"
 #include "tools/lib/client.h"
 #include "tools/lib/draft.h"
@@ -145,6 +146,9 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
         return mu_tool_fail_errbuf(tool, "the daemon's configuration", &err);
     }
     add_nodes(edit, json_object_get(result, "nodes"));
+    if (tool->is_peer) {
+        mu_cib_facts_add(edit, mu_field_text(result, "cluster"));
+    }
     json_decref(result);
     return MU_TOOL_OK;
 }
@@ -229,7 +233,8 @@ mu_cib_edit_close(struct mu_cib_edit *edit)
     mu_doc_free(edit->doc);
     mu_doc_free(edit->stored);
     mu_doc_free(edit->seen);
-    edit->doc = edit->stored = edit->seen = NULL;
+    mu_doc_free(edit->facts);
+    edit->doc = edit->facts = edit->stored = edit->seen = NULL;
 }
 
 static int
@@ -556,6 +561,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     if (edit->stored) {
         return mu_cib_file_commit(edit);
     }
+    mu_cib_facts_remove(edit);
     if (!mu_cib_edit_has_changed(edit)) {
         mu_tool_say(tool, "nothing to change");
         return MU_TOOL_OK;

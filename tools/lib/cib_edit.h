@@ -17,11 +17,12 @@
 #include "doc/doc.h"
 #include "tools/lib/tool.h"
 
-/* What counts as changed even if it ends up as it was. */
+/* Which counter a commit advances: by default, that of what has changed. */
 enum mu_cib_edit_touched {
     MU_CIB_EDIT_NOTHING,
-    MU_CIB_EDIT_STATUS,
-    MU_CIB_EDIT_CONFIGURATION,
+    MU_CIB_EDIT_STATUS,        /* At least num_updates. */
+    MU_CIB_EDIT_CONFIGURATION, /* Always epoch. */
+    MU_CIB_EDIT_MINOR,         /* Always num_updates. */
 };
 
 struct mu_cib_edit {
@@ -37,6 +38,7 @@ struct mu_cib_edit {
                          faster. */
     bool is_silent;   /* Commit without a word on success. */
     const char *revision; /* That a commit to the cluster has made, or null. */
+    struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
 
     /* Only for Pacemaker's commands on a file, see cib_file.h. */
     struct mu_doc *stored; /* What the file holds. */

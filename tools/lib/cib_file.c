@@ -10,6 +10,7 @@
 
 #include "doc/doc_match.h"
 #include "model/cib_access.h"
+#include "model/cib_request.h"
 #include "model/cib_schema.h"
 #include "model/cib_update.h"
 #include "model/config.h"
@@ -36,6 +37,48 @@ mu_cib_file_text(int code)
     }
 }
 
+char *
+mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
+                bool is_indented)
+{
+    struct mu_text_buffer plain;
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&plain, arena);
+    mu_text_buffer_init(&text, arena);
+    if (is_indented) {
+        mu_doc_write_pretty(top, 0, &plain);
+    } else {
+        mu_doc_write_line(top, &plain);
+    }
+    /* The only difference: apostrophes are escaped, except in comments. */
+    for (const char *at = plain.data; *at;) {
+        const char *end = strncmp(at, "<!--", 4) == 0 ? strstr(at, "-->") : NULL;
+        size_t length = end ? (size_t)(end - at) : 1 + strcspn(at + 1, "<'");
+
+        if (*at == '\'') {
+            mu_text_buffer_add(&text, "&apos;");
+            at++;
+        } else {
+            mu_text_buffer_append(&text, at, length);
+            at += length;
+        }
+    }
+    return text.data;
+}
+
+/* Pacemaker does not count a primary group that does not list the user. */
+static bool
+is_listed(const struct group *group, const char *name)
+{
+    for (char *const *member = group->gr_mem; *member; member++) {
+        if (strcmp(*member, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct mu_acl_user
 mu_cib_file_user(struct mu_tool *tool, const char *name)
 {
@@ -50,7 +93,7 @@ mu_cib_file_user(struct mu_tool *tool, const char *name)
     for (int i = 0; i < count; i++) {
         const struct group *group = getgrgid(groups[i]);
 
-        if (group) {
+        if (group && is_listed(group, name)) {
             user.groups =
                 mu_text_make(&tool->arena, "%s%s\n", user.groups, group->gr_name);
         }
@@ -90,7 +133,17 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
     const struct mu_config *config;
 
     return mu_cib_schema_of(doc) >= MU_CIB_SCHEMA_LATEST &&
+           mu_cib_request_section(doc, "crm_config") &&
+           mu_cib_request_section(doc, "nodes") &&
+           mu_cib_request_section(doc, "resources") &&
+           mu_cib_request_section(doc, "constraints") &&
            mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) == 0;
+}
+
+bool
+mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
+{
+    return is_valid(tool, doc, err) || is_accepted_by_cluster(tool, doc);
 }
 
 int
@@ -117,8 +170,7 @@ mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc)
     if (mu_doc_is(root, "cib") && !mu_doc_first_named(root, "status")) {
         (void)mu_doc_add(root, "status");
     }
-    if (!is_valid(tool, *ret_doc, NULL) &&
-        !is_accepted_by_cluster(tool, *ret_doc)) {
+    if (!mu_cib_file_conforms(tool, *ret_doc, NULL)) {
         mu_doc_free(*ret_doc);
         *ret_doc = NULL;
         return MU_CIB_FILE_INVALID;
@@ -209,8 +261,9 @@ version_advance(const struct mu_cib_edit *edit, struct mu_doc_element *after)
     const char *counter = "num_updates";
 
     if (edit->touched == MU_CIB_EDIT_CONFIGURATION ||
-        !mu_doc_match_trees(mu_doc_first_named(before, "configuration"),
-                            mu_doc_first_named(after, "configuration"), true)) {
+        (edit->touched != MU_CIB_EDIT_MINOR &&
+         !mu_doc_match_trees(mu_doc_first_named(before, "configuration"),
+                             mu_doc_first_named(after, "configuration"), true))) {
         counter = "epoch";
         mu_doc_set(after, "num_updates", "0");
     } else if (edit->touched == MU_CIB_EDIT_NOTHING &&
@@ -227,19 +280,17 @@ listing_print(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_cib_access *access = access_get(tool, doc);
     struct mu_doc *visible = access ? mu_cib_access_filter(access) : NULL;
-    struct mu_text_buffer text;
+    char *line = mu_cib_file_xml(&tool->arena, mu_doc_root(visible ? visible : doc), true);
     unsigned number = 1;
 
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_pretty(mu_doc_root(visible ? visible : doc), 0, &text);
     mu_doc_free(visible);
-    for (char *line = text.data, *end; (end = strchr(line, '\n')); line = end + 1) {
+    for (char *end; (end = strchr(line, '\n')); line = end + 1) {
         *end = '\0';
-        (void)printf("%4u ", number++);
-        mu_outlet_xml(line);
-        (void)putchar('\n');
+        (void)fprintf(stderr, "%4u ", number++);
+        mu_outlet_write(stderr, line);
+        (void)fputc('\n', stderr);
     }
-    (void)printf("%4u \n", number);
+    (void)fprintf(stderr, "%4u \n", number);
 }
 
 static int
@@ -279,20 +330,17 @@ change_check(struct mu_cib_edit *edit, struct mu_doc *after)
 static int
 file_write(struct mu_tool *tool, const struct mu_doc *doc)
 {
-    struct mu_text_buffer text;
+    const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
     struct mu_errbuf err = {0};
     struct mu_doc *readable;
     int error;
 
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_pretty(mu_doc_root(doc), 0, &text);
-    if (mu_doc_parse(
-            (struct mu_span){(const unsigned char *)text.data, text.length},
-            &readable, &err)) {
+    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, strlen(text)},
+                     &readable, &err)) {
         return mu_tool_fail(tool, "refused: %s; nothing has changed", err.text);
     }
     mu_doc_free(readable);
-    error = mu_tool_write_over(tool->file, text.data, text.length);
+    error = mu_tool_write_over(tool->file, text, strlen(text));
     return error ? mu_tool_fail(tool,
                                 "%s: cannot be written: %s; nothing has changed",
                                 tool->file, strerror(-error))

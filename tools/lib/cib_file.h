@@ -9,7 +9,7 @@
  * can be changed, and each commit advances epoch (configuration) or num_updates.
  *
  * Each command has its own wording, so failures are returned, not printed. Only a
- * change that violates the schema is listed on standard output. */
+ * change that violates the schema is listed on standard error. */
 
 #include "model/acl.h"
 #include "tools/lib/cib_edit.h"
@@ -29,8 +29,16 @@ enum mu_cib_file_failure {
  * the codes of enum mu_tool_exit, whose message has been printed. */
 const char *mu_cib_file_text(int code);
 
+/* Returns 'top' as Pacemaker writes it, indented or on one line. */
+char *mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
+                      bool is_indented);
+
 /* Returns 'name' with the groups that the name service lists for it. */
 struct mu_acl_user mu_cib_file_user(struct mu_tool *tool, const char *name);
+
+/* Tells whether 'doc' conforms to its schema, or is of the latest schema and
+ * acceptable to a cluster. A missing validate-with becomes "none". */
+bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err);
 
 /* Reads the tool's file without applying ACLs. The caller frees the document.
  * Fails (MISSING or INVALID) where Pacemaker "could not connect to the CIB". */

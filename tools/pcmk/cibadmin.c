@@ -6,35 +6,38 @@
 #include <grp.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
-#include "tools/lib/cib_edit.h"
-#include "tools/lib/client.h"
+#include "model/names.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/outlet.h"
+#include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
-/* All nodes have the same configuration: whom to ask changes nothing. */
-enum { LONG_IGNORED = 1000, LONG_IGNORED_VALUE };
+/* In the order of enum mu_cib_request_kind. */
+static const char request_letters[] = "CMRDPEBu";
+static const char *const request_names[] = {
+    "cib_create",     "cib_modify", "cib_replace", "cib_delete",
+    "cib_apply_diff", "cib_erase",  "cib_bump",    "cib_upgrade"};
 
 struct call {
-    int what; /* The letter of the action; 0: none given. */
-    const char *scope;
-    const char *xpath;
-    char *xml; /* Null: none given. */
-    size_t xml_size;
-    bool allows_create; /* -c: modify makes what is not there. */
-    bool is_all;        /* --delete-all */
-    bool is_bare;       /* -n: without children. */
-    bool is_path;       /* -e: where the matches are. */
+    int what; /* The letter of the command; 0: none given. */
+    struct mu_cib_request request;
+    const char *xml_text;
+    const char *xml_file;
+    const char *user;
+    const char *access_form; /* Of --show-access, or null. */
+    bool has_stdin;
+    bool is_bare; /* --no-children */
+    bool is_path; /* --node-path */
+    bool is_dangerous;
     bool is_forced;
     bool is_local;
-    const char *schema; /* Of an empty one; or null. */
-    int code; /* What the change came to. */
-    struct mu_doc *input;
 };
 
 const struct option mu_pcmk_cibadmin_options[] = {
@@ -49,6 +52,9 @@ const struct option mu_pcmk_cibadmin_options[] = {
     {"upgrade", no_argument, NULL, 'u'},
     {"bump", no_argument, NULL, 'B'},
     {"empty", optional_argument, NULL, 'a'},
+    {"md5-sum", no_argument, NULL, '5'},
+    {"md5-sum-versioned", no_argument, NULL, '6'},
+    {"show-access", optional_argument, NULL, 'S'},
     {"node-path", no_argument, NULL, 'e'},
     {"scope", required_argument, NULL, 'o'},
     {"xml-text", required_argument, NULL, 'X'},
@@ -59,112 +65,62 @@ const struct option mu_pcmk_cibadmin_options[] = {
     {"allow-create", no_argument, NULL, 'c'},
     {"local", no_argument, NULL, 'l'},
     {"force", no_argument, NULL, 'f'},
-    {"sync-call", no_argument, NULL, LONG_IGNORED},
-    {"no-bcast", no_argument, NULL, LONG_IGNORED},
-    {"verbose", no_argument, NULL, LONG_IGNORED},
+    {"sync-call", no_argument, NULL, 's'},
+    {"no-bcast", no_argument, NULL, 'b'},
+    {"verbose", no_argument, NULL, 'V'},
     {"timeout", required_argument, NULL, 't'},
-    {"node", required_argument, NULL, LONG_IGNORED_VALUE},
+    {"node", required_argument, NULL, 'N'},
+    {"host", required_argument, NULL, 'h'},
     {"user", required_argument, NULL, 'U'},
     {NULL, 0, NULL, 0},
 };
 
-/* The part of a CIB that -o names; all of it without. */
-static const struct mu_doc_element *
-scope_find(const struct mu_doc *doc, const char *scope)
-{
-    const struct mu_doc_element *root = mu_doc_root(doc);
-    const struct mu_doc_element *configuration;
-
-    if (!scope || mu_doc_is(root, scope)) {
-        return root;
-    }
-    if (strcmp(scope, "configuration") == 0 || strcmp(scope, "status") == 0) {
-        return mu_doc_first_named(root, scope);
-    }
-    configuration = mu_doc_is(root, "configuration")
-                        ? root
-                        : mu_doc_first_named(root, "configuration");
-    return configuration ? mu_doc_first_named(configuration, scope) : NULL;
-}
-
-static bool
-matches(const struct mu_doc_element *element,
-        const struct mu_doc_element *pattern, bool by_id)
-{
-    if (!mu_doc_is(element, mu_doc_name(pattern))) {
-        return false;
-    }
-    for (unsigned i = 0; i < mu_doc_attributes_count(pattern); i++) {
-        const char *name = mu_doc_attribute_name(pattern, i);
-        const char *value = mu_doc_get(element, name);
-
-        if ((!by_id || strcmp(name, "id") == 0) &&
-            (!value ||
-             strcmp(value, mu_doc_attribute_value(pattern, i)) != 0)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* The first element in or below 'top' that 'pattern' means: by its id, or else
- * by all its attributes. */
-static const struct mu_doc_element *
-match_find(const struct mu_doc_element *top,
-           const struct mu_doc_element *pattern)
-{
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
-        if (matches(one, pattern, mu_doc_get(pattern, "id") != NULL)) {
-            return one;
-        }
-    }
-    return NULL;
-}
-
 /* The elements that are to be deleted. */
 static int
-victims_find(const struct mu_cib_edit *edit, const struct call *call,
+victims_find(const struct mu_cib_edit *edit, const struct mu_cib_request *request,
              struct mu_doc_path *ret_found)
 {
-    const struct mu_doc_element *input = mu_doc_root(call->input);
-    const struct mu_doc_element *top;
+    const struct mu_doc_element *top = NULL;
 
-    if (call->xpath) {
-        int error = mu_doc_path_find(edit->doc, call->xpath, &edit->tool->arena,
+    if (request->is_xpath) {
+        int error = mu_doc_path_find(edit->doc, request->scope, &edit->tool->arena,
                                      ret_found, NULL);
 
-        ret_found->count = !error && ret_found->count > 0 && !call->is_all
+        ret_found->count = !error && ret_found->count > 0 && !request->is_multiple
                                ? 1
                                : ret_found->count;
         return error;
     }
-    top = scope_find(edit->doc, call->scope);
-    top = top ? match_find(top, input) : NULL;
+    if (request->input) {
+        top = mu_cib_request_section(edit->doc, request->scope);
+        top = mu_doc_is(mu_doc_root(request->input), "status")
+                  ? top
+                  : mu_cib_request_victim(top, mu_doc_root(request->input));
+    }
     ret_found->items = mu_arena_copy(&edit->tool->arena, &top, sizeof(top));
     ret_found->count = top ? 1 : 0;
     return 0;
 }
 
-/* Does what is about the status of the cluster. False when it is about the
- * configuration, or of no sense. */
+/* Deletes from the status of the cluster. False when the request is about the
+ * configuration. */
 static bool
-strike(struct mu_tool *tool, const struct call *call, int *ret_code)
+strike(struct mu_tool *tool, const struct mu_cib_request *request, int *ret_code)
 {
     struct mu_doc_path found = {.count = 0};
     const struct mu_doc_element *status;
     struct mu_cib_edit edit;
-    bool is_status = false;
+    bool is_status = mu_text_equal_or_null(request->scope, "status");
 
-    if (call->scope ? strcmp(call->scope, "status") != 0 : !call->xpath) {
+    if (!is_status && !request->is_xpath) {
         return false;
     }
     *ret_code = mu_pcmk_exit_of(mu_cib_edit_open(tool, true, &edit));
     if (*ret_code) {
         return true;
     }
-    status = scope_find(edit.doc, "status");
-    if (victims_find(&edit, call, &found) == 0) {
+    status = mu_cib_request_section(edit.doc, "status");
+    if (victims_find(&edit, request, &found) == 0) {
         for (size_t i = 0; i < found.count && !*ret_code; i++) {
             const struct mu_doc_element *one = found.items[i];
 
@@ -178,15 +134,7 @@ strike(struct mu_tool *tool, const struct call *call, int *ret_code)
         }
     }
     mu_cib_edit_close(&edit);
-    return is_status || (call->scope != NULL && found.count == 0);
-}
-
-static int
-read_xml(struct mu_tool *tool, const char *path, struct call *call)
-{
-    return mu_tool_read_text(tool, path, &call->xml, &call->xml_size)
-               ? MU_PCMK_INVALID
-               : MU_PCMK_OK;
+    return is_status;
 }
 
 /* Goes on as somebody else: the cluster knows who asks, and what they may. */
@@ -211,635 +159,326 @@ user_become(const char *name)
 }
 
 static int
-read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
+usage(const char *problem)
 {
-    int code = MU_PCMK_OK;
-    int c;
-
-    opterr = 0;
-    while (!code &&
-           (c = getopt_long(argc, argv, "QCMRDdEPuBa::eo:X:x:pA:nclfsVt:N:U:",
-                            mu_pcmk_cibadmin_options, NULL)) != -1) {
-        switch (c) {
-        case 'o':
-            call->scope = optarg;
-            break;
-        case 'A':
-            call->xpath = optarg;
-            break;
-        case 'X':
-            call->xml = optarg;
-            call->xml_size = strlen(optarg);
-            break;
-        case 'x':
-            code = read_xml(tool, optarg, call);
-            break;
-        case 'p':
-            code = read_xml(tool, "-", call);
-            break;
-        case 't':
-            if (mu_text_parse_duration(optarg, &tool->timeout_ms) < 0) {
-                (void)fprintf(stderr, "cibadmin: \"%s\": is no time\n", optarg);
-                return MU_PCMK_USAGE;
-            }
-            break;
-        case 'U':
-            code = tool->file ? MU_PCMK_OK : user_become(optarg);
-            break;
-        case 'a':
-            call->what = c;
-            call->schema = mu_pcmk_optional_value(argc, argv);
-            break;
-        case 'l':
-            call->is_local = true;
-            break;
-        case 'n':
-            call->is_bare = true;
-            break;
-        case 'c':
-            call->allows_create = true;
-            break;
-        case 'e':
-            call->is_path = true;
-            break;
-        case 'f':
-            call->is_forced = true;
-            break;
-        case 'd':
-            call->is_all = true;
-            call->what = 'D';
-            break;
-        case '?':
-            (void)fprintf(stderr, "cibadmin: an option is not known or lacks "
-                                  "its value\n");
-            return MU_PCMK_USAGE;
-        default:
-            call->what = strchr("QCMRDEPuBa", c) ? c : call->what;
-            break;
-        }
-    }
-    if (!code && call->what == 0) {
-        (void)fprintf(stderr, "cibadmin: say -Q, -C, -M, -R, -D, -P or -E\n");
-        return MU_PCMK_USAGE;
-    }
-    if (!code && call->is_local && !strchr("Qa", call->what)) {
-        (void)fprintf(stderr, "cibadmin: --local: all nodes have one "
-                              "configuration; leave it out\n");
-        return MU_PCMK_USAGE;
-    }
-    if (!code && (optind < argc ||
-                  (call->is_path && (call->what != 'Q' || !call->xpath)))) {
-        (void)fprintf(stderr, optind < argc
-                                  ? "cibadmin: there is a word too much\n"
-                                  : "cibadmin: --node-path: goes with --query "
-                                    "and --xpath\n");
-        return MU_PCMK_USAGE;
-    }
-    if (call->scope && strcmp(call->scope, "all") == 0) {
-        call->scope = NULL;
-    }
-    return code;
+    (void)fprintf(stderr, "cibadmin: %s; see: cibadmin --help\n", problem);
+    return MU_PCMK_USAGE;
 }
 
-static int
-fail(int code, const char *operation, const char *reason)
-{
-    (void)fprintf(stderr, "Call %s failed: %s\n", operation, reason);
-    return code;
-}
-
-/* Without a line feed at its end. */
+/* All nodes have the same CIB, so --node, --host and --sync-call change nothing. */
 static void
-print_one(const struct mu_doc_element *element, unsigned indent, bool is_bare,
-          struct mu_text_buffer *text)
+option_take(struct mu_tool *tool, struct call *call, int letter)
 {
-    if (!is_bare) {
-        mu_doc_write_pretty(element, indent, text);
-    } else {
-        mu_text_buffer_add(text, "%*s<%s", (int)indent * 2, "",
-                           mu_doc_name(element));
-        for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
-            mu_text_buffer_add(text, " %s=\"",
-                               mu_doc_attribute_name(element, i));
-            mu_doc_write_value(mu_doc_attribute_value(element, i), text);
-            mu_text_buffer_append(text, "\"", 1);
+    int64_t ms = 0;
+
+    switch (letter) {
+    case 'o':
+    case 'A':
+        call->request.scope = optarg;
+        call->request.is_xpath |= letter == 'A';
+        break;
+    case 'X':
+        call->xml_text = optarg;
+        break;
+    case 'x':
+        call->xml_file = optarg;
+        break;
+    case 'U':
+        call->user = optarg;
+        break;
+    case 'S':
+        call->access_form = optarg ? optarg : "auto";
+        break;
+    case 't':
+        if (mu_text_parse_duration(optarg, &ms) == 0 && ms > 0) {
+            tool->timeout_ms = ms;
         }
-        mu_text_buffer_append(text, "/>", 2);
-    }
-    while (text->length > 0 && text->data[text->length - 1] == '\n') {
-        text->data[--text->length] = '\0';
+        break;
+    default:
+        call->has_stdin |= letter == 'p';
+        call->is_local |= letter == 'l';
+        call->is_bare |= letter == 'n';
+        call->is_path |= letter == 'e';
+        call->is_forced |= letter == 'f';
+        call->is_dangerous |= strchr("dEu", letter) || (letter == 'b' && tool->file);
+        call->request.allows_create |= letter == 'c';
+        call->request.is_multiple |= letter == 'd';
+        if (strchr("QCMRDdEPuB56", letter)) {
+            call->what = letter == 'd' ? 'D' : letter;
+        }
+        break;
     }
 }
 
 static int
-print_path(struct mu_tool *tool, const struct mu_doc *doc,
-           const struct call *call)
+options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
-    struct mu_doc_path found;
-    struct mu_text_buffer text;
-    struct mu_errbuf err = {0};
+    int letter;
 
-    if (mu_doc_path_find(doc, call->xpath, &tool->arena, &found, &err)) {
-        (void)fprintf(stderr, "cibadmin: %s\n", err.text);
-        return MU_PCMK_USAGE;
+    while ((letter = getopt_long(argc, argv, "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
+                                 mu_pcmk_cibadmin_options, NULL)) != -1) {
+        if (letter == '?') {
+            return usage("an option is unknown or lacks its value");
+        }
+        if (letter == 'a') {
+            call->what = letter;
+            call->xml_text = optarg ? optarg : argv[optind];
+            return MU_PCMK_OK;
+        }
+        option_take(tool, call, letter);
     }
-    if (found.count == 0) {
-        return fail(MU_PCMK_NOT_THERE, "cib_query",
-                    "No such device or address");
+    if (optind < argc) {
+        return usage(mu_text_make(&tool->arena, "unexpected argument \"%s\"", argv[optind]));
     }
-    for (size_t i = 0; i < found.count && call->is_path; i++) {
-        mu_outlet_line(mu_doc_patch_path(&tool->arena, found.items[i]));
+    if (call->what == 0) {
+        return usage("a command is required, such as --query or --modify");
     }
-    if (call->is_path) {
-        return MU_PCMK_OK;
+    if (call->access_form &&
+        !mu_names_is_among(call->access_form, "auto namespace text color")) {
+        return usage("--show-access takes auto, color, text or namespace");
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    if (found.count == 1) {
-        print_one(found.items[0], 0, call->is_bare, &text);
-        (void)puts(text.data);
-        return MU_PCMK_OK;
+    if (call->is_dangerous && !call->is_forced) {
+        (void)fputs("The supplied command is considered dangerous.  To prevent "
+                    "accidental destruction of the cluster, the --force flag is "
+                    "required in order to proceed.\n",
+                    stderr);
+        return MU_PCMK_UNSAFE;
     }
-    for (size_t i = 0; i < found.count; i++) {
-        print_one(found.items[i], 1, call->is_bare, &text);
-        mu_text_buffer_append(&text, "\n", 1);
-    }
-    (void)printf("<xpath-query>\n%s</xpath-query>\n", text.data);
     return MU_PCMK_OK;
+}
+
+static int
+report(const struct mu_tool *tool, const char *operation,
+       struct mu_pcmk_outcome outcome)
+{
+    if (outcome.reason && outcome.is_unopened) {
+        (void)fprintf(stderr,
+                      "Could not connect to the CIB: %s\n"
+                      "Init failed, could not perform requested operations\n",
+                      outcome.reason);
+    } else if (outcome.reason) {
+        (void)fprintf(stderr, "Call %s%sfailed: %s\n", tool->file ? "" : operation,
+                      tool->file ? "" : " ", outcome.reason);
+    }
+    return outcome.code;
+}
+
+/* Returns a document with copies of the matches; several share an <xpath-query>. */
+static struct mu_doc *
+answer_make(const struct mu_doc_path *found, bool is_bare)
+{
+    struct mu_doc *answer = mu_doc_new("xpath-query");
+    struct mu_doc_element *root = mu_doc_edit(answer, mu_doc_root(answer));
+
+    for (size_t i = 0; i < found->count; i++) {
+        struct mu_doc_element *copy = mu_doc_make_copy(answer, found->items[i]);
+
+        while (is_bare && mu_doc_first_node(copy)) {
+            mu_doc_remove(mu_doc_first_node(copy));
+        }
+        if (found->count == 1) {
+            mu_doc_set_root(answer, copy);
+        } else {
+            mu_doc_append(root, copy);
+        }
+    }
+    return answer;
+}
+
+static int
+answer_print(struct mu_tool *tool, const struct call *call,
+             const struct mu_doc_path *found)
+{
+    struct mu_doc *answer;
+    int code = MU_PCMK_OK;
+
+    if (call->is_path) {
+        for (size_t i = 0; i < found->count; i++) {
+            const char *line = call->request.is_xpath && !call->is_bare
+                                   ? mu_doc_patch_path(&tool->arena, found->items[i])
+                                   : mu_doc_get(found->items[i], "id");
+
+            if (line) {
+                mu_outlet_line(line);
+            }
+        }
+        return MU_PCMK_OK;
+    }
+    answer = answer_make(found, call->is_bare);
+    if (call->access_form) {
+        code = mu_pcmk_xml_show_access(tool, answer, call->user, call->access_form);
+    } else {
+        mu_pcmk_xml_print(tool, mu_doc_root(answer));
+    }
+    mu_doc_free(answer);
+    return code;
 }
 
 static int
 query(struct mu_tool *tool, const struct call *call)
 {
-    const struct mu_doc_element *top;
-    struct mu_text_buffer text;
+    const struct mu_doc_element *section;
+    struct mu_doc_path found = {.items = &section};
+    struct mu_errbuf err = {0};
     struct mu_cib_edit edit;
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (code) {
-        return mu_pcmk_exit_of(code);
+        struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome(code);
+
+        outcome.is_unopened = code != MU_CIB_FILE_DENIED;
+        return report(tool, "cib_query", outcome);
     }
-    if (call->xpath) {
-        code = print_path(tool, edit.doc, call);
-    } else {
-        top = scope_find(edit.doc, call->scope);
-        if (top) {
-            mu_text_buffer_init(&text, &tool->arena);
-            print_one(top, 0, call->is_bare, &text);
-            (void)puts(text.data);
-        } else {
-            code = fail(MU_PCMK_NOT_THERE, "cib_query",
-                        "No such device or address");
-        }
+    if (!call->request.is_xpath) {
+        section = mu_cib_request_section(edit.doc, call->request.scope);
+        found.count = section ? 1 : 0;
+    } else if (mu_doc_path_find(edit.doc, call->request.scope, &tool->arena, &found,
+                                &err) &&
+               !tool->file) {
+        code = usage(err.text);
+    }
+    if (!code) {
+        code = found.count > 0 ? answer_print(tool, call, &found)
+                               : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
     }
     mu_cib_edit_close(&edit);
     return code;
 }
 
-/* The next number for what a file holds, so that it counts as newer. */
-static int
-bump(struct mu_tool *tool)
-{
-    struct mu_text_buffer text;
-    struct mu_cib_edit edit;
-    struct mu_doc_element *root;
-    const char *epoch;
-    int64_t number = 0;
-    int error;
-    int code = mu_cib_edit_open(tool, true, &edit);
-
-    if (code) {
-        return mu_pcmk_exit_of(code);
-    }
-    root = mu_doc_edit(edit.doc, mu_doc_root(edit.doc));
-    epoch = mu_doc_get(root, "epoch");
-    if (epoch && mu_text_parse_int64(epoch, &number)) {
-        number = 0;
-    }
-    mu_doc_set(root, "epoch",
-               mu_text_make(&tool->arena, "%lld", (long long)number + 1));
-    mu_doc_set(root, "num_updates", "0");
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_file(edit.doc, &text);
-    error = mu_tool_write_over(tool->file, text.data, text.length);
-    mu_cib_edit_close(&edit);
-    if (error) {
-        (void)fprintf(stderr, "cibadmin: %s: cannot be written: %s\n",
-                      tool->file, strerror(-error));
-        return MU_PCMK_CANNOT_CREATE;
-    }
-    return MU_PCMK_OK;
-}
-
-static int
-print_empty(struct mu_tool *tool, const char *schema)
-{
-    struct mu_text_buffer text;
-    struct mu_doc *doc;
-
-    if (!schema) {
-        (void)puts(mu_cib_edit_empty);
-        return MU_PCMK_OK;
-    }
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)mu_cib_edit_empty,
-                                      strlen(mu_cib_edit_empty)},
-                     &doc, NULL)) {
-        return MU_PCMK_ERROR;
-    }
-    mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with", schema);
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_pretty(mu_doc_root(doc), 0, &text);
-    mu_doc_free(doc);
-    mu_outlet_xml(text.data);
-    return MU_PCMK_OK;
-}
-
-/* The first element that 'xpath' means, to be changed; or null. */
-static struct mu_doc_element *
-match_get(struct mu_cib_edit *edit, const char *xpath)
-{
-    struct mu_doc_path found = {.count = 0};
-
-    return mu_doc_path_find(edit->doc, xpath, &edit->tool->arena, &found,
-                            NULL) == 0 &&
-                   found.count > 0
-               ? mu_doc_edit(edit->doc, found.items[0])
-               : NULL;
-}
-
-/* Where objects of this name stand; null for others. */
-static const char *
-section_of(const char *element)
-{
-    static const char *const rows[][2] = {
-        {" primitive group clone master bundle template ", "resources"},
-        {" rsc_location rsc_colocation rsc_order rsc_ticket ", "constraints"},
-        {" node ", "nodes"},
-        {" cluster_property_set ", "crm_config"},
-        {" fencing-level ", "fencing-topology"},
-        {" tag ", "tags"},
-        {" alert ", "alerts"},
-        {" acl_role acl_target acl_group ", "acls"},
-    };
-
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        const char *at = strstr(rows[i][0], element);
-
-        if (at && at[-1] == ' ' && at[strlen(element)] == ' ') {
-            return rows[i][1];
-        }
-    }
-    return NULL;
-}
-
-/* The section that -o names, or where 'element' belongs; made when it is one of
- * the configuration and not there. */
-static struct mu_doc_element *
-section_get(struct mu_cib_edit *edit, const char *scope, const char *element)
-{
-    const char *name = scope                 ? scope
-                       : section_of(element) ? section_of(element)
-                                             : element;
-    const struct mu_doc_element *found = scope_find(edit->doc, name);
-    const struct mu_doc_element *configuration =
-        scope_find(edit->doc, "configuration");
-    static const char sections[] =
-        " crm_config nodes resources constraints rsc_defaults op_defaults "
-        "fencing-topology tags acls alerts ";
-    const char *at = strstr(sections, name);
-
-    if (found) {
-        return mu_doc_edit(edit->doc, found);
-    }
-    if (!configuration || !at || at[-1] != ' ' || at[strlen(name)] != ' ') {
-        return NULL;
-    }
-    return mu_doc_add(mu_doc_edit(edit->doc, configuration), name);
-}
-
-static int
-create(struct mu_cib_edit *edit, const struct call *call)
-{
-    const struct mu_doc_element *input = mu_doc_root(call->input);
-    struct mu_doc_element *section =
-        call->xpath ? match_get(edit, call->xpath)
-                    : section_get(edit, call->scope, mu_doc_name(input));
-    const struct mu_doc_element *from = input;
-    bool is_section = section && mu_doc_is(section, mu_doc_name(input));
-
-    if (!section) {
-        return fail(MU_PCMK_NOT_THERE, "cib_create",
-                    "No such device or address");
-    }
-    /* A whole section stands for what is in it. */
-    for (from = is_section ? mu_doc_first(input) : input; from;
-         from = is_section ? mu_doc_next(from) : NULL) {
-        const char *id = mu_doc_get(from, "id");
-
-        if (id && mu_doc_find(call->xpath ? mu_doc_root(edit->doc) : section,
-                              id)) {
-            return fail(MU_PCMK_EXISTS, "cib_create", "File exists");
-        }
-        mu_doc_append(section, mu_doc_make_copy(edit->doc, from));
-    }
-    return MU_PCMK_OK;
-}
-
-/* Attributes are set, children merged or added. Depth is bounded by the
- * parser. */
 static void
-element_merge(struct mu_doc *doc, struct mu_doc_element *to,
-              const struct mu_doc_element *from)
+failed_print(struct mu_tool *tool, const struct mu_doc_element *failed,
+             const char *reason)
 {
-    for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
-        mu_doc_set(to, mu_doc_attribute_name(from, i),
-                   mu_doc_attribute_value(from, i));
-    }
-    for (const struct mu_doc_element *child = mu_doc_first(from); child;
-         child = mu_doc_next(child)) {
-        const struct mu_doc_element *own = mu_doc_first(to);
-        bool by_id = mu_doc_get(child, "id") != NULL;
+    struct mu_doc *doc = mu_doc_new("failed");
+    struct mu_doc_element *update =
+        mu_doc_add(mu_doc_edit(doc, mu_doc_root(doc)), "failed_update");
 
-        while (own && !matches(own, child, by_id)) {
-            own = mu_doc_next(own);
-        }
-        if (own) {
-            element_merge(doc, mu_doc_edit(doc, own), child);
-        } else {
-            mu_doc_append(to, mu_doc_make_copy(doc, child));
-        }
+    if (mu_doc_get(failed, "id")) {
+        mu_doc_set(update, "id", mu_doc_get(failed, "id"));
     }
+    mu_doc_set(update, "object_type", mu_doc_name(failed));
+    mu_doc_set(update, "operation", "cib_create");
+    mu_doc_set(update, "reason", reason);
+    mu_doc_append(update, mu_doc_make_copy(doc, failed));
+    mu_pcmk_xml_print(tool, mu_doc_root(doc));
+    mu_doc_free(doc);
 }
 
 static int
-modify(struct mu_cib_edit *edit, const struct call *call)
+change(struct mu_tool *tool, struct call *call)
 {
-    const struct mu_doc_element *input = mu_doc_root(call->input);
-    const struct mu_doc_element *top = scope_find(edit->doc, call->scope);
-    const struct mu_doc_element *found = NULL;
+    struct mu_cib_request *request = &call->request;
+    struct mu_pcmk_outcome outcome;
+    int code = MU_PCMK_OK;
 
-    if (call->xpath) {
-        found = match_get(edit, call->xpath);
-    } else if (top) {
-        found = match_find(top, input);
+    request->kind = (enum mu_cib_request_kind)(strchr(request_letters, call->what) -
+                                               request_letters);
+    if (!tool->file && call->is_local) {
+        return usage("--local cannot be used for a change, because all nodes have "
+                     "the same configuration");
     }
-    if (!found && call->allows_create && !call->xpath) {
-        return create(edit, call);
+    if (!tool->file && call->what == 'u') {
+        (void)puts("Upgrade unnecessary: Schema is already the latest available");
     }
-    if (!found) {
-        return fail(MU_PCMK_NOT_THERE, "cib_modify",
-                    "No such device or address");
+    /* No node can have an older configuration, so there is nothing to bump. */
+    if (!tool->file && (strchr("uB", call->what) ||
+                        (call->what == 'D' && strike(tool, request, &code)))) {
+        return code;
     }
-    element_merge(edit->doc, mu_doc_edit(edit->doc, found), input);
-    return MU_PCMK_OK;
-}
-
-/* Compares the versions of two elements that have them; what lacks one is of no
- * version and equals all. */
-static int
-version_cmp(const struct mu_doc_element *a, const struct mu_doc_element *b)
-{
-    static const char *const names[] = {"admin_epoch", "epoch", "num_updates"};
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *left = mu_doc_get(a, names[i]);
-        const char *right = mu_doc_get(b, names[i]);
-        int64_t numbers[2];
-
-        if (!left || !right || mu_text_parse_int64(left, &numbers[0]) ||
-            mu_text_parse_int64(right, &numbers[1])) {
-            return 0;
-        }
-        if (numbers[0] != numbers[1]) {
-            return numbers[0] < numbers[1] ? -1 : 1;
-        }
+    outcome = mu_pcmk_xml_request(tool, request);
+    code = report(tool, request_names[request->kind], outcome);
+    if (request->failed && outcome.reason && !call->is_path) {
+        failed_print(tool, request->failed, outcome.reason);
     }
-    return 0;
+    return code;
 }
 
 static int
-replace(struct mu_cib_edit *edit, const struct call *call)
+digest_print(struct mu_tool *tool, const struct call *call)
 {
-    const struct mu_doc_element *input = mu_doc_root(call->input);
-    const struct mu_doc_element *found = NULL;
-    const struct mu_doc_element *top;
-    struct mu_doc_element *copy;
+    const struct mu_doc *input = call->request.input;
+    const char *feature_set = NULL;
 
-    if (mu_doc_is(input, "cib")) {
-        if (!call->scope && version_cmp(input, mu_doc_root(edit->doc)) < 0) {
-            return fail(MU_PCMK_OLD, "cib_replace",
-                        "Update was older than existing configuration");
-        }
-        input = call->scope ? scope_find(call->input, call->scope)
-                            : mu_doc_first_named(input, "configuration");
-        if (!input) {
-            return fail(MU_PCMK_USAGE, "cib_replace",
-                        "the XML lacks the section");
-        }
-    }
-    top = scope_find(edit->doc, call->scope);
-    found = call->xpath ? match_get(edit, call->xpath)
-            : top       ? match_find(top, input)
-                        : NULL;
-    if (!found && !call->xpath && (!call->scope || mu_doc_is(input, call->scope))) {
-        found = section_get(edit, mu_doc_name(input), mu_doc_name(input));
-    }
-    if (!found) {
-        return fail(MU_PCMK_NOT_THERE, "cib_replace",
-                    "No such device or address");
-    }
-    copy = mu_doc_make_copy(edit->doc, input);
-    mu_doc_insert_before(mu_doc_edit(edit->doc, found), copy);
-    mu_doc_remove(mu_doc_edit(edit->doc, found));
-    return MU_PCMK_OK;
-}
-
-/* Tells whether a patch was made for an older (negative) or newer configuration
- * than this one. What only the status has seen since does not matter. */
-static int
-patch_cmp(const struct mu_doc *patch, const struct mu_doc *doc)
-{
-    const struct mu_doc_element *version =
-        mu_doc_first_named(mu_doc_root(patch), "version");
-    const struct mu_doc_element *source =
-        version ? mu_doc_first_named(version, "source") : NULL;
-    struct mu_doc *copy = mu_doc_copy(doc);
-    int order;
-
-    mu_doc_unset(mu_doc_edit(copy, mu_doc_root(copy)), "num_updates");
-    order = source ? version_cmp(source, mu_doc_root(copy)) : 0;
-    mu_doc_free(copy);
-    return order;
-}
-
-/* Version and origin of a CIB are ours to write, whatever a patch says of
- * them. */
-static int
-patch(struct mu_cib_edit *edit, const struct call *call)
-{
-    const struct mu_doc_element *next;
-    struct mu_errbuf err = {0};
-    int order = patch_cmp(call->input, edit->doc);
-
-    if (order != 0) {
-        return order < 0
-                   ? fail(MU_PCMK_OLD, "cib_apply_diff",
-                          "Update was older than existing configuration")
-                   : fail(MU_PCMK_ERROR, "cib_apply_diff",
-                          "Application of update diff failed: it was made for "
-                          "a newer configuration than this one");
-    }
-    for (const struct mu_doc_element *one =
-             mu_doc_first(mu_doc_root(call->input));
-         one; one = next) {
-        const char *path = mu_doc_get(one, "path");
-
-        next = mu_doc_next(one);
-        if (path && strcmp(path, "/cib") == 0) {
-            mu_doc_remove(mu_doc_edit(call->input, one));
-        } else if (path && strncmp(path, "/cib/status", 11) == 0) {
-            return fail(
-                MU_PCMK_ERROR, "cib_apply_diff",
-                "the status is what the cluster finds, no patch changes "
-                "it; see crm_attribute -l reboot");
-        }
-    }
-    return mu_doc_patch_apply(&edit->tool->arena, edit->doc, call->input,
-                              &err) < 0
-               ? fail(MU_PCMK_ERROR, "cib_apply_diff",
-                      mu_text_make(&edit->tool->arena,
-                                   "Application of update diff failed: %s",
-                                   err.text))
-               : MU_PCMK_OK;
-}
-
-static int
-erase(struct mu_cib_edit *edit)
-{
-    const struct mu_doc_element *top = scope_find(edit->doc, "configuration");
-
-    for (const struct mu_doc_element *section = top ? mu_doc_first(top) : NULL;
-         section; section = mu_doc_next(section)) {
-        while (mu_doc_first(section)) {
-            mu_doc_remove(mu_doc_edit(edit->doc, mu_doc_first(section)));
-        }
-    }
-    return MU_PCMK_OK;
-}
-
-static int
-delete_path(struct mu_cib_edit *edit, const struct call *call)
-{
-    struct mu_doc_path path;
-    struct mu_errbuf err = {0};
-
-    if (mu_doc_path_find(edit->doc, call->xpath, &edit->tool->arena, &path,
-                         &err)) {
-        (void)fprintf(stderr, "cibadmin: %s\n", err.text);
+    if (!input) {
+        (void)fputs("Please supply XML to process with -X, -x or -p\n", stderr);
         return MU_PCMK_USAGE;
     }
-    for (size_t i = 0; i < path.count && (i == 0 || call->is_all); i++) {
-        if (mu_doc_parent(path.items[i])) {
-            mu_doc_remove(mu_doc_edit(edit->doc, path.items[i]));
-        }
+    if (call->what == '6') {
+        feature_set = mu_doc_get(mu_doc_root(input), "crm_feature_set");
+        (void)fprintf(stderr, "Versioned (%s) digest: ",
+                      mu_text_clean(&tool->arena, feature_set ? feature_set : "(null)",
+                                    MU_TEXT_LINE));
+    } else {
+        (void)fputs("Digest: ", stderr);
     }
-    return MU_PCMK_OK;
-}
-
-/* What is not there is deleted already. */
-static int delete (struct mu_cib_edit *edit, const struct call *call)
-{
-    const struct mu_doc_element *input = mu_doc_root(call->input);
-    const struct mu_doc_element *top = scope_find(edit->doc, call->scope);
-    bool is_section = top && mu_doc_is(top, mu_doc_name(input));
-    const struct mu_doc_element *one = is_section ? mu_doc_first(input) : input;
-
-    for (; top && one; one = is_section ? mu_doc_next(one) : NULL) {
-        const struct mu_doc_element *found = match_find(top, one);
-
-        if (found) {
-            mu_doc_remove(mu_doc_edit(edit->doc, found));
-        }
-    }
+    (void)puts(mu_pcmk_xml_digest(tool, input, feature_set));
     return MU_PCMK_OK;
 }
 
 static int
-apply(struct mu_cib_edit *edit, const struct call *call)
+empty_print(struct mu_tool *tool, const char *schema)
 {
-    switch (call->what) {
-    case 'C':
-        return create(edit, call);
-    case 'M':
-        return modify(edit, call);
-    case 'R':
-        return replace(edit, call);
-    case 'P':
-        return patch(edit, call);
-    case 'E':
-        return erase(edit);
-    default:
-        return call->xpath ? delete_path(edit, call) : delete (edit, call);
+    struct mu_doc *doc = mu_cib_request_empty(1);
+
+    if (schema) {
+        mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with", schema);
     }
+    mu_pcmk_xml_print(tool, mu_doc_root(doc));
+    mu_doc_free(doc);
+    return MU_PCMK_OK;
 }
 
+/* With --show-access, --user names whose access is shown, not who asks. */
 static int
-change(struct mu_cib_edit *edit, void *context)
+user_apply(const struct mu_tool *tool, const struct call *call)
 {
-    struct call *call = context;
-
-    call->code = apply(edit, call);
-    return call->code ? MU_TOOL_FAILED : MU_TOOL_OK;
+    if (call->access_form && !call->user) {
+        (void)fputs("The supplied command requires -U user specified.\n", stderr);
+        return MU_PCMK_USAGE;
+    }
+    if (call->access_form && !tool->file) {
+        return usage("--show-access works on a file; for a cluster use: muster "
+                     "configure access");
+    }
+    if (call->access_form || !call->user) {
+        return MU_PCMK_OK;
+    }
+    if (!tool->file) {
+        return user_become(call->user);
+    }
+    return setenv("CIB_user", call->user, 1) ? MU_PCMK_ERROR : MU_PCMK_OK;
 }
 
 int
 mu_pcmk_cibadmin_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call = {.what = 0};
-    struct mu_errbuf err = {0};
-    int code = read_words(tool, argc, argv, &call);
+    struct mu_doc *input = NULL;
+    int code = options_parse(tool, argc, argv, &call);
 
-    if (code) {
-        return code;
+    if (code || call.what == 'a') {
+        return code ? code : empty_print(tool, call.xml_text);
     }
-    if (call.what == 'Q') {
-        return query(tool, &call);
+    if (call.xml_file || call.xml_text || call.has_stdin) {
+        input = mu_pcmk_xml_read(tool, call.xml_file ? NULL : call.xml_text,
+                                 call.xml_file ? call.xml_file : "-");
+        if (!input) {
+            (void)fprintf(stderr, "Couldn't parse input from %s.\n",
+                          call.xml_file   ? call.xml_file
+                          : call.xml_text ? "input string"
+                                          : "STDIN");
+            return MU_PCMK_INVALID;
+        }
     }
-    if ((strchr("Eu", call.what) || call.is_all) && !call.is_forced) {
-        (void)fprintf(stderr,
-                      "cibadmin: this is dangerous: if it is meant, say "
-                      "--force as well\n");
-        return MU_PCMK_UNSAFE;
+    call.request.input = input;
+    code = user_apply(tool, &call);
+    if (!code) {
+        code = call.what == 'Q'           ? query(tool, &call)
+               : strchr("56", call.what) ? digest_print(tool, &call)
+                                          : change(tool, &call);
     }
-    if (call.what == 'u' || (call.what == 'B' && !tool->file)) {
-        /* There is one schema, and no node can have an older configuration. */
-        return MU_PCMK_OK;
-    }
-    if (call.what == 'B') {
-        return bump(tool);
-    }
-    if (call.what == 'a') {
-        return print_empty(tool, call.schema);
-    }
-    if (call.xml &&
-        mu_doc_parse(
-            (struct mu_span){(const unsigned char *)call.xml, call.xml_size},
-            &call.input, &err)) {
-        (void)fprintf(stderr, "cibadmin: the XML: %s\n", err.text);
-        return MU_PCMK_INVALID;
-    }
-    if (!call.input && call.what != 'E' && !call.xpath) {
-        (void)fprintf(stderr, "cibadmin: say what, with -X, -x or -p\n");
-        return MU_PCMK_USAGE;
-    }
-    if (call.what == 'D' && !tool->file && strike(tool, &call, &code)) {
-        mu_doc_free(call.input);
-        return code;
-    }
-    code = mu_cib_edit_run(tool, change, &call);
-    mu_doc_free(call.input);
-    return call.code                ? call.code
-           : code == MU_TOOL_FAILED ? MU_PCMK_INVALID
-                                    : mu_pcmk_exit_of(code);
+    mu_doc_free(input);
+    return code;
 }
 
 int

@@ -1,48 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_diff: what is different between two CIBs, for cibadmin --patch. */
+/* crm_diff: makes the patch between two CIBs, or applies one. */
 
-#include <getopt.h>
+#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "doc/doc_patch.h"
+#include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
 
-/* What it was called with. */
-struct call {
-    struct mu_doc *from;
-    struct mu_doc *to;
-    struct mu_doc *patch;
-    bool is_plain; /* Without versions. */
+static const char *const counters[] = {"admin_epoch", "epoch", "num_updates", NULL};
+
+struct source {
+    const char *value;
+    bool is_text; /* Otherwise the value is a path. */
+    struct mu_doc *doc;
 };
 
-static int
-text_read(const char *name, const char *text, size_t size,
-          struct mu_doc **ret_doc)
-{
-    struct mu_errbuf err = {.text = ""};
-
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
-                     ret_doc, &err) < 0) {
-        (void)fprintf(stderr, "crm_diff: %s: %s\n", name, err.text);
-        return MU_PCMK_NOT_XML;
-    }
-    return MU_PCMK_OK;
-}
-
-static int
-file_read(struct mu_tool *tool, const char *path, struct mu_doc **ret_doc)
-{
-    char *text;
-    size_t size;
-    int error = mu_tool_read_file(tool, path, &text, &size);
-
-    if (error) {
-        (void)fprintf(stderr, "crm_diff: %s: %s\n", path, strerror(-error));
-        return MU_PCMK_NOT_THERE;
-    }
-    return text_read(path, text, size, ret_doc);
-}
+struct call {
+    struct source first;
+    struct source second;
+    bool is_patching;
+    bool is_cib;
+    bool has_no_version;
+    bool has_stdin;
+};
 
 const struct option mu_pcmk_diff_options[] = {
     {"original", required_argument, NULL, 'o'},
@@ -52,110 +34,141 @@ const struct option mu_pcmk_diff_options[] = {
     {"patch", required_argument, NULL, 'p'},
     {"no-version", no_argument, NULL, 'u'},
     {"cib", no_argument, NULL, 'c'},
-    {"verbose", no_argument, NULL, 'V'},
+    {"stdin", no_argument, NULL, 's'},
+    MU_PCMK_COMMON_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
 static int
-words_read(struct mu_tool *tool, int argc, char **argv, struct call *call)
+options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
-    int code = MU_PCMK_OK;
     int c;
 
-    while (!code && (c = getopt_long(argc, argv, "o:n:O:N:p:ucV",
-                                     mu_pcmk_diff_options, NULL)) != -1) {
-        struct mu_doc **doc = c == 'o' || c == 'O'   ? &call->from
-                              : c == 'n' || c == 'N' ? &call->to
-                                                     : &call->patch;
-
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_diff_options)) != -1) {
         if (c == '?') {
             return MU_PCMK_USAGE;
         }
-        if (c == 'u' || c == 'c' || c == 'V') {
-            call->is_plain |= c == 'u';
-            continue;
+        if (c == 'o' || c == 'O') {
+            call->first.value = optarg;
+        } else if (c == 'n' || c == 'N' || c == 'p') {
+            call->second.value = optarg;
         }
-        mu_doc_free(*doc);
-        *doc = NULL;
-        code = c == 'O' || c == 'N'
-                   ? text_read("the XML", optarg, strlen(optarg), doc)
-                   : file_read(tool, optarg, doc);
+        call->first.is_text |= c == 'O';
+        call->second.is_text |= c == 'N';
+        call->is_patching |= c == 'p';
+        call->is_cib |= c == 'c';
+        call->has_no_version |= c == 'u';
+        call->has_stdin |= c == 's';
     }
-    if (!code && (!call->from || !call->to == !call->patch)) {
-        (void)fprintf(stderr, "crm_diff: say -o FILE and -n FILE, or -o FILE "
-                              "and -p PATCH\n");
+    if (call->is_patching && call->has_no_version) {
+        (void)fputs("warning: -u/--no-version ignored with -p/--patch\n", stderr);
+    } else if (call->is_cib && call->has_no_version) {
+        (void)fputs("error: -u/--no-version incompatible with -c/--cib\n", stderr);
         return MU_PCMK_USAGE;
     }
-    return code;
+    return MU_PCMK_OK;
+}
+
+static void
+source_read(struct mu_tool *tool, struct source *source, const char *ordinal,
+            bool has_stdin)
+{
+    if (has_stdin && !source->is_text) {
+        (void)fprintf(stderr, "Input %s XML fragment:", ordinal);
+        source->value = "-";
+    }
+    source->doc =
+        mu_pcmk_xml_read(tool, source->is_text ? source->value : NULL, source->value);
+}
+
+static int
+patch_apply(struct mu_tool *tool, const struct call *call)
+{
+    struct mu_doc *doc = call->first.doc;
+    const struct mu_doc *patch = call->second.doc;
+    int error = call->is_cib ? mu_cib_request_patch_check(doc, patch, false) : 0;
+
+    if (!error && (mu_doc_patch_apply_exact(&tool->arena, doc, patch, NULL) ||
+                   !mu_pcmk_xml_fits_digest(tool, doc, patch))) {
+        error = -EBADMSG;
+    }
+    if (error) {
+        struct mu_pcmk_outcome outcome = mu_pcmk_xml_refusal(error);
+
+        (void)fprintf(stderr, "Could not apply patch: %s\n", outcome.reason);
+        return outcome.code;
+    }
+    mu_pcmk_xml_print(tool, mu_doc_root(doc));
+    return MU_PCMK_OK;
 }
 
 static void
 version_add(struct mu_doc_element *version, const char *name,
             const struct mu_doc *cib)
 {
-    static const char *const names[] = {"admin_epoch", "epoch", "num_updates"};
     struct mu_doc_element *one = mu_doc_add(version, name);
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *value = mu_doc_get(mu_doc_root(cib), names[i]);
+    for (const char *const *counter = counters; *counter; counter++) {
+        const char *value = mu_doc_get(mu_doc_root(cib), *counter);
 
-        mu_doc_set(one, names[i], value ? value : "0");
+        mu_doc_set(one, *counter, value ? value : "1");
     }
-}
-
-static void
-print(struct mu_tool *tool, const struct mu_doc *doc)
-{
-    struct mu_text_buffer text;
-
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_pretty(mu_doc_root(doc), 0, &text);
-    (void)fputs(text.data, stdout);
 }
 
 /* Returns 1 when there is a difference. */
 static int
-run(struct mu_tool *tool, struct call *call)
+patch_print(struct mu_tool *tool, const struct call *call)
 {
-    struct mu_errbuf err = {.text = ""};
+    const struct mu_doc_element *from = mu_doc_root(call->first.doc);
+    struct mu_doc *to = call->second.doc;
+    struct mu_doc_element *root;
+    struct mu_doc *patch;
 
-    if (call->patch) {
-        if (mu_doc_patch_apply(&tool->arena, call->from, call->patch, &err) <
-            0) {
-            (void)fprintf(stderr, "crm_diff: %s\n", err.text);
-            return MU_PCMK_ERROR;
+    for (const char *const *name = counters; call->has_no_version && *name; name++) {
+        if (mu_doc_get(from, *name)) {
+            mu_doc_set(mu_doc_edit(to, mu_doc_root(to)), *name, mu_doc_get(from, *name));
         }
-        print(tool, call->from);
+    }
+    patch = mu_doc_patch_make_exact(&tool->arena, call->first.doc, to, !call->is_cib);
+    if (!patch) {
         return MU_PCMK_OK;
     }
-    call->patch = mu_doc_patch_make(&tool->arena, call->from, call->to);
-    if (!call->patch) {
-        return MU_PCMK_OK;
-    }
-    if (!call->is_plain) {
-        struct mu_doc_element *version = mu_doc_make(call->patch, "version");
+    root = mu_doc_edit(patch, mu_doc_root(patch));
+    if (!call->has_no_version) {
+        struct mu_doc_element *version = mu_doc_make(patch, "version");
 
-        version_add(version, "source", call->from);
-        version_add(version, "target", call->to);
-        mu_doc_insert_before(
-            mu_doc_edit(call->patch, mu_doc_first(mu_doc_root(call->patch))),
-            version);
+        version_add(version, "source", call->first.doc);
+        version_add(version, "target", to);
+        mu_doc_insert_before(mu_doc_first(root), version);
     }
-    print(tool, call->patch);
+    if (call->is_cib) {
+        mu_doc_set(root, "digest",
+                   mu_pcmk_xml_digest(tool, to, mu_doc_get(from, "crm_feature_set")));
+    }
+    mu_pcmk_xml_print(tool, root);
+    mu_doc_free(patch);
     return MU_PCMK_ERROR;
 }
 
 int
 mu_pcmk_diff_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {.from = NULL};
-    int code = words_read(tool, argc, argv, &call);
+    struct call call = {.is_patching = false};
+    int code = options_parse(tool, argc, argv, &call);
 
-    if (!code) {
-        code = run(tool, &call);
+    if (code) {
+        return code;
     }
-    mu_doc_free(call.from);
-    mu_doc_free(call.to);
-    mu_doc_free(call.patch);
+    source_read(tool, &call.first, "first", call.has_stdin);
+    source_read(tool, &call.second, "second", call.has_stdin);
+    if (!call.first.doc || !call.second.doc) {
+        (void)fprintf(stderr, "Could not parse the %s XML fragment\n",
+                      call.first.doc ? "second" : "first");
+        code = MU_PCMK_NOT_XML;
+    } else {
+        code = call.is_patching ? patch_apply(tool, &call) : patch_print(tool, &call);
+    }
+    mu_doc_free(call.first.doc);
+    mu_doc_free(call.second.doc);
     return code;
 }

@@ -95,11 +95,6 @@ static const struct {
      "to keep services off this node use: muster node standby"},
     {"pacemakerd", "--foreground -f --pid-file -p",
      "to start the cluster on this node use: muster cluster start"},
-    {"cibadmin", "--md5-sum -5 --md5-sum-versioned -6",
-     "to see whether something has changed use: muster revisions"},
-    {"cibadmin", "--show-access -S",
-     "to see who may do what use: muster configure access"},
-    {"crm_verify", "--output-as", "it answers in text only"},
     {"crm_simulate", "--output-as",
      "it answers in text only; for programs there is: muster --format json "
      "simulate"},

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_shadow: copies of the configuration to try something on. While CIB_shadow
- * names one, all of these commands work on its file. */
+/* crm_shadow: copies of the CIB to try changes on. While CIB_shadow names one,
+ * all of these commands work on its file. */
 
 #include <errno.h>
 #include <getopt.h>
@@ -11,12 +11,17 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_edit.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/outlet.h"
-#include "tools/lib/preview.h"
+#include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
-#define FOLDER "/var/lib/pacemaker/cib"
+#define DIRECTORY "/var/lib/pacemaker/cib"
+#define NEEDS_FORCE                                                            \
+    "  To prevent accidental destruction of the cluster, the --force flag is " \
+    "required in order to proceed."
+
+enum { EXIT_NOT_CONFIGURED = 6, EXIT_OSFILE = 72 };
 
 const struct option mu_pcmk_shadow_options[] = {
     {"which", no_argument, NULL, 'w'},
@@ -32,311 +37,315 @@ const struct option mu_pcmk_shadow_options[] = {
     {"switch", required_argument, NULL, 's'},
     {"force", no_argument, NULL, 'f'},
     {"batch", no_argument, NULL, 'b'},
+    {"all", no_argument, NULL, 'a'},
+    {"validate-with", required_argument, NULL, 'v'},
     {"verbose", no_argument, NULL, 'V'},
     {NULL, 0, NULL, 0},
 };
 
-/* What it was called with. */
 struct call {
-    int what; /* The letter; 0: none. */
+    int what; /* The letter of the command; 0: none. */
     const char *name;
     const char *path; /* Of the copy. */
+    const char *prompt;
+    const char *schema;
     bool is_forced;
-    bool is_batch; /* Without a shell of its own. */
+    bool is_batch; /* Do not start a shell. */
+    bool is_all;   /* Commit the status too. */
 };
 
 const char *
 mu_pcmk_shadow_path(struct mu_tool *tool, const char *name)
 {
-    const char *folder = getenv("CIB_shadow_dir");
+    const char *directory = getenv("CIB_shadow_dir");
 
     return *name == '\0' || strchr(name, '/')
                ? NULL
                : mu_text_make(&tool->arena, "%s/shadow.%s",
-                              folder && *folder ? folder : FOLDER, name);
+                              directory && *directory ? directory : DIRECTORY, name);
 }
 
+MU_PRINTF(2, 3)
 static int
-missing(const char *name)
+fail(int code, const char *format, ...)
 {
-    (void)fprintf(stderr,
-                  "crm_shadow: there is no copy \"%s\"; make one with: "
-                  "crm_shadow --create %s\n",
-                  name, name);
-    return MU_PCMK_NOT_THERE;
+    va_list args;
+
+    va_start(args, format);
+    (void)vfprintf(stderr, format, args);
+    va_end(args);
+    (void)fputc('\n', stderr);
+    return code;
 }
 
-static int
-copy_write(const struct call *call, const char *text, size_t size)
-{
-    char folder[1024];
-    int error;
-
-    (void)mu_text_format(folder, sizeof(folder), "%.*s",
-                         (int)(strrchr(call->path, '/') - call->path),
-                         call->path);
-    if (mkdir(folder, 0750) && errno != EEXIST) {
-        error = -errno;
-    } else {
-        error = mu_tool_write_file(call->path, text, size);
-    }
-    if (error) {
-        (void)fprintf(stderr, "crm_shadow: %s: cannot be written: %s\n",
-                      call->path, strerror(-error));
-        return MU_PCMK_CANNOT_CREATE;
-    }
-    return MU_PCMK_OK;
-}
-
-/* Goes on in a shell that works on the copy, or says how to get there. */
+/* Starts a shell that works on the copy, or says how to use it. */
 static int
 enter(const struct call *call)
 {
     const char *shell = getenv("SHELL");
 
-    if (call->is_batch) {
-        (void)printf("To work on the copy, paste this into your shell:\n"
-                     "  CIB_shadow=%s ; export CIB_shadow\n",
-                     call->name);
+    (void)puts("Setting up shadow instance");
+    if (mu_text_equal_or_null(getenv("PS1"), call->prompt)) {
         return MU_PCMK_OK;
     }
-    shell = shell && *shell ? shell : "/bin/sh";
-    (void)printf("Type \"exit\" to leave the copy %s\n", call->name);
-    (void)fflush(stdout);
-    (void)setenv("CIB_shadow", call->name, 1);
-    (void)execl(shell, shell, (char *)NULL);
-    (void)fprintf(stderr, "crm_shadow: %s: %s\n", shell, strerror(errno));
-    return MU_PCMK_ERROR;
-}
-
-/* Of the cluster, or of what CIB_file names. */
-static int
-create(struct mu_tool *tool, const struct call *call)
-{
-    bool is_there = access(call->path, F_OK) == 0;
-    struct mu_text_buffer text;
-    struct mu_cib_edit edit;
-    int code;
-
-    if (call->what == 'r' && !is_there) {
-        return missing(call->name);
-    }
-    if (call->what != 'r' && is_there && !call->is_forced) {
-        (void)fprintf(
-            stderr,
-            "crm_shadow: there is a copy \"%s\" already; to lose what "
-            "it holds say --force as well\n",
-            call->name);
-        return MU_PCMK_CANNOT_CREATE;
-    }
-    mu_text_buffer_init(&text, &tool->arena);
-    if (call->what == 'e') {
-        mu_text_buffer_add(&text, "%s\n", mu_cib_edit_empty);
+    if (!call->is_batch && shell) {
+        (void)setenv("PS1", call->prompt, 1);
+        (void)setenv("CIB_shadow", call->name, 1);
+        (void)puts("Type Ctrl-D to exit the crm_shadow shell");
+        /* A terminal has shown these lines; no other output gets them. */
+        (void)execl(shell, shell, strstr(shell, "bash") ? "--norc" : NULL,
+                    "--noprofile", (char *)NULL);
     } else {
-        code = mu_pcmk_exit_of(mu_cib_edit_open(tool, true, &edit));
-        if (code) {
-            return code;
-        }
-        mu_doc_write_file(edit.doc, &text);
-        mu_cib_edit_close(&edit);
+        (void)puts(call->what == 's'
+                       ? "To switch to the named shadow instance, paste the "
+                         "following into your shell:"
+                       : "A new shadow instance was created.  To begin using it "
+                         "paste the following into your shell:");
     }
-    code = copy_write(call, text.data, text.length);
-    return code ? code : enter(call);
-}
-
-/* Its configuration takes the place of the one that is there, whole. */
-static int
-change(struct mu_cib_edit *edit, void *context)
-{
-    const struct mu_doc *copy = context;
-    const struct mu_doc_element *new =
-        mu_doc_first_named(mu_doc_root(copy), "configuration");
-    const struct mu_doc_element *old =
-        mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
-
-    if (!new || !old) {
-        return mu_tool_fail(edit->tool, "the copy holds no configuration");
-    }
-    mu_doc_insert_before(mu_doc_edit(edit->doc, old),
-                         mu_doc_make_copy(edit->doc, new));
-    mu_doc_remove(mu_doc_edit(edit->doc, old));
-    return MU_TOOL_OK;
-}
-
-static int
-copy_read(struct mu_tool *tool, const struct call *call, char **ret_text,
-          size_t *ret_size, struct mu_doc **ret_doc)
-{
-    struct mu_errbuf err = {.text = ""};
-
-    if (access(call->path, F_OK)) {
-        return missing(call->name);
-    }
-    if (mu_tool_read_text(tool, call->path, ret_text, ret_size)) {
-        return MU_PCMK_ERROR;
-    }
-    if (mu_doc_parse(
-            (struct mu_span){(const unsigned char *)*ret_text, *ret_size},
-            ret_doc, &err)) {
-        (void)fprintf(stderr, "crm_shadow: %s: %s\n", call->path, err.text);
-        return MU_PCMK_NOT_XML;
-    }
+    mu_outlet_format("  CIB_shadow=%s ; export CIB_shadow\n", call->name);
     return MU_PCMK_OK;
 }
 
 static int
-commit(struct mu_tool *tool, const struct call *call)
+leave(const struct call *call, int code)
 {
-    struct mu_doc *copy = NULL;
-    size_t size;
-    char *text;
-    int code = copy_read(tool, call, &text, &size, &copy);
+    const char *prompt = getenv("PS1");
 
-    if (code) {
-        return code;
-    }
-    code = mu_cib_edit_run(tool, change, copy);
-    mu_doc_free(copy);
-    return code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);
-}
-
-/* 1 when the copy says something else than what it was made of. */
-static int
-diff(struct mu_tool *tool, const struct call *call)
-{
-    struct mu_text_buffer text;
-    struct mu_cib_edit edit;
-    struct mu_doc *copy = NULL;
-    size_t size;
-    char *own;
-    int code = copy_read(tool, call, &own, &size, &copy);
-
-    if (code) {
-        return code;
-    }
-    mu_doc_free(copy);
-    code = mu_pcmk_exit_of(mu_cib_edit_open(tool, false, &edit));
-    if (code) {
-        return code;
-    }
-    mu_text_buffer_init(&text, &tool->arena);
-    code = mu_pcmk_exit_of(mu_preview_diff(
-        tool, mu_cib_edit_before(&edit),
-        (struct mu_span){(const unsigned char *)own, size}, &text));
-    mu_cib_edit_close(&edit);
-    mu_outlet_print(text.data);
-    return code ? code : text.length > 0 ? MU_PCMK_ERROR : MU_PCMK_OK;
-}
-
-static int
-show(struct mu_tool *tool, const struct call *call)
-{
-    struct mu_doc *copy = NULL;
-    size_t size;
-    char *text;
-    int code;
-
-    if (call->what == 'w' || call->what == 'F') {
-        mu_outlet_line(call->what == 'w' ? call->name : call->path);
-        return MU_PCMK_OK;
-    }
-    code = copy_read(tool, call, &text, &size, &copy);
-    if (!code) {
-        mu_outlet_xml(text);
-        mu_doc_free(copy);
-    }
+    (void)puts(prompt && strstr(prompt, call->prompt)
+                   ? "Now type Ctrl-D to exit the crm_shadow shell"
+                   : "Please remember to unset the CIB_shadow variable by pasting "
+                     "the following into your shell:\n  unset CIB_shadow");
     return code;
 }
 
 static int
-edit_run(const struct call *call)
+copy_write(struct mu_tool *tool, const struct call *call, const struct mu_doc *doc)
+{
+    const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
+    const char *directory = mu_arena_strndup(
+        &tool->arena, call->path, (size_t)(strrchr(call->path, '/') - call->path));
+    int error = mkdir(directory, 0750) && errno != EEXIST
+                    ? -errno
+                    : mu_tool_write_file(call->path, text, strlen(text));
+
+    if (error) {
+        return fail(MU_PCMK_CANNOT_CREATE, "Could not %s the shadow instance '%s': %s",
+                    call->what == 'r' ? "reset" : "create", call->name,
+                    strerror(-error));
+    }
+    return enter(call);
+}
+
+static int
+create_empty(struct mu_tool *tool, const struct call *call)
+{
+    struct mu_doc *doc = mu_cib_request_empty(0);
+    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
+    int code;
+
+    if (call->schema) {
+        mu_doc_set(root, "validate-with", call->schema);
+    }
+    mu_outlet_format("Created new %s configuration\n", mu_doc_get(root, "validate-with"));
+    code = copy_write(tool, call, doc);
+    mu_doc_free(doc);
+    return code;
+}
+
+/* The status and the attributes of a cluster's <cib> move by themselves. */
+static void
+live_parts_take(struct mu_doc *copy, const struct mu_doc *live)
+{
+    const struct mu_doc_element *configuration =
+        mu_cib_request_section(copy, "configuration");
+    struct mu_doc_element *root = mu_doc_make_copy(copy, mu_doc_root(live));
+
+    if (configuration && mu_doc_first(root)) {
+        struct mu_doc_element *old = mu_doc_first(root);
+
+        mu_doc_insert_before(old, mu_doc_make_copy(copy, configuration));
+        mu_doc_remove(old);
+        mu_doc_set_root(copy, root);
+    }
+}
+
+/* Creates or resets the copy from the active CIB, or compares the two. */
+static int
+active_use(struct mu_tool *tool, const struct call *call, struct mu_doc *copy)
+{
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(tool, true, &edit);
+
+    if (code == MU_CIB_FILE_DENIED) {
+        return fail(MU_PCMK_NO_RIGHT, "Could not %s: %s",
+                    copy ? "query the CIB" : "connect to the CIB manager",
+                    mu_cib_file_text(code));
+    }
+    if (code) {
+        return mu_cib_file_text(code)
+                   ? fail(mu_pcmk_exit_of(code), "Could not connect to CIB: %s",
+                          mu_cib_file_text(code))
+                   : mu_pcmk_exit_of(code);
+    }
+    if (copy && !tool->file) {
+        live_parts_take(copy, edit.doc);
+    }
+    code = copy ? mu_pcmk_xml_print_changes(tool, edit.doc, copy)
+                : copy_write(tool, call, edit.doc);
+    mu_cib_edit_close(&edit);
+    return code;
+}
+
+static int
+commit(struct mu_tool *tool, const struct call *call, const struct mu_doc *copy)
+{
+    struct mu_cib_request request = {.kind = MU_CIB_REQUEST_REPLACE,
+                                     .scope = call->is_all ? NULL : "configuration",
+                                     .input = copy};
+    struct mu_pcmk_outcome outcome;
+
+    if (call->is_all && !tool->file) {
+        return fail(MU_PCMK_USAGE, "crm_shadow: the status of a cluster cannot be "
+                                   "replaced; commit without --all");
+    }
+    outcome = mu_pcmk_xml_request(tool, &request);
+    if (outcome.is_unopened) {
+        return fail(outcome.code, "Could not connect to CIB: %s", outcome.reason);
+    }
+    if (outcome.reason) {
+        (void)fail(outcome.code, "Could not commit shadow instance '%s' to the CIB: %s",
+                   call->name, outcome.reason);
+    }
+    return leave(call, outcome.code);
+}
+
+static int
+copy_use(struct mu_tool *tool, const struct call *call)
+{
+    struct mu_doc *copy = mu_pcmk_xml_read(tool, NULL, call->path);
+    int code = MU_PCMK_OK;
+
+    if (!copy) {
+        return fail(MU_PCMK_NOT_XML, "Could not parse shadow instance '%s'", call->name);
+    }
+    if (call->what == 'p') {
+        mu_pcmk_xml_print(tool, mu_doc_root(copy));
+    } else {
+        code = call->what == 'C' ? commit(tool, call, copy) : active_use(tool, call, copy);
+    }
+    mu_doc_free(copy);
+    return code;
+}
+
+static int
+editor_run(const struct call *call)
 {
     const char *editor = getenv("EDITOR");
 
-    if (access(call->path, F_OK)) {
-        return missing(call->name);
-    }
-    if (!editor || !*editor) {
-        (void)fprintf(stderr, "crm_shadow: --edit: set EDITOR to a program "
-                              "first\n");
-        return MU_PCMK_ERROR;
+    if (!editor) {
+        return fail(EXIT_NOT_CONFIGURED, "No value for EDITOR defined");
     }
     (void)execlp(editor, editor, call->path, (char *)NULL);
-    (void)fprintf(stderr, "crm_shadow: %s: %s\n", editor, strerror(errno));
-    return MU_PCMK_ERROR;
+    return fail(EXIT_OSFILE, "Could not invoke EDITOR (%s %s): %s", editor, call->path,
+                strerror(errno));
 }
 
 static int
 run(struct mu_tool *tool, const struct call *call)
 {
-    if (strchr("CD", call->what) && !call->is_forced) {
-        (void)fprintf(stderr, "crm_shadow: this is dangerous: if it is meant, "
-                              "say --force as well\n");
-        return MU_PCMK_USAGE;
+    bool exists = access(call->path, F_OK) == 0;
+
+    if (strchr("ce", call->what) && exists && !call->is_forced) {
+        return fail(MU_PCMK_CANNOT_CREATE,
+                    "A shadow instance '%s' already exists.\n" NEEDS_FORCE, call->name);
+    }
+    if (!strchr("ceDFw", call->what) && !exists) {
+        return fail(MU_PCMK_NOT_THERE, "Could not access shadow instance '%s': %s",
+                    call->name, strerror(errno));
     }
     switch (call->what) {
-    case 'c':
-    case 'e':
-    case 'r':
-        return create(tool, call);
-    case 's':
-        return access(call->path, F_OK) ? missing(call->name) : enter(call);
-    case 'C':
-        return commit(tool, call);
-    case 'D':
-        if (unlink(call->path) && errno != ENOENT) {
-            (void)fprintf(stderr, "crm_shadow: %s: %s\n", call->path,
-                          strerror(errno));
-            return MU_PCMK_ERROR;
-        }
+    case 'w':
+    case 'F':
+        mu_outlet_line(call->what == 'w' ? call->name : call->path);
         return MU_PCMK_OK;
-    case 'd':
-        return diff(tool, call);
+    case 'e':
+        return create_empty(tool, call);
+    case 'c':
+    case 'r':
+        return active_use(tool, call, NULL);
+    case 's':
+        return enter(call);
+    case 'D':
+        return leave(call, unlink(call->path) && errno != ENOENT
+                               ? fail(MU_PCMK_ERROR,
+                                      "Could not remove shadow instance '%s': %s",
+                                      call->name, strerror(errno))
+                               : MU_PCMK_OK);
     case 'E':
-        return edit_run(call);
+        return editor_run(call);
     default:
-        return show(tool, call);
+        return copy_use(tool, call);
     }
+}
+
+static int
+options_parse(int argc, char **argv, struct call *call)
+{
+    const char *active = getenv("CIB_shadow");
+    int c;
+
+    while ((c = getopt_long(argc, argv, "wpEdFc:e:C:D:r:s:fbav:V",
+                            mu_pcmk_shadow_options, NULL)) != -1 && c != '?') {
+        call->is_forced |= c == 'f';
+        call->is_batch |= c == 'b';
+        call->is_all |= c == 'a';
+        call->schema = c == 'v' ? optarg : call->schema;
+        if (!strchr("fbavV", c)) {
+            call->what = c;
+            call->name = strchr("wpEdF", c) ? active : optarg;
+        }
+        if (call->what && !call->name) {
+            return fail(MU_PCMK_NOT_THERE, "No active shadow configuration defined");
+        }
+    }
+    if (c == '?' || argc < 2 || optind < argc) {
+        return fail(MU_PCMK_USAGE, "crm_shadow: expected a command such as --create "
+                                   "NAME; see: crm_shadow --help");
+    }
+    if (!call->name) {
+        return fail(MU_PCMK_NOT_THERE, "No shadow instance provided");
+    }
+    if (!call->is_forced && !strchr("sc", call->what) && active && *active &&
+        mu_text_casecmp(active, call->name) != 0) {
+        return fail(MU_PCMK_USAGE,
+                    "The supplied shadow instance (%s) is not the same as the active "
+                    "one (%s).\n" NEEDS_FORCE,
+                    call->name, active);
+    }
+    if (!call->is_forced && strchr("CD", call->what)) {
+        return fail(MU_PCMK_USAGE,
+                    "The supplied command is considered dangerous." NEEDS_FORCE);
+    }
+    return MU_PCMK_OK;
 }
 
 int
 mu_pcmk_shadow_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *file = getenv("CIB_file");
-    struct call call = {.name = getenv("CIB_shadow")};
-    int c;
+    struct call call = {.what = 0};
+    int code = options_parse(argc, argv, &call);
 
-    while ((c = getopt_long(argc, argv, "wpEdFc:e:C:D:r:s:fbV",
-                            mu_pcmk_shadow_options, NULL)) != -1) {
-        if (c == '?') {
-            return MU_PCMK_USAGE;
-        }
-        call.is_forced |= c == 'f';
-        call.is_batch |= c == 'b';
-        if (!strchr("fbV", c)) {
-            call.what = c;
-            call.name = optarg ? optarg : call.name;
-        }
-    }
-    if (!call.what || optind < argc) {
-        (void)fprintf(stderr,
-                      "crm_shadow: say what, such as --create NAME; see: "
-                      "crm_shadow --help\n");
-        return MU_PCMK_USAGE;
-    }
-    if (!call.name || !*call.name) {
-        (void)fprintf(stderr,
-                      "crm_shadow: no copy is in use: CIB_shadow is not "
-                      "set\n");
-        return MU_PCMK_NOT_THERE;
+    if (code || !call.name) {
+        return code;
     }
     call.path = mu_pcmk_shadow_path(tool, call.name);
     if (!call.path) {
-        (void)fprintf(stderr, "crm_shadow: %s: no copy can be called so\n",
-                      call.name);
-        return MU_PCMK_USAGE;
+        return fail(*call.name ? MU_PCMK_USAGE : MU_PCMK_NOT_THERE,
+                    "crm_shadow: the name of a copy must not be empty or contain \"/\"");
     }
-    /* What copies are made of, and go back to. */
+    call.prompt = mu_text_make(&tool->arena, "shadow[%.40s] # ", call.name);
+    /* What copies are made of, and committed to. */
     tool->file = file && *file ? file : NULL;
     return run(tool, &call);
 }

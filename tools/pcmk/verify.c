@@ -1,21 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_verify: can a configuration be taken? Errors are what the cluster would
- * refuse; shells ask this before each change. */
+/* crm_verify: checks a CIB against its schema, for the misconfigurations that
+ * Pacemaker reports, and for what the cluster would refuse. */
 
-#include <getopt.h>
+#include "tools/pcmk/verify.h"
+
 #include <stdio.h>
 #include <string.h>
 
+#include "model/cib_schema.h"
+#include "model/cib_upgrade.h"
 #include "model/config.h"
-#include "tools/lib/cib_edit.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/judge.h"
 #include "tools/lib/outlet.h"
+#include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
 
-/* So often -V: what cannot work, and all that looks wrong. Shells show each
- * line as an error, so the second is for those who ask for more than they do.
- */
-enum { VERBOSE_FAULTS = 1, VERBOSE_ALL = 4 };
+/* From this many -V on: what cannot work, and all that looks wrong. Shells show
+ * each line as an error, so the second is above what they ask for. */
+enum { VERBOSE_FAULTS = 2, VERBOSE_ALL = 4 };
 
 const struct option mu_pcmk_verify_options[] = {
     {"live-check", no_argument, NULL, 'L'},
@@ -23,83 +27,73 @@ const struct option mu_pcmk_verify_options[] = {
     {"xml-pipe", no_argument, NULL, 'p'},
     {"xml-text", required_argument, NULL, 'X'},
     {"save-xml", required_argument, NULL, 'S'},
-    {"verbose", no_argument, NULL, 'V'},
+    MU_PCMK_RESULT_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
-/* What it was called with. */
 struct call {
-    int source; /* The letter; 0: none. */
-    const char *value;
-    const char *saved; /* File for a copy; or null. */
-    unsigned verbosity;
+    const char *file;
+    const char *text;
+    const char *saved; /* File for a copy, or null. */
+    bool is_live;
+    bool has_stdin;
 };
 
+/* Pacemaker reports these on standard error in every format. */
 static int
-complain(const char *thing, const struct mu_errbuf *err)
+fail(int code, const char *problem, const char *detail)
 {
-    char where[32] = "";
-
-    if (err->line > 0) {
-        (void)mu_text_format(where, sizeof(where), " line %u:", err->line);
-    }
-    mu_outlet_write(stderr, thing);
-    (void)fprintf(stderr, ":%s error: ", where);
-    mu_outlet_write(stderr, err->text);
+    (void)fprintf(stderr, "crm_verify: %s", problem);
+    mu_outlet_write(stderr, detail);
     (void)fputc('\n', stderr);
-    return MU_PCMK_INVALID;
+    return code;
 }
 
 static int
-source_read(struct mu_tool *tool, const struct call *call,
-            struct mu_doc **ret_doc)
+source_read(struct mu_tool *tool, const struct call *call, struct mu_doc **ret_doc)
 {
-    struct mu_errbuf err = {.text = ""};
-    const char *text = call->value;
-    size_t size = text ? strlen(text) : 0;
     struct mu_cib_edit edit;
-    char *read = NULL;
-    int error;
+    int code;
 
-    if (call->source == 'L') {
-        int code = mu_cib_edit_open(tool, false, &edit);
-
-        *ret_doc = edit.doc;
-        return code == MU_TOOL_NO_DAEMON ? MU_PCMK_NO_INPUT
-                                         : mu_pcmk_exit_of(code);
-    }
-    if (call->source != 'X') {
-        const char *path = call->source == 'p' ? "-" : call->value;
-
-        error = mu_tool_read_file(tool, path, &read, &size);
-        if (error) {
-            (void)fprintf(stderr, "crm_verify: %s: %s\n", path,
-                          strerror(-error));
-            return MU_PCMK_ERROR;
+    if (call->is_live) {
+        code = mu_cib_edit_open(tool, false, &edit);
+        if (code == MU_CIB_FILE_DENIED) {
+            return fail(MU_PCMK_NO_INPUT, "CIB query failed: ", "Input file not available");
         }
-        text = read;
+        if (mu_cib_file_text(code)) {
+            return fail(mu_pcmk_exit_of(code), "CIB query failed: ", mu_cib_file_text(code));
+        }
+        *ret_doc = code ? NULL : mu_doc_copy(edit.doc);
+        mu_cib_edit_close(&edit);
+        return code == MU_TOOL_NO_DAEMON ? MU_PCMK_NO_INPUT : mu_pcmk_exit_of(code);
     }
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
-                     ret_doc, &err)) {
-        (void)complain("the XML", &err);
-        return MU_PCMK_NO_CIB;
+    if (!call->file && !call->text && !call->has_stdin) {
+        return fail(MU_PCMK_ERROR, "No configuration source specified.",
+                    "  Use --help for usage information.");
     }
-    return MU_PCMK_OK;
+    *ret_doc = mu_pcmk_xml_read(tool, call->file ? NULL : call->text,
+                                call->file ? call->file : "-");
+    if (*ret_doc) {
+        return MU_PCMK_OK;
+    }
+    if (call->file) {
+        return fail(MU_PCMK_ERROR, "Couldn't parse input file: ", call->file);
+    }
+    return call->text ? fail(MU_PCMK_ERROR, "Couldn't parse input string: ", call->text)
+                      : fail(MU_PCMK_ERROR, "Couldn't parse input from STDIN.", "");
 }
 
-/* What the cluster would take, and what does not do what was meant. */
+/* What the cluster would accept, but does not do what was meant. */
 static void
-remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
-              unsigned verbosity)
+remarks_print(struct mu_tool *tool, const struct mu_doc *doc, unsigned verbosity)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_judge_options options = {.may_lack_agents = true};
     struct mu_report report;
 
-    (void)(mu_judge(&rules, doc, &options, &report) != 0); /* It is told. */
+    (void)(mu_judge(&rules, doc, &options, &report) != 0); /* It is in the report. */
     for (size_t i = 0; i < report.count; i++) {
-        if (report.items[i].severity == MU_REPORT_ERROR ||
-            verbosity >= VERBOSE_ALL) {
+        if (report.items[i].severity == MU_REPORT_ERROR || verbosity >= VERBOSE_ALL) {
             (void)fputs("(crm_verify) \twarning: ", stderr);
             mu_outlet_write(stderr, report.items[i].text);
             (void)fputc('\n', stderr);
@@ -107,79 +101,88 @@ remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
     }
 }
 
-static int
-check(struct mu_tool *tool, const struct call *call, const struct mu_doc *doc)
+static void
+check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *findings)
 {
-    struct mu_errbuf err = {.text = ""};
+    int schema = mu_cib_schema_of(doc);
+    struct mu_errbuf err = {0};
     const struct mu_config *config;
-    struct mu_text_buffer text;
-    int error;
+    bool is_refused;
+
+    if (schema < MU_CIB_SCHEMA_SUPPORTED) {
+        (void)mu_cib_upgrade(&tool->arena, doc);
+    }
+    is_refused = mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, &err) != 0;
+    if (!mu_cib_file_conforms(tool, doc, is_refused ? NULL : &err)) {
+        if (schema != MU_CIB_SCHEMA_UNKNOWN) {
+            (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
+        }
+        mu_pcmk_verify_note(findings, true, "main", "CIB did not pass schema validation");
+        return;
+    }
+    if (schema == MU_CIB_SCHEMA_NONE) {
+        (void)fputs("Schema validation of configuration is disabled (enabling is "
+                    "encouraged and prevents common misconfigurations)\n",
+                    stderr);
+    }
+    mu_pcmk_verify_rules(findings, doc);
+    if (is_refused && !findings->has_error) {
+        findings->has_error = true;
+        (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
+    } else if (!is_refused && findings->verbosity >= VERBOSE_FAULTS) {
+        remarks_print(tool, doc, findings->verbosity);
+    }
+}
+
+static int
+verify(struct mu_tool *tool, const struct call *call, struct mu_doc *doc)
+{
+    struct mu_pcmk_findings findings = {.arena = &tool->arena,
+                                        .verbosity = mu_pcmk_result_verbosity()};
 
     if (!mu_doc_is(mu_doc_root(doc), "cib")) {
-        (void)fprintf(stderr,
-                      "crm_verify: the root element is no <cib>; only a "
-                      "whole one can be checked\n");
-        return MU_PCMK_NO_CIB;
+        return fail(MU_PCMK_NO_CIB, "This tool can only check complete configurations",
+                    " (i.e. those starting with <cib>).");
     }
-    error = mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, &err);
-    if (error) {
-        (void)complain("the configuration", &err);
-        (void)fprintf(stderr,
-                      "crm_verify: Errors found during check: config "
-                      "not valid\n%s",
-                      call->verbosity == 0 ? "-V may provide more details\n"
-                                           : "");
-        return MU_PCMK_INVALID;
+    if (call->saved) {
+        const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
+        int error = mu_tool_write_file(call->saved, text, strlen(text));
+
+        if (error) {
+            return fail(MU_PCMK_CANNOT_CREATE, "Could not save the XML: ", strerror(-error));
+        }
     }
-    if (call->verbosity >= VERBOSE_FAULTS) {
-        remarks_print(tool, doc, call->verbosity);
-    }
-    if (!call->saved) {
+    check(tool, doc, &findings);
+    if (!findings.has_error && !findings.has_warning) {
         return MU_PCMK_OK;
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_file(doc, &text);
-    error = mu_tool_write_file(call->saved, text.data, text.length);
-    if (error) {
-        (void)fprintf(stderr, "crm_verify: %s: cannot be written: %s\n",
-                      call->saved, strerror(-error));
-        return MU_PCMK_CANNOT_CREATE;
-    }
-    return MU_PCMK_OK;
+    return fail(MU_PCMK_INVALID,
+                findings.has_error ? "Errors found during check: config not valid"
+                                   : "Warnings found during check: config may not be valid",
+                findings.verbosity == 0 ? "\n-V may provide more details" : "");
 }
 
 int
 mu_pcmk_verify_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {.source = 0};
+    struct call call = {.is_live = false};
     struct mu_doc *doc = NULL;
     int code;
     int c;
 
-    while ((c = getopt_long(argc, argv, "Lx:pX:S:V", mu_pcmk_verify_options,
-                            NULL)) != -1) {
-        switch (c) {
-        case 'V':
-            call.verbosity++;
-            break;
-        case 'S':
-            call.saved = optarg;
-            break;
-        case '?':
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_verify_options)) != -1) {
+        if (c == '?') {
             return MU_PCMK_USAGE;
-        default:
-            call.source = c;
-            call.value = optarg;
-            break;
         }
-    }
-    if (!call.source || optind < argc) {
-        (void)fprintf(stderr, "crm_verify: say -L, -x FILE, -p or -X XML\n");
-        return optind < argc ? MU_PCMK_USAGE : MU_PCMK_ERROR;
+        call.is_live |= c == 'L';
+        call.has_stdin |= c == 'p';
+        call.file = c == 'x' ? optarg : call.file;
+        call.text = c == 'X' ? optarg : call.text;
+        call.saved = c == 'S' ? optarg : call.saved;
     }
     code = source_read(tool, &call, &doc);
     if (!code) {
-        code = check(tool, &call, doc);
+        code = verify(tool, &call, doc);
     }
     mu_doc_free(doc);
     return code;

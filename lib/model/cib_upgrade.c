@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/cib_upgrade.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/cib_schema.h"
+#include "model/names.h"
+
+#define NEW_ID "_2TO3_"
+
+struct upgrade {
+    struct mu_arena *arena;
+    struct mu_doc *doc;
+    struct mu_doc_element *configuration;
+};
+
+/* Cluster properties, written with hyphens, whose name or place changed. */
+static const struct {
+    const char *old_name;
+    const char *name;    /* Null: it is dropped. */
+    const char *section; /* Null: it stays a property. */
+} properties[] = {
+    {"default-action-timeout", "timeout", "op"},
+    {"default-migration-threshold", "migration-threshold", "rsc"},
+    {"default-resource-failure-stickiness", "migration-threshold", "rsc"},
+    {"default-resource-stickiness", "resource-stickiness", "rsc"},
+    {"is-managed-default", "is-managed", "rsc"},
+    {"transition-idle-timeout", "cluster-delay", NULL},
+    {"expected-quorum-votes", NULL, NULL},
+    {"notification-agent", NULL, NULL},
+    {"notification-recipient", NULL, NULL},
+    {"cluster-infrastructure", NULL, NULL},
+};
+
+static void
+attribute_copy(struct mu_doc_element *to, const char *name,
+               const struct mu_doc_element *from, const char *old_name)
+{
+    if (mu_doc_get(from, old_name)) {
+        mu_doc_set(to, name, mu_doc_get(from, old_name));
+    }
+}
+
+static void
+permission_add(const struct upgrade *upgrade, struct mu_doc_element *role,
+               const struct mu_doc_element *old)
+{
+    struct mu_doc_element *permission = mu_doc_add(role, "acl_permission");
+    const char *attribute = mu_doc_get(old, "attribute");
+    const char *xpath = mu_doc_get(old, "xpath");
+
+    attribute_copy(permission, "id", old, "id");
+    mu_doc_set(permission, "kind", mu_doc_name(old));
+    if (mu_doc_get(old, "ref")) {
+        attribute_copy(permission, "reference", old, "ref");
+    } else if (xpath) {
+        mu_doc_set(permission, "xpath",
+                   attribute ? mu_text_make(upgrade->arena, "%s[@%s]", xpath, attribute)
+                             : xpath);
+    } else {
+        attribute_copy(permission, "object-type", old, "tag");
+        attribute_copy(permission, "attribute", old, "attribute");
+    }
+}
+
+static struct mu_doc_element *
+sibling_add(const struct upgrade *upgrade, struct mu_doc_element *next,
+            const char *name, const char *id)
+{
+    struct mu_doc_element *element = mu_doc_make(upgrade->doc, name);
+
+    mu_doc_set(element, "id", id);
+    mu_doc_insert_before(next, element);
+    return element;
+}
+
+/* A user's own permissions move to a role called auto-USER. */
+static void
+holder_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
+{
+    const char *id = mu_doc_get(old, "id");
+    bool is_user = mu_doc_is(old, "acl_user");
+    struct mu_doc_element *holder =
+        sibling_add(upgrade, old, is_user ? "acl_target" : "acl_role", id);
+    struct mu_doc_element *role = is_user ? NULL : holder;
+
+    for (const struct mu_doc_element *one = mu_doc_first(old); one;
+         one = mu_doc_next(one)) {
+        if (mu_doc_is(one, "role_ref")) {
+            attribute_copy(mu_doc_add(holder, "role"), "id", one, "id");
+            continue;
+        }
+        if (!role) {
+            role = sibling_add(upgrade, old, "acl_role",
+                               mu_text_make(upgrade->arena, "auto-%s", id));
+            attribute_copy(mu_doc_add(holder, "role"), "id", role, "id");
+        }
+        permission_add(upgrade, role, one);
+    }
+    mu_doc_remove(old);
+}
+
+static void
+acls_convert(const struct upgrade *upgrade)
+{
+    struct mu_doc_element *acls = mu_doc_first_named(upgrade->configuration, "acls");
+    struct mu_doc_element *next;
+
+    for (struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
+         one = next) {
+        next = mu_doc_next(one);
+        holder_convert(upgrade, one);
+    }
+}
+
+/* Returns the meta_attributes that the upgrade adds to 'owner'. */
+static struct mu_doc_element *
+set_get(const struct upgrade *upgrade, struct mu_doc_element *owner,
+        const char *stem, const char *suffix)
+{
+    const char *id = mu_text_make(upgrade->arena, NEW_ID "%s%s", stem, suffix);
+    struct mu_doc_element *set = mu_doc_first_with(owner, "meta_attributes", "id", id);
+
+    if (!set) {
+        set = mu_doc_add(owner, "meta_attributes");
+        mu_doc_set(set, "id", id);
+    }
+    return set;
+}
+
+static void
+default_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
+             const char *kind)
+{
+    const char *name = mu_text_make(upgrade->arena, "%s_defaults", kind);
+    struct mu_doc_element *section = mu_doc_first_named(upgrade->configuration, name);
+    struct mu_doc_element *later =
+        mu_doc_first_named(upgrade->configuration, "rsc_defaults");
+    const char *id = mu_text_make(upgrade->arena, NEW_ID "-%s-defaults", kind);
+
+    if (!section) {
+        section = mu_doc_add(upgrade->configuration, name);
+        if (later && mu_doc_first_with(later, "meta_attributes", "id",
+                                       NEW_ID "-rsc-defaults")) {
+            mu_doc_insert_before(later, section);
+        }
+    }
+    mu_doc_append(set_get(upgrade, section, id + strlen(NEW_ID), ""), pair);
+}
+
+static void
+property_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
+{
+    char *name = mu_arena_strdup(upgrade->arena, mu_doc_get(pair, "name"));
+
+    for (char *at = strchr(name, '_'); at; at = strchr(at, '_')) {
+        *at = '-';
+    }
+    mu_doc_set(pair, "name", name);
+    for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++) {
+        bool is_failure = strstr(name, "failure") != NULL;
+
+        if (strcmp(name, properties[i].old_name) != 0) {
+            continue;
+        }
+        if (!properties[i].name ||
+            (is_failure && !mu_text_equal_or_null(mu_doc_get(pair, "value"),
+                                                  "-INFINITY"))) {
+            mu_doc_remove(pair);
+            return;
+        }
+        mu_doc_set(pair, "name", properties[i].name);
+        if (is_failure) {
+            mu_doc_set(pair, "value", "1");
+        }
+        if (properties[i].section) {
+            default_move(upgrade, pair, properties[i].section);
+        }
+    }
+}
+
+/* Returns the resource of an operation whose "requires" counts, or null. */
+static struct mu_doc_element *
+requirer_of(struct mu_doc_element *op)
+{
+    return mu_names_is_among(mu_doc_get(op, "name"), "start promote")
+               ? mu_doc_parent(mu_doc_parent(op))
+               : NULL;
+}
+
+static void
+op_pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
+{
+    struct mu_doc_element *set = mu_doc_parent(pair);
+    struct mu_doc_element *op = mu_doc_parent(set);
+    const char *name = mu_doc_get(pair, "name");
+
+    if (strcmp(name, "requires") == 0) {
+        mu_doc_remove(pair);
+        if (requirer_of(op)) {
+            mu_doc_append(
+                set_get(upgrade, requirer_of(op), mu_doc_get(set, "id"), ""), pair);
+        }
+    } else if (mu_doc_is(set, "instance_attributes") &&
+               mu_names_is_among(name, "interval-origin start-delay enabled on-fail "
+                                       "record-pending role timeout")) {
+        mu_doc_append(set_get(upgrade, op, mu_doc_get(op, "id"), "-meta"), pair);
+    }
+    if (!mu_doc_first(set)) {
+        mu_doc_remove(set);
+    }
+}
+
+static void
+pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
+{
+    const struct mu_doc_element *set = mu_doc_parent(pair);
+    const char *name = mu_doc_get(pair, "name");
+
+    if (mu_doc_is(mu_doc_parent(set), "op")) {
+        op_pair_convert(upgrade, pair);
+    } else if (mu_doc_is(set, "instance_attributes") &&
+               mu_names_is_among(name, "pcmk_list_cmd pcmk_monitor_cmd pcmk_off_cmd "
+                                       "pcmk_on_cmd pcmk_reboot_cmd pcmk_status_cmd")) {
+        mu_doc_set(pair, "name",
+                   mu_text_make(upgrade->arena, "%.*saction",
+                                (int)(strlen(name) - strlen("cmd")), name));
+    } else if (strcmp(name, "pcmk_arg_map") == 0) {
+        mu_doc_remove(pair);
+    } else if (mu_cib_schema_is_removed(pair)) {
+        if (mu_doc_is(set, "cluster_property_set")) {
+            property_convert(upgrade, pair);
+        } else { /* Without its isolation, the resource must not run. */
+            mu_doc_set(pair, "name", "target-role");
+            mu_doc_set(pair, "value", "Stopped");
+        }
+    }
+}
+
+static void
+element_convert(const struct upgrade *upgrade, struct mu_doc_element *element)
+{
+    if (mu_doc_is(element, "nvpair") && mu_doc_get(element, "id")) {
+        pair_convert(upgrade, element);
+    } else if (mu_doc_is(element, "node") &&
+               mu_text_equal_or_null(mu_doc_get(element, "type"), "normal")) {
+        mu_doc_set(element, "type", "member");
+    } else if (mu_doc_is(element, "rsc_colocation")) {
+        mu_doc_unset(element, "score-attribute");
+        mu_doc_unset(element, "score-attribute-mangle");
+    } else if (mu_doc_is(element, "op") && mu_doc_get(element, "requires")) {
+        struct mu_doc_element *resource = requirer_of(element);
+
+        if (resource) {
+            struct mu_doc_element *pair = mu_doc_add(
+                set_get(upgrade, resource, mu_doc_get(resource, "id"), "-meta"),
+                "nvpair");
+
+            mu_doc_set(pair, "id",
+                       mu_text_make(upgrade->arena, NEW_ID "%s-meta-requires",
+                                    mu_doc_get(element, "id")));
+            mu_doc_set(pair, "name", "requires");
+            attribute_copy(pair, "value", element, "requires");
+        }
+        mu_doc_unset(element, "requires");
+    }
+}
+
+static void
+options_convert(const struct upgrade *upgrade)
+{
+    MU_VEC(struct mu_doc_element *) elements = {0};
+
+    /* Conversions move elements, so the walk is finished first. */
+    for (struct mu_doc_element *one = upgrade->configuration; one;
+         one = mu_doc_walk(one, upgrade->configuration)) {
+        *mu_vec_add(upgrade->arena, &elements) = one;
+    }
+    for (size_t i = 0; i < elements.count; i++) {
+        element_convert(upgrade, elements.items[i]);
+    }
+}
+
+bool
+mu_cib_upgrade(struct mu_arena *scratch, struct mu_doc *doc)
+{
+    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
+    struct upgrade upgrade = {scratch, doc, mu_doc_first(root)};
+    const int first = mu_cib_schema_of(doc);
+    int version = first;
+
+    if (first >= MU_CIB_SCHEMA_LATEST || mu_cib_schema_check(scratch, doc, first, NULL)) {
+        return false;
+    }
+    for (int next = mu_cib_schema_next(first); next; next = mu_cib_schema_next(next)) {
+        if (next % 100 == 0 && mu_cib_schema_check(scratch, doc, next, NULL)) {
+            (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert : acls_convert)(&upgrade);
+            if (mu_cib_schema_check(scratch, doc, next, NULL)) {
+                break;
+            }
+        }
+        version = next;
+    }
+    mu_doc_set(root, "validate-with", mu_cib_schema_name(scratch, version));
+    return version > first;
+}

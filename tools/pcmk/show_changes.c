@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* crm_shadow --diff: a patch in the form of Pacemaker's log. */
+
+#include <string.h>
+
+#include "doc/doc_patch.h"
+#include "model/cib_update.h"
+#include "tools/lib/outlet.h"
+#include "tools/pcmk/cib_xml.h"
+#include "tools/pcmk/pcmk.h"
+
+static const char *
+version_text(struct mu_arena *arena, const struct mu_doc *doc)
+{
+    const struct mu_doc_element *cib = mu_doc_root(doc);
+
+    return mu_text_make(arena, "%lld.%lld.%lld",
+                        (long long)mu_cib_update_counter(cib, "admin_epoch", 1),
+                        (long long)mu_cib_update_counter(cib, "epoch", 1),
+                        (long long)mu_cib_update_counter(cib, "num_updates", 1));
+}
+
+/* The path stands before the first line; the others are aligned with it. */
+static void
+creation_print(struct mu_arena *arena, const char *path,
+               const struct mu_doc_element *created)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    mu_doc_write_pretty(created, 0, &text);
+    for (const char *line = text.data; *line; line += strcspn(line, "\n") + 1) {
+        bool is_first = line == text.data;
+
+        mu_outlet_format("++ %*s%c  %.*s\n", (int)strlen(path), is_first ? path : "",
+                         is_first ? ':' : ' ', (int)strcspn(line, "\n"), line);
+    }
+}
+
+static void
+attributes_print(struct mu_arena *arena, const char *path,
+                 const struct mu_doc_element *list, bool is_set)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (const struct mu_doc_element *one = mu_doc_first(list); one;
+         one = mu_doc_next(one)) {
+        const char *value = mu_doc_get(one, "value");
+
+        if ((value != NULL) == is_set) {
+            mu_text_buffer_add(&text, "%s@%s%s%s", text.length > 0 ? ", " : "",
+                               mu_doc_get(one, "name"), value ? "=" : "",
+                               value ? value : "");
+        }
+    }
+    if (text.length > 0) {
+        mu_outlet_format("%s %s:  %s\n", is_set ? "+ " : "--", path, text.data);
+    }
+}
+
+static void
+change_print(struct mu_arena *arena, const struct mu_doc_element *change)
+{
+    const char *operation = mu_doc_get(change, "operation");
+    const char *position = mu_doc_get(change, "position");
+    const char *path = mu_doc_get(change, "path");
+
+    if (strcmp(operation, "create") == 0) {
+        creation_print(arena, path, mu_doc_first_node(change));
+    } else if (strcmp(operation, "move") == 0) {
+        mu_outlet_format("+~ %s moved to offset %s\n", path, position);
+    } else if (strcmp(operation, "modify") == 0) {
+        attributes_print(arena, path, mu_doc_first(change), true);
+        attributes_print(arena, path, mu_doc_first(change), false);
+    } else if (position) {
+        mu_outlet_format("-- %s (%s)\n", path, position);
+    } else {
+        mu_outlet_format("-- %s\n", path);
+    }
+}
+
+int
+mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
+                          const struct mu_doc *to)
+{
+    struct mu_doc *patch = mu_doc_patch_make_exact(&tool->arena, from, to, tool->file != NULL);
+    const char *old_version = version_text(&tool->arena, from);
+    const char *version = version_text(&tool->arena, to);
+
+    if (!patch) {
+        return MU_PCMK_OK;
+    }
+    if (strcmp(old_version, version) != 0) {
+        mu_outlet_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version, version);
+    } else if (strcmp(version, "0.0.0") != 0) {
+        mu_outlet_format("  : Local-only Change: %s\n", version);
+    }
+    for (const struct mu_doc_element *change = mu_doc_first(mu_doc_root(patch)); change;
+         change = mu_doc_next(change)) {
+        change_print(&tool->arena, change);
+    }
+    mu_doc_free(patch);
+    return MU_PCMK_ERROR;
+}
