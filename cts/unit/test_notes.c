@@ -304,6 +304,30 @@ START_TEST(a_failed_monitor_begins_a_timeline)
 }
 END_TEST
 
+START_TEST(a_failed_start_is_noted_once)
+{
+    json_t *answer = mu_notes_build(history, 100);
+    size_t before = json_array_size(json_object_get(answer, "notes"));
+
+    json_decref(answer);
+    for (unsigned i = 0; i < 2; i++) {
+        histories[i] = (struct mu_state_history){.node_id = 1,
+                                                 .resource = "web",
+                                                 .slot = i ? MU_SLOT_FAILURE : MU_SLOT_LAST,
+                                                 .op_name = "start",
+                                                 .call_id = state.next_call_id++,
+                                                 .rc = 1,
+                                                 .status = MU_OP_STATUS_DONE,
+                                                 .exit_reason = ""};
+    }
+    state.histories_count = 2;
+    ck_assert_str_eq(text_of(look(3000, false), "text"), "start of web on node1: failed (0 ms)");
+    answer = mu_notes_build(history, 100);
+    ck_assert_uint_eq(json_array_size(json_object_get(answer, "notes")), before + 1);
+    json_decref(answer);
+}
+END_TEST
+
 /* A daemon that starts goes on where the one before it ended, and takes nothing
  * from a damaged file. */
 START_TEST(the_next_daemon_knows_what_was)
@@ -429,6 +453,7 @@ main(void)
     tcase_add_test(all, a_start_between_two_looks_is_told);
     tcase_add_test(all, failures_are_timed_and_only_the_last_hundred_kept);
     tcase_add_test(all, a_failed_monitor_begins_a_timeline);
+    tcase_add_test(all, a_failed_start_is_noted_once);
     tcase_add_test(all, the_next_daemon_knows_what_was);
     tcase_add_test(all, who_was_away_hears_of_it);
     tcase_add_test(all, who_was_away_asks_from_a_little_earlier);

@@ -442,6 +442,22 @@ slots_count(const struct mu_state *state, int32_t call_id)
     return count;
 }
 
+/* A failure is written to two slots, with consecutive call ids. Returns whether 'row' is
+ * the copy outside the failure slot. */
+static bool
+is_copy_of_failure(const struct mu_state *state, const struct mu_state_history *row)
+{
+    const struct mu_state_history key = {
+        .node_id = row->node_id, .resource = row->resource, .slot = MU_SLOT_FAILURE};
+    const struct mu_state_history *failure =
+        row->slot == MU_SLOT_FAILURE ? NULL : mu_state_find_history(state, &key);
+
+    return failure && failure->call_id >= row->call_id - 1 &&
+           failure->call_id <= row->call_id + 1 &&
+           failure->changed_ms == row->changed_ms && failure->rc == row->rc &&
+           failure->status == row->status && strcmp(failure->op_name, row->op_name) == 0;
+}
+
 /* The operation whose result this is, or null. */
 static struct seen_flight *
 flight_find(struct mu_notes *history,
@@ -584,10 +600,7 @@ compare_results(struct pass *pass)
     for (uint32_t i = 0; i < state->histories_count; i++) {
         const struct mu_state_history *one = &state->histories[i];
 
-        /* A failure stands in two slots, and one note is enough; that of a
-         * monitor is gone from the second when its service is stopped at once. */
-        if (one->call_id >= pass->history->next_call_id &&
-            (one->slot != MU_SLOT_FAILURE || slots_count(state, one->call_id) == 1)) {
+        if (one->call_id >= pass->history->next_call_id && !is_copy_of_failure(state, one)) {
             note_result(pass, one);
         }
     }
