@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "model/secret.h"
 
-enum { LINE_SIZE = 1024, ENTRY_SIZE = 2560 };
+enum { LINE_SIZE = 1024, ENTRY_SIZE = 2560, ARENA_SIZE_MAX = 1 << 20 };
 
 /* The one place of the daemon with state of the whole process: a log is one. */
 static struct {
@@ -179,8 +180,16 @@ static bool
 write_once(enum mu_trace_level level, const struct mu_log_fields *fields,
            const char *line)
 {
-    return log_state.journal_fd >= 0 ? write_journal(level, fields, line)
-                                     : write_stderr(level, line);
+    struct mu_arena arena;
+    bool is_written;
+
+    /* Agents quote their parameters, and more users may read logs than the CIB. */
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    line = mu_secret_mask(&arena, line, MU_SECRET_URL_PATH);
+    is_written = log_state.journal_fd >= 0 ? write_journal(level, fields, line)
+                                           : write_stderr(level, line);
+    mu_arena_done(&arena);
+    return is_written;
 }
 
 static void

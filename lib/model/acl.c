@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "doc/doc_path.h"
 #include "model/names.h"
+#include "model/secret.h"
 
 enum { NAMESAKES_MAX = 64 };
 
@@ -327,16 +328,34 @@ mu_acl_is_open(const struct mu_acl *acl)
 
 /* ---- What is seen -------------------------------------------------------------- */
 
-const char *
-mu_acl_secret(const struct mu_acl *acl, const struct mu_doc_element *element)
+static void
+secrets_mask(struct mu_doc_element *element, struct mu_arena *scratch)
 {
-    const char *name =
-        mu_doc_is(element, "nvpair") ? mu_doc_get(element, "name") : NULL;
+    for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
+        const char *masked = mu_secret_mask_attribute(scratch, element, i, NULL);
 
-    return name && mu_names_is_secret(name, strlen(name)) &&
-                   mu_acl_get(acl, element, NULL) != MU_ACL_WRITE
-               ? mu_doc_get(element, "value")
-               : NULL;
+        if (masked != mu_doc_attribute_value(element, i)) {
+            mu_doc_set(element, mu_doc_attribute_name(element, i), masked);
+        }
+    }
+}
+
+/* Removes the comments and the text of an element; with 'has_secret_only', only those
+ * with a secret. */
+static void
+texts_remove(struct mu_doc_element *element, bool has_secret_only, struct mu_arena *scratch)
+{
+    struct mu_doc_element *next;
+
+    for (struct mu_doc_element *node = mu_doc_first_node(element); node; node = next) {
+        const char *text = mu_doc_kind(node) == MU_DOC_ELEMENT ? NULL : mu_doc_text(node);
+
+        next = mu_doc_next_node(node);
+        if (text && (!has_secret_only ||
+                     mu_secret_mask(scratch, text, MU_SECRET_URL_TOKENS) != text)) {
+            mu_doc_remove(node);
+        }
+    }
 }
 
 /* Leaves the id; of the root what says which version it is. */
@@ -381,8 +400,10 @@ mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
             mu_doc_remove(elements[i - 1]);
         } else if (access_of(&acl->rows[i - 1]) == MU_ACL_HIDDEN) {
             bare(elements[i - 1]);
-        } else if (mu_acl_secret(acl, acl->rows[i - 1].element)) {
-            mu_doc_set(elements[i - 1], "value", MU_NAMES_HIDDEN);
+            texts_remove(elements[i - 1], false, scratch);
+        } else if (access_of(&acl->rows[i - 1]) == MU_ACL_READ) {
+            secrets_mask(elements[i - 1], scratch);
+            texts_remove(elements[i - 1], true, scratch);
         }
     }
     return copy;

@@ -60,14 +60,9 @@ enum mu_acl_access mu_acl_get(const struct mu_acl *acl,
 /* Tells whether the user may see all of it. */
 bool mu_acl_is_open(const struct mu_acl *acl);
 
-/* Returns the value of an element that says a password or the like, which is for those
- * alone who may change it; null when there is none, or the user is one of them. */
-const char *mu_acl_secret(const struct mu_acl *acl,
-                          const struct mu_doc_element *element);
-
 /* Returns a copy of the document with what the user may see; elements around it have
- * nothing but their ids, and MU_NAMES_HIDDEN stands for secrets. The caller frees
- * it. */
+ * nothing but their ids, and MU_NAMES_HIDDEN stands for the secrets (model/secret.h)
+ * of those that the user may not change. The caller frees it. */
 struct mu_doc *mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch);
 
 /* Tells whether the user may turn 'from' into 'to', by what 'from' permits. 0, or

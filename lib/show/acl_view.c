@@ -9,9 +9,6 @@
 
 #define ARENA_SIZE_MAX ((size_t)1 << 30)
 
-/* Shorter ones would be found in everything. */
-enum { SECRET_LENGTH_MIN = 4 };
-
 void
 mu_acl_view_init(struct mu_acl_view *view)
 {
@@ -42,12 +39,11 @@ is_number(const char *text)
 }
 
 static void
-name_add(struct mu_acl_view *view, struct mu_index *visible, const char *name,
-         bool is_hidden)
+name_add(struct mu_acl_view *view, const char *name, bool is_hidden)
 {
     if (name && !is_number(name) &&
-        mu_index_find(visible, name) == MU_INDEX_NONE) {
-        (void)mu_index_add(is_hidden ? &view->hidden : visible, name, 0);
+        mu_index_find(&view->visible, name) == MU_INDEX_NONE) {
+        (void)mu_index_add(is_hidden ? &view->hidden : &view->visible, name, 0);
     }
 }
 
@@ -57,18 +53,17 @@ static void
 names_collect(struct mu_acl_view *view)
 {
     const struct mu_doc_element *root = mu_doc_root(view->cib);
-    struct mu_index visible;
 
     view->is_blind = true;
-    mu_index_init(&visible, &view->arena);
+    mu_index_init(&view->visible, &view->arena);
     mu_index_init(&view->hidden, &view->arena);
     mu_index_init(&view->attributes, &view->arena);
     for (const struct mu_doc_element *one = root; one;
          one = mu_doc_walk(one, root)) {
         if (mu_acl_get(view->acl, one, NULL) != MU_ACL_HIDDEN) {
             view->is_blind = false;
-            name_add(view, &visible, mu_doc_get(one, "id"), false);
-            name_add(view, &visible, mu_doc_get(one, "uname"), false);
+            name_add(view, mu_doc_get(one, "id"), false);
+            name_add(view, mu_doc_get(one, "uname"), false);
         }
     }
     for (const struct mu_doc_element *one = root; one;
@@ -76,8 +71,8 @@ names_collect(struct mu_acl_view *view)
         const char *name = mu_doc_get(one, "name");
 
         if (mu_acl_get(view->acl, one, NULL) == MU_ACL_HIDDEN) {
-            name_add(view, &visible, mu_doc_get(one, "id"), true);
-            name_add(view, &visible, mu_doc_get(one, "uname"), true);
+            name_add(view, mu_doc_get(one, "id"), true);
+            name_add(view, mu_doc_get(one, "uname"), true);
             if (name && mu_doc_is(one, "nvpair")) {
                 (void)mu_index_add(&view->attributes, name, 0);
             }
@@ -85,28 +80,23 @@ names_collect(struct mu_acl_view *view)
     }
 }
 
-/* Longest first: one may begin with another. */
-static void
-secret_add(struct mu_acl_view *view, const char *value)
+/* Whether 'pair' is a hidden parameter of a resource that has a visible name: exit
+ * reasons and explanations of that resource can quote its value. */
+static bool
+is_quotable(const struct mu_acl_view *view, const struct mu_doc_element *pair)
 {
-    size_t at = 0;
+    const struct mu_doc_element *set = mu_doc_parent(pair);
+    const char *value = mu_doc_get(pair, "value");
+    const char *id;
 
-    if (strlen(value) < SECRET_LENGTH_MIN || mu_names_is_hidden(value)) {
-        return;
+    if (!value || !mu_doc_is(set, "instance_attributes") ||
+        !mu_doc_is(mu_doc_parent(set), "primitive") ||
+        mu_acl_get(view->acl, pair, NULL) != MU_ACL_HIDDEN) {
+        return false;
     }
-    for (size_t i = 0; i < view->secrets.count; i++) {
-        if (strcmp(view->secrets.items[i], value) == 0) {
-            return;
-        }
-    }
-    (void)mu_vec_add(&view->arena, &view->secrets);
-    while (at + 1 < view->secrets.count &&
-           strlen(view->secrets.items[at]) >= strlen(value)) {
-        at++;
-    }
-    memmove(&view->secrets.items[at + 1], &view->secrets.items[at],
-            (view->secrets.count - at - 1) * sizeof(view->secrets.items[0]));
-    view->secrets.items[at] = value;
+    id = mu_doc_get(mu_doc_parent(set), "id");
+    return id && mu_index_find(&view->visible, id) != MU_INDEX_NONE &&
+           mu_index_find(&view->visible, value) == MU_INDEX_NONE && !is_number(value);
 }
 
 static void
@@ -118,12 +108,15 @@ secrets_collect(struct mu_acl_view *view)
     memset(&view->secrets, 0, sizeof(view->secrets));
     for (const struct mu_doc_element *one = root; one;
          one = mu_doc_walk(one, root)) {
-        const char *value = mu_acl_secret(view->acl, one);
-
-        view->is_writer = view->is_writer &&
-                          mu_acl_get(view->acl, one, NULL) == MU_ACL_WRITE;
-        if (value) {
-            secret_add(view, value);
+        if (mu_acl_get(view->acl, one, NULL) == MU_ACL_WRITE) {
+            continue;
+        }
+        view->is_writer = false;
+        for (unsigned i = 0; i < mu_doc_attributes_count(one); i++) {
+            (void)mu_secret_mask_attribute(&view->arena, one, i, &view->secrets);
+        }
+        if (is_quotable(view, one)) {
+            mu_secret_values_add(&view->arena, &view->secrets, mu_doc_get(one, "value"));
         }
     }
 }

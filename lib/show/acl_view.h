@@ -15,6 +15,7 @@
 #include "core/state.h"
 #include "doc/doc.h"
 #include "model/acl.h"
+#include "model/secret.h"
 
 /* What the newest one who was asked about may see; it is made again when the state
  * or the user is another. */
@@ -31,7 +32,8 @@ struct mu_acl_view {
     struct mu_doc *cib;          /* With its status. */
     const struct mu_acl *acl;
     struct mu_index hidden;     /* Names of hidden things. */
-    MU_VEC(const char *) secrets; /* Values that stand nowhere, longest first. */
+    struct mu_index visible;    /* Names of what is visible. */
+    mu_secret_values secrets;   /* Values that are in no answer. */
     bool is_writer;             /* No secret is kept from this user, now or ever. */
     struct mu_index attributes; /* Of hidden attributes of nodes. */
 };

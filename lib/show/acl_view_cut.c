@@ -14,6 +14,21 @@
 
 enum { WORD_SIZE_MAX = 256 };
 
+/* Returns the length of the prefix of a node attribute that is named after a resource. */
+static size_t
+prefix_length(const char *text, size_t length)
+{
+    static const char *const prefixes[] = {"fail-count-", "last-failure-", "master-"};
+
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        if (length > strlen(prefixes[i]) &&
+            strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
+            return strlen(prefixes[i]);
+        }
+    }
+    return 0;
+}
+
 /* Whether the first 'length' bytes at 'text' name something hidden: as they are, or
  * without what makes them one of several, or a full stop. */
 static bool
@@ -41,6 +56,17 @@ is_hidden_word(const struct mu_acl_view *view, const char *text, size_t length)
     }
 }
 
+/* Whether 'name' is a node attribute that is named after a hidden resource. */
+static bool
+is_hidden_attribute(const struct mu_acl_view *view, const char *name, size_t length)
+{
+    size_t prefix = prefix_length(name, length);
+    const char *end = memchr(name, '#', length);
+
+    return prefix > 0 && is_hidden_word(view, name + prefix,
+                                        (end ? (size_t)(end - name) : length) - prefix);
+}
+
 static bool
 is_hidden(const struct mu_acl_view *view, const json_t *value)
 {
@@ -55,33 +81,9 @@ mu_acl_view_is_clear(const struct mu_acl_view *view, const char *text, size_t si
     static const char xml[] = "\"xml\":"; /* Maybe of old, with other secrets. */
 
     return view->is_open &&
-           (view->is_writer || (view->secrets.count == 0 &&
-                                !memmem(text, size, xml, sizeof(xml) - 1)));
-}
-
-/* Returns 'text', or a copy of it on 'arena' without secrets. */
-static const char *
-secrets_hide(const struct mu_acl_view *view, const char *text,
-             struct mu_arena *arena)
-{
-    for (size_t i = 0; i < view->secrets.count; i++) {
-        const char *secret = view->secrets.items[i];
-        const char *at = strstr(text, secret);
-        struct mu_text_buffer clean;
-
-        if (!at) {
-            continue;
-        }
-        mu_text_buffer_init(&clean, arena);
-        for (; at; at = strstr(text, secret)) {
-            mu_text_buffer_append(&clean, text, (size_t)(at - text));
-            mu_text_buffer_add(&clean, "%s", MU_NAMES_HIDDEN);
-            text = at + strlen(secret);
-        }
-        mu_text_buffer_add(&clean, "%s", text);
-        text = clean.data;
-    }
-    return text;
+           (view->is_writer ||
+            (view->secrets.count == 0 && !memmem(text, size, xml, sizeof(xml) - 1) &&
+             !memmem(text, size, "://", 3) && !memchr(text, '=', size)));
 }
 
 /* Whether 'text' is more than one word: a password may well be the name of
@@ -89,8 +91,8 @@ secrets_hide(const struct mu_acl_view *view, const char *text,
 static bool
 is_sentence(const char *key, const char *text)
 {
-    return strchr(text, ' ') ||
-           (key && (strcmp(key, "text") == 0 || strcmp(key, "reason") == 0));
+    return strpbrk(text, " /") ||
+           (key && mu_names_is_among(key, "text reason exit_reason exit-reason message"));
 }
 
 /* The text under 'key' (null: in a list) with three dots for each hidden name, and
@@ -106,12 +108,15 @@ text_clean(const struct mu_acl_view *view, const char *key, const char *text)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     mu_text_buffer_init(&clean, &arena);
-    text = is_sentence(key, text) ? secrets_hide(view, text, &arena) : text;
+    if (is_sentence(key, text)) {
+        text = mu_secret_values_mask(&arena, &view->secrets, text);
+    }
+    text = mu_secret_mask(&arena, text, MU_SECRET_URL_TOKENS);
     while (*text) {
         size_t length = strspn(text, letters);
         size_t rest = strcspn(text + length, letters);
 
-        if (is_hidden_word(view, text, length)) {
+        if (is_hidden_word(view, text, length) || is_hidden_attribute(view, text, length)) {
             mu_text_buffer_add(&clean, "...");
         } else {
             mu_text_buffer_append(&clean, text, length);
@@ -122,6 +127,20 @@ text_clean(const struct mu_acl_view *view, const char *key, const char *text)
     result = json_stringn(clean.data ? clean.data : "", clean.length);
     mu_arena_done(&arena);
     return result;
+}
+
+/* Whether an event or a timeline is about a resource that is hidden or deleted. For a
+ * deleted resource, no role says any more who could see it. */
+static bool
+is_hidden_event(const struct mu_acl_view *view, const json_t *part)
+{
+    const char *name = json_string_value(json_object_get(part, "resource"));
+    char word[WORD_SIZE_MAX];
+
+    return !view->is_open && name &&
+           (json_object_get(part, "chain") || json_object_get(part, "lost")) &&
+           mu_text_format(word, sizeof(word), "%.*s", (int)strcspn(name, ":"), name) &&
+           mu_index_find(&view->visible, word) == MU_INDEX_NONE;
 }
 
 /* Whether a part of an answer is about something hidden. */
@@ -139,7 +158,31 @@ is_about_hidden(const struct mu_acl_view *view, const json_t *part)
             return true;
         }
     }
-    return false;
+    return is_hidden_event(view, part);
+}
+
+/* Exit reasons can quote any parameter, and attributes can be named after a resource. */
+static void
+status_clean(const struct mu_acl_view *view, struct mu_doc *doc)
+{
+    struct mu_doc_element *status =
+        mu_doc_edit(doc, mu_doc_first_named(mu_doc_root(doc), "status"));
+    struct mu_doc_element *next;
+
+    for (struct mu_doc_element *one = status; one; one = next) {
+        const char *name = mu_doc_is(one, "nvpair") ? mu_doc_get(one, "name") : NULL;
+        const char *reason = mu_doc_get(one, "exit-reason");
+        json_t *clean = reason && *reason ? text_clean(view, "exit-reason", reason) : NULL;
+
+        next = mu_doc_walk(one, status);
+        if (clean) {
+            mu_doc_set(one, "exit-reason", json_string_value(clean));
+        }
+        json_decref(clean);
+        if (name && is_hidden_attribute(view, name, strlen(name))) {
+            mu_doc_remove(one);
+        }
+    }
 }
 
 /* A whole CIB in an answer. */
@@ -166,6 +209,7 @@ xml_clean(struct mu_acl_view *view, const json_t *xml)
                         : view->cib,
                     doc, &view->user),
         &arena);
+    status_clean(view, seen);
     mu_text_buffer_init(&text, &arena);
     mu_doc_write_pretty(mu_doc_root(seen), 0, &text);
     result = json_stringn(text.data, text.length);
@@ -190,12 +234,33 @@ attributes_clean(const struct mu_acl_view *view, json_t *attributes)
 
     json_object_foreach_safe(attributes, next, key, value)
     {
-        if (mu_index_find(&view->attributes, key) != MU_INDEX_NONE) {
+        if (mu_index_find(&view->attributes, key) != MU_INDEX_NONE ||
+            is_hidden_attribute(view, key, strlen(key))) {
             (void)json_object_del(attributes, key);
         } else if (mu_names_is_secret(key, strlen(key))) {
             (void)json_object_set_new(attributes, key,
                                       json_string(MU_NAMES_HIDDEN));
         }
+    }
+}
+
+/* The message of a revision is usually its command line, which can hold anything of the
+ * configuration. It is for its author and for users who may see everything. */
+static void
+message_clean(const struct mu_acl_view *view, json_t *object)
+{
+    const char *by = json_string_value(json_object_get(object, "by"));
+    const char *kind = json_string_value(json_object_get(object, "kind"));
+    const char *text = json_string_value(json_object_get(object, "text"));
+    const char *message = text ? strstr(text, ": ") : NULL;
+
+    if (json_is_string(json_object_get(object, "message")) &&
+        !mu_text_equal_or_null(by, view->user.name)) {
+        (void)json_object_set_new(object, "message", json_string(""));
+    }
+    if (message && mu_text_equal_or_null(kind, "configuration")) {
+        (void)json_object_set_new(object, "text",
+                                  json_stringn(text, (size_t)(message - text)));
     }
 }
 
@@ -207,6 +272,9 @@ object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
     json_t *value;
     void *next;
 
+    if (!view->is_open) {
+        message_clean(view, object);
+    }
     json_object_foreach_safe(object, next, key, value)
     {
         if (strcmp(key, "attributes") == 0 || strcmp(key, "waiting") == 0) {
@@ -254,7 +322,8 @@ mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
     char *clean = NULL;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    if (answer && !(is_event && is_about_hidden(view, answer))) {
+    if (answer && !(is_event && is_about_hidden(view, answer)) &&
+        !is_hidden_event(view, json_object_get(answer, "result"))) {
         mu_vec_add(&arena, &left)->json = answer;
         while (left.count > 0) {
             json_t *one = left.items[--left.count].json;

@@ -10,30 +10,60 @@
 #include "model/names.h"
 #include "show/acl_view.h"
 
-/* Puts back in 'wanted' what 'current' has under the same ids. */
-static int
-values_restore(const struct mu_doc *current, struct mu_doc *wanted, struct mu_errbuf *err)
+/* Finds the element of 'current' with the same id, or with the same name and parent. */
+static const struct mu_doc_element *
+original_find(const struct mu_doc *current, const struct mu_doc_element *element)
 {
-    const struct mu_doc_element *root = mu_doc_root(wanted);
+    const struct mu_doc_element *parent = mu_doc_parent(element);
+    const char *id = mu_doc_get(element, "id");
 
-    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
-        const char *value = mu_doc_get(one, "value");
-        const char *id = mu_doc_get(one, "id");
-        const struct mu_doc_element *was;
+    if (id) {
+        return mu_doc_find(mu_doc_root(current), id);
+    }
+    id = parent ? mu_doc_get(parent, "id") : NULL;
+    parent = id ? mu_doc_find(mu_doc_root(current), id) : NULL;
+    return parent ? mu_doc_first_named(parent, mu_doc_name(element)) : NULL;
+}
 
-        if (!value || strcmp(value, MU_NAMES_HIDDEN) != 0) {
+/* Returns the value of 'original' that 'masked' stands for, or null. */
+static const char *
+value_find(const struct mu_doc_element *original, const char *name, const char *masked,
+           struct mu_arena *scratch)
+{
+    for (unsigned i = 0; original && i < mu_doc_attributes_count(original); i++) {
+        if (strcmp(mu_doc_attribute_name(original, i), name) == 0 &&
+            (strcmp(masked, MU_NAMES_HIDDEN) == 0 ||
+             strcmp(masked, mu_secret_mask_attribute(scratch, original, i, NULL)) == 0)) {
+            return mu_doc_attribute_value(original, i);
+        }
+    }
+    return NULL;
+}
+
+/* Puts back in 'element' what 'current' has in its place. */
+static int
+values_restore(const struct mu_doc *current, struct mu_doc_element *element,
+               struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    const char *id = mu_doc_get(element, "id");
+
+    for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
+        const char *name = mu_doc_attribute_name(element, i);
+        const char *value = mu_doc_attribute_value(element, i);
+
+        if (!strstr(value, MU_NAMES_HIDDEN)) {
             continue;
         }
-        was = id ? mu_doc_find(mu_doc_root(current), id) : NULL;
-        value = was ? mu_doc_get(was, "value") : NULL;
-        if (!value) {
+        value = value_find(original_find(current, element), name, value, scratch);
+        if (value) {
+            mu_doc_set(element, name, value);
+        } else if (strcmp(name, "description") != 0) {
             mu_errbuf_set(err,
                           "%.80s is " MU_NAMES_HIDDEN ", which stands for a value that "
                           "was hidden, and the cluster does not know it: say what it is",
                           id ? id : "a value");
             return -EINVAL;
         }
-        mu_doc_set(mu_doc_edit(wanted, one), "value", value);
     }
     return 0;
 }
@@ -55,7 +85,12 @@ mu_acl_view_restore(const struct mu_state *state, struct mu_event_request *wish,
     }
     /* What is no XML is told by who looks at all of it. */
     if (mu_doc_parse(wish->xml, &wanted, NULL) == 0) {
-        rc = values_restore(current, wanted, err);
+        struct mu_doc_element *root = mu_doc_edit(wanted, mu_doc_root(wanted));
+
+        for (struct mu_doc_element *one = root; one && rc == 0;
+             one = mu_doc_walk(one, root)) {
+            rc = values_restore(current, one, scratch, err);
+        }
         mu_text_buffer_init(&text, scratch);
         mu_doc_write_pretty(mu_doc_root(wanted), 0, &text);
         wish->xml = (struct mu_span){(const unsigned char *)text.data, text.length};

@@ -23,11 +23,11 @@ is_own(const struct mu_show_jobs_call *call, const struct mu_job *job)
     return !call->user || strcmp(job->user, call->user) == 0;
 }
 
-/* Text as JSON, null when it is empty. */
+/* Text as one line of JSON, null when it is empty. */
 static json_t *
 text_json(const struct view *view, const char *text)
 {
-    return text[0] ? json_string(mu_show_clean(mu_arena_strdup(view->scratch, text)))
+    return text[0] ? json_string(mu_text_clean(view->scratch, text, MU_TEXT_LINE))
                    : json_null();
 }
 

@@ -57,6 +57,8 @@ struct seen_flight {
     struct link link;
 };
 
+enum { LINE_SIZE = 2048 };
+
 struct mu_notes {
     json_t *notes;    /* Oldest first. */
     uint64_t numbers; /* Of the newest note. */
@@ -215,15 +217,20 @@ link_make(const struct link *cause, const char *format, ...)
 
 static void
 note(struct pass *pass, const struct about *about, const struct link *link,
-     char *text)
+     const char *text)
 {
-    json_t *one = json_pack(
+    char line[LINE_SIZE];
+    json_t *one;
+
+    /* Users and agents supply parts of the text, which must remain one line. */
+    mu_text_clean_to(line, sizeof(line), text, MU_TEXT_LINE);
+    one = json_pack(
         "{s:I, s:s, s:s?, s:s, s:i, s:o, s:s, s:s?, s:s?, s:s, s:o*}", "number",
         (json_int_t)++pass->history->numbers, "id", link->id, "cause",
         about->cause && *about->cause->id ? about->cause->id : NULL, "chain",
         link->chain, "depth", (int)link->depth, "at",
         mu_show_time(pass->sight->wall_ms), "kind", about->kind, "node",
-        about->node, "resource", about->resource, "text", mu_show_clean(text),
+        about->node, "resource", about->resource, "text", line,
         "operation", about->operation);
 
     mu_timeline_note(pass->history->timeline, one, pass->sight->wall_ms);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "model/secret.h"
 
 enum { WORD_SIZE_MAX = 80, LINE_SIZE_MAX = 400 };
 
@@ -75,6 +76,17 @@ has_named_secret(int argc, char *const *argv)
     return false;
 }
 
+/* Appends a part that has no secret name, but can be a URL or hold NAME=VALUE pairs. */
+static bool
+value_add(struct line *line, const char *word, size_t length)
+{
+    const char *part = mu_arena_strndup(line->text.arena, word, length);
+    const char *masked = mu_secret_mask(line->text.arena, part, MU_SECRET_URL_PATH);
+
+    mu_text_buffer_add(&line->text, "%s", masked);
+    return masked != part;
+}
+
 /* Appends a word without blanks, or a part of one, without its secret. Returns
  * whether it had one. */
 static bool
@@ -83,7 +95,7 @@ part_add(struct line *line, const char *word, size_t length)
     const char *equals = memchr(word, '=', length);
     size_t name = equals ? (size_t)(equals - word) : length;
     bool is_option = length > 1 && word[0] == '-';
-    bool is_secret = mu_names_is_secret(word, name);
+    bool is_secret = !memchr(word, '/', name) && mu_names_is_secret(word, name);
     bool is_value = line->names_value;
     bool was_hiding = line->hides_next;
 
@@ -109,8 +121,7 @@ part_add(struct line *line, const char *word, size_t length)
         mu_text_buffer_add(&line->text, "%.2s%s", word, hidden); /* -vX */
         return true;
     }
-    mu_text_buffer_append(&line->text, word, length);
-    return false;
+    return value_add(line, word, length);
 }
 
 /* A word with blanks in it is a whole statement. Blanks between quotes belong
@@ -140,6 +151,13 @@ word_add(struct line *line, const char *word)
     return has_secret;
 }
 
+/* The name and the value of an nvpair are separate attributes, or the name is missing. */
+static bool
+has_xml_value(const char *word)
+{
+    return strchr(word, '<') && strstr(word, "value=");
+}
+
 static struct line
 line_begin(struct mu_arena *arena, int argc, char *const *argv)
 {
@@ -163,7 +181,8 @@ mu_record_line(struct mu_arena *arena, const char *program, int argc,
         }
         mu_text_buffer_append(&line.text, " ", 1);
         if (!line.hides_next &&
-            (strlen(argv[i]) > WORD_SIZE_MAX || strchr(argv[i], '\n'))) {
+            (strlen(argv[i]) > WORD_SIZE_MAX || strchr(argv[i], '\n') ||
+             has_xml_value(argv[i]))) {
             /* A word of several lines may hold secrets as well. */
             mu_text_buffer_add(&line.text, "...");
             line.names_value = false;
@@ -185,7 +204,10 @@ mu_record_conceal(struct mu_arena *arena, int argc, char **argv)
         if (i > 0 && word_add(&line, words[i])) {
             char *equals = strchr(argv[i], '=');
             char *from =
-                equals && !strpbrk(argv[i], " \t\n") ? equals + 1 : argv[i];
+                equals && strcspn(argv[i], " \t\n") == strlen(argv[i]) &&
+                        strcspn(argv[i], "/") > (size_t)(equals - argv[i])
+                    ? equals + 1
+                    : argv[i];
 
             memset(from, '*', strlen(from));
         }

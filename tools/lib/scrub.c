@@ -21,31 +21,6 @@ owner_of(const struct mu_doc_element *element)
     return element;
 }
 
-/* Longest first: one secret may begin with another. */
-static void
-keep(struct mu_scrub *scrub, const char *value)
-{
-    size_t length = strlen(value);
-    size_t at = 0;
-
-    if (length < MU_SCRUB_LENGTH_MIN || strcmp(value, hidden) == 0) {
-        return;
-    }
-    for (size_t i = 0; i < scrub->secrets.count; i++) {
-        if (strcmp(scrub->secrets.items[i], value) == 0) {
-            return;
-        }
-    }
-    (void)mu_vec_add(scrub->arena, &scrub->secrets);
-    while (at + 1 < scrub->secrets.count &&
-           strlen(scrub->secrets.items[at]) >= length) {
-        at++;
-    }
-    memmove(&scrub->secrets.items[at + 1], &scrub->secrets.items[at],
-            (scrub->secrets.count - at - 1) * sizeof(scrub->secrets.items[0]));
-    scrub->secrets.items[at] = mu_arena_strdup(scrub->arena, value);
-}
-
 static void
 note(struct mu_scrub *scrub, const char *sentence)
 {
@@ -82,7 +57,7 @@ scrub_element(struct mu_scrub *scrub, const char *file, struct mu_doc *doc,
     if (!is_private && !mu_names_is_secret(name, strlen(name))) {
         return;
     }
-    keep(scrub, value);
+    mu_secret_values_add(scrub->arena, &scrub->secrets, value);
     mu_doc_set(mu_doc_edit(doc, element), "value", hidden);
     note(scrub,
          mu_text_make(
@@ -90,6 +65,24 @@ scrub_element(struct mu_scrub *scrub, const char *file, struct mu_doc *doc,
              owner && mu_doc_get(owner, "id") ? mu_doc_get(owner, "id") : "",
              owner ? ": " : "", name,
              is_private ? "its agent calls it private" : "of its name"));
+}
+
+/* Masks the secrets that are a part of a value, as in a URL. */
+static void
+scrub_parts(struct mu_scrub *scrub, const char *file, struct mu_doc_element *element)
+{
+    const char *id = mu_doc_get(element, "id");
+
+    for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
+        const char *masked =
+            mu_secret_mask_attribute(scrub->arena, element, i, &scrub->secrets);
+
+        if (masked != mu_doc_attribute_value(element, i)) {
+            mu_doc_set(element, mu_doc_attribute_name(element, i), masked);
+            note(scrub, mu_text_make(scrub->arena, "%s: %s: a token or password in it",
+                                     file, id ? id : mu_doc_name(element)));
+        }
+    }
 }
 
 int
@@ -107,6 +100,7 @@ mu_scrub_xml(struct mu_scrub *scrub, const char *file, struct mu_span xml,
     for (one = mu_doc_root(doc); one;
          one = mu_doc_walk(one, mu_doc_root(doc))) {
         scrub_element(scrub, file, doc, one);
+        scrub_parts(scrub, file, mu_doc_edit(doc, one));
     }
     mu_text_buffer_init(&clean, scrub->arena);
     mu_doc_write_file(doc, &clean);
@@ -184,9 +178,9 @@ value_after(const char *at, const char *end, size_t *ret_length)
     return (size_t)(from - at);
 }
 
-void
-mu_scrub_text(struct mu_scrub *scrub, const char *file, const char *what,
-              size_t size, struct mu_text_buffer *text)
+static void
+values_scrub(struct mu_scrub *scrub, const char *file, const char *what, size_t size,
+             struct mu_text_buffer *text)
 {
     const char *end = what + size;
     const char *from = what;
@@ -236,4 +230,30 @@ mu_scrub_text(struct mu_scrub *scrub, const char *file, const char *what,
                                  "because they are secret elsewhere",
                                  file, values + names));
     }
+}
+
+void
+mu_scrub_text(struct mu_scrub *scrub, const char *file, const char *what,
+              size_t size, struct mu_text_buffer *text)
+{
+    struct mu_text_buffer rest;
+    const char *from;
+
+    mu_text_buffer_init(&rest, scrub->arena);
+    values_scrub(scrub, file, what, size, &rest);
+    if (rest.length == 0) {
+        return;
+    }
+    /* URLs that are no longer in the configuration. A backslash escapes what follows. */
+    from = rest.data;
+    for (const char *at = strstr(from + 1, "://"); at; at = strstr(at, "://")) {
+        size_t length = strcspn(at, " \t\r\n\"'<>\\");
+        const char *url = mu_arena_strndup(scrub->arena, at - 1, length + 1);
+
+        mu_text_buffer_append(text, from, (size_t)(at - 1 - from));
+        mu_text_buffer_add(text, "%s",
+                           mu_secret_mask(scrub->arena, url, MU_SECRET_URL_TOKENS));
+        from = at += length;
+    }
+    mu_text_buffer_append(text, from, rest.length - (size_t)(from - rest.data));
 }

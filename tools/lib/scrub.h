@@ -4,10 +4,10 @@
 
 /* Scrub: takes secrets out of what is given to strangers.
  *
- * A value is secret when its name says so (passwd, secret, ...) or when the
+ * A value is secret when model/secret.h finds it, or when the
  * agent that takes it calls it private. A value that was found to be secret is
- * taken out of every other text as well, such as logs. Values shorter than
- * MU_SCRUB_LENGTH_MIN are not searched for in texts: they would be found in
+ * taken out of every other text as well, such as logs. Very short values
+ * are not searched for in texts: they would be found in
  * everything.
  *
  * Invariant: what is removed is written down, never what it was. */
@@ -21,8 +21,7 @@
 #include "base/span.h"
 #include "base/text.h"
 #include "base/vec.h"
-
-enum { MU_SCRUB_LENGTH_MIN = 4 };
+#include "model/secret.h"
 
 /* Tells whether an agent calls its parameter 'name' private. */
 typedef bool mu_scrub_private(void *context, const char *class_name,
@@ -33,7 +32,7 @@ struct mu_scrub {
     struct mu_arena *arena;
     mu_scrub_private *is_private; /* Or null. */
     void *context;                /* For 'is_private'. */
-    MU_VEC(const char *) secrets; /* Values found so far, longest first. */
+    mu_secret_values secrets;     /* Values found so far. */
     MU_VEC(const char *) removed; /* Sentences for the manifest. */
 };
 

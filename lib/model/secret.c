@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/secret.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "model/names.h"
+
+enum { VALUE_LENGTH_MIN = 4, TOKEN_LENGTH_MIN = 16 };
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS "0123456789"
+#define URL_END " \t\r\n\"'<>"
+
+struct masker {
+    struct mu_text_buffer result;
+    const char *copied; /* The input before this point is in 'result'. */
+    enum mu_secret_paths paths;
+    mu_secret_values *found; /* Or null. */
+};
+
+void
+mu_secret_values_add(struct mu_arena *arena, mu_secret_values *values, const char *value)
+{
+    size_t length = strlen(value);
+    size_t at = 0;
+
+    if (length < VALUE_LENGTH_MIN || mu_names_is_hidden(value)) {
+        return;
+    }
+    for (; at < values->count && strlen(values->items[at]) >= length; at++) {
+        if (strcmp(values->items[at], value) == 0) {
+            return;
+        }
+    }
+    (void)mu_vec_add(arena, values);
+    for (size_t i = values->count - 1; i > at; i--) {
+        values->items[i] = values->items[i - 1];
+    }
+    values->items[at] = mu_arena_strdup(arena, value);
+}
+
+const char *
+mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values,
+                      const char *text)
+{
+    for (size_t i = 0; i < values->count; i++) {
+        const char *at = strstr(text, values->items[i]);
+        struct mu_text_buffer clean;
+
+        if (!at) {
+            continue;
+        }
+        mu_text_buffer_init(&clean, arena);
+        for (; at; at = strstr(text, values->items[i])) {
+            mu_text_buffer_add(&clean, "%.*s%s", (int)(at - text), text, MU_NAMES_HIDDEN);
+            text = at + strlen(values->items[i]);
+        }
+        mu_text_buffer_add(&clean, "%s", text);
+        text = clean.data;
+    }
+    return text;
+}
+
+/* Records a secret that can also appear alone. */
+static void
+remember(struct masker *masker, const char *from, const char *to)
+{
+    struct mu_arena *arena = masker->result.arena;
+
+    if (masker->found) {
+        mu_secret_values_add(arena, masker->found,
+                             mu_arena_strndup(arena, from, (size_t)(to - from)));
+    }
+}
+
+static void
+hide(struct masker *masker, const char *from, const char *to)
+{
+    size_t length = (size_t)(to - from);
+
+    if (strspn(from, "*") >= length ||
+        (length == strlen(MU_NAMES_HIDDEN) && memcmp(from, MU_NAMES_HIDDEN, length) == 0)) {
+        return;
+    }
+    mu_text_buffer_add(&masker->result, "%.*s%s", (int)(from - masker->copied),
+                       masker->copied, MU_NAMES_HIDDEN);
+    masker->copied = to;
+}
+
+static bool
+is_token(const char *from, const char *to)
+{
+    size_t length = (size_t)(to - from);
+
+    return length >= TOKEN_LENGTH_MIN &&
+           strspn(from, LETTERS DIGITS "-_:=%+~") >= length &&
+           strcspn(from, DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ") < length;
+}
+
+/* Masks the segments of a path and the values of a query. */
+static void
+path_mask(struct masker *masker, const char *path, const char *end)
+{
+    bool is_whole = masker->paths == MU_SECRET_URL_PATH;
+    bool is_query = false;
+
+    for (const char *at = path; at < end;) {
+        const char *from = at + 1;
+        const char *equals;
+
+        is_query = is_query || *at != '/';
+        at = from + strcspn(from, is_query ? "&#" URL_END : "/?#" URL_END);
+        equals = is_query ? memchr(from, '=', (size_t)(at - from)) : NULL;
+        if (is_token(equals ? equals + 1 : from, at) ||
+            (equals && mu_names_is_secret(from, (size_t)(equals - from)))) {
+            remember(masker, equals ? equals + 1 : from, at);
+        } else if (!equals) {
+            continue;
+        }
+        if (!is_whole) {
+            hide(masker, equals ? equals + 1 : from, at);
+        }
+    }
+    if (is_whole && path < end) {
+        hide(masker, path + 1, end);
+    }
+}
+
+/* 'authority' follows "://". Returns the end of the URL. */
+static const char *
+url_mask(struct masker *masker, const char *authority)
+{
+    const char *end = authority + strcspn(authority, URL_END);
+    const char *host = authority + strcspn(authority, "/?#" URL_END);
+    const char *colon = memchr(authority, ':', (size_t)(host - authority));
+
+    /* A password can contain an unescaped slash; a port is a number. */
+    if (colon && *authority != '[' && colon + 1 + strspn(colon + 1, DIGITS) != host &&
+        !memchr(authority, '@', (size_t)(host - authority))) {
+        host = end;
+    }
+    while (host > authority && host[-1] != '@') {
+        host--;
+    }
+    if (host > authority) {
+        remember(masker, colon && colon < host ? colon + 1 : host - 1, host - 1);
+        hide(masker, authority, host - 1);
+    }
+    path_mask(masker, host + strcspn(host, "/?#" URL_END), end);
+    return end;
+}
+
+/* 'value' follows the "=" of a secret name. Returns the end of the value. */
+static const char *
+assignment_mask(struct masker *masker, const char *value)
+{
+    const char quote[] = {*value, '\0'};
+    bool is_quoted = *value == '"' || *value == '\'';
+    const char *from = value + (is_quoted ? 1 : 0);
+    const char *end = from + strcspn(from, is_quoted ? quote : " \t\r\n\"'");
+
+    remember(masker, from, end);
+    remember(masker, from, from + strcspn(from, ",;& \t\r\n\"'"));
+    hide(masker, from, end);
+    return end;
+}
+
+static const char *
+text_mask(struct masker *masker, const char *text)
+{
+    masker->copied = text;
+    for (const char *at = text; *at;) {
+        size_t length = strspn(at, LETTERS DIGITS "-_");
+
+        if (length > 0 && strncmp(at + length, "://", 3) == 0) {
+            at = url_mask(masker, at + length + 3);
+        } else if (at[length] == '=' && mu_names_is_secret(at, length)) {
+            at = assignment_mask(masker, at + length + 1);
+        } else {
+            at += length > 0 ? length : 1;
+        }
+    }
+    if (masker->copied == text) {
+        return text;
+    }
+    mu_text_buffer_add(&masker->result, "%s", masker->copied);
+    return masker->result.data;
+}
+
+const char *
+mu_secret_mask(struct mu_arena *arena, const char *text, enum mu_secret_paths paths)
+{
+    struct masker masker = {.paths = paths};
+
+    mu_text_buffer_init(&masker.result, arena);
+    return text_mask(&masker, text);
+}
+
+const char *
+mu_secret_mask_attribute(struct mu_arena *arena, const struct mu_doc_element *element,
+                         unsigned index, mu_secret_values *found)
+{
+    const char *attribute = mu_doc_attribute_name(element, index);
+    const char *value = mu_doc_attribute_value(element, index);
+    const char *name = mu_doc_is(element, "nvpair") && strcmp(attribute, "value") == 0
+                           ? mu_doc_get(element, "name")
+                           : NULL;
+    struct masker masker = {.found = found};
+
+    mu_text_buffer_init(&masker.result, arena);
+    if (name && mu_names_is_secret(name, strlen(name))) {
+        remember(&masker, value, value + strlen(value));
+        return strcmp(value, MU_NAMES_HIDDEN) == 0 ? value : MU_NAMES_HIDDEN;
+    }
+    if (!strpbrk(value, ":=") || strcmp(attribute, "xpath") == 0) {
+        return value;
+    }
+    for (; element; element = mu_doc_parent(element)) {
+        if (mu_doc_is(element, "alert") || (name && strstr(name, "hook"))) {
+            masker.paths = MU_SECRET_URL_PATH;
+        }
+    }
+    if (masker.paths == MU_SECRET_URL_PATH && strstr(value, "://") &&
+        mu_secret_mask(arena, value, masker.paths) != value) {
+        remember(&masker, value, value + strlen(value));
+    }
+    return text_mask(&masker, value);
+}
