@@ -15,6 +15,8 @@
 #include "daemon/nodelist.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
+#include "model/acl_override.h"
+#include "model/acl_root.h"
 #include "show/acl_view.h"
 
 struct client {
@@ -282,8 +284,10 @@ config_judge(struct mu_api *api, struct mu_acl_view *view, struct mu_event_reque
     }
     wanted = config_complete(view, current, wish->xml, &api->scratch, err);
     if (wanted) {
-        rc = mu_acl_check_change(&api->scratch, current, wanted, &view->user,
-                                 err);
+        rc = mu_acl_override_check(&api->scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        rc = mu_acl_root_check(&api->scratch, current, wanted, &view->user, err);
     }
     if (rc == 0) {
         mu_text_buffer_init(&text, &api->scratch);
@@ -382,6 +386,11 @@ mu_api_access_judge(struct mu_api *api, uint64_t client,
     }
     if (wish->type == MU_REQUEST_CONFIG) {
         return config_judge(api, view, wish, err);
+    }
+    if (wish->type == MU_REQUEST_ATTRIBUTE && wish->node && wish->name &&
+        mu_acl_override_may_set(&api->scratch, view->cib, &view->user, wish->node,
+                                wish->name)) {
+        return 0;
     }
     path = path_of(wish, &api->scratch);
     status = mu_doc_first_named(mu_doc_root(view->cib), "status");

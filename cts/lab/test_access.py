@@ -10,16 +10,18 @@ import concurrent.futures
 import json
 import os
 import re
+import shlex
 import sys
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+from lab import DUMMY, GATE_AGENT, Lab, LabTest, run_tests  # noqa: E402
 
 USERS = {"anna": 7001, "bert": 7002, "eve": 7003, "carl": 7004}
 GROUP = 7000
 VIEW_GROUP = 7100
+NO_GROUP = 7300
 PASSWORD = "hunter2-is-secret"
 TRY = "/usr/share/every_request"
 CONFIGURATION = f"""\
@@ -34,6 +36,15 @@ acl_target anna look
 acl_target bert webmaster
 property enable-acl=true
 """
+OPERATOR = """\
+role operator read xpath:/cib write xpath:"//*[@id='cli-prefer-web']" \
+  write xpath:"//rsc_location[@rsc='web']" \
+  write xpath:"//nodes//nvpair[@name='standby' or @name='maintenance']" \
+  write xpath:"//resources//nvpair[@name='target-role' or @name='is-managed']" \
+  write xpath:"//resources//nvpair[@name='maintenance']" \
+  write xpath:"//crm_config//nvpair[@name='maintenance-mode']"
+acl_target eve operator
+"""
 USERDB = "/run/userdb"
 DIRECTORY = """\
 role outsider deny ref:web
@@ -43,8 +54,8 @@ acl_group contractors outsider
 """
 
 
-class Access(LabTest):
-    """One node, and three people who may use the cluster's tools."""
+class Users(LabTest):
+    """One node, and the users of the cluster's tools."""
 
     @classmethod
     def make_lab(cls):
@@ -59,14 +70,16 @@ class Access(LabTest):
                                f" echo muster:x:{GROUP}: >>/etc/group;"
                               f" echo muster-view:x:{VIEW_GROUP}: >>/etc/group;"
                               f" mkdir -p {TRY}")
-        for path in (f"{HERE}/every_request.py", f"{HERE}/../../client/examples/events.py"):
+        for path in (f"{HERE}/every_request.py", f"{HERE}/every_command.py",
+                     f"{HERE}/../../client/examples/events.py"):
             with open(path, encoding="utf-8") as file:
                 cls.lab.write("node1", f"{TRY}/{os.path.basename(path)}", file.read())
         cls.lab.run("node1", "chmod", "-R", "a+rX", TRY)
 
-    def run_as(self, name, *command, group=GROUP):
+    def run_as(self, name, *command, group=GROUP, text=None):
         return self.lab.run("node1", "setpriv", f"--reuid={USERS[name]}",
-                            f"--regid={group}", "--clear-groups", *command, check=False)
+                            f"--regid={group}", "--clear-groups", *command, check=False,
+                            text=text)
 
     def as_user(self, name, *words):
         return self.run_as(name, "muster", *words)
@@ -75,6 +88,16 @@ class Access(LabTest):
         done = self.as_user(name, *words)
         self.assertNotEqual(done.returncode, 0, words)
         self.assertIn(f"{name} may not", done.stderr, words)
+
+    def requests_of(self, name, which="all", **options):
+        """What the daemon says to each request that a user can think of."""
+        done = self.run_as(name, "python3", f"{TRY}/every_request.py", which, **options)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return json.loads(done.stdout)
+
+
+class Access(Users):
+    """Roles and groups."""
 
     def test_long_lines_and_many_groups_keep_their_rights(self):
         self.lab.shell("node1", "cp /etc/group /etc/passwd /run")
@@ -150,16 +173,41 @@ class Access(LabTest):
         self.assertIn("in the role look", self.run_as("anna", *stop, group=group).stderr)
         self.assertEqual(self.run_as("bert", *stop, group=group).returncode, 0)
 
+    def test_operator_undoes_what_he_may_do(self):
+        self.good("configure", "load", "replace", "-", text=CONFIGURATION + OPERATOR)
+        self.addCleanup(self.good, "configure", "load", "replace", "-", text=CONFIGURATION)
+        self.settle()
+        for line in ("resource restart web",
+                     "node standby node1", "node online node1",
+                     "node standby node1 reboot", "node online node1",
+                     "node standby node1 --for 1h", "node online node1",
+                     "node maintenance node1", "node ready node1",
+                     "maintenance start node node1 --for 1h", "maintenance stop node node1",
+                     "maintenance start resource web --for 1h",
+                     "maintenance stop resource web",
+                     "maintenance start --for 1h", "maintenance stop",
+                     "resource maintenance web on", "resource maintenance web off",
+                     "resource unmanage web", "resource manage web",
+                     "-F resource ban web node1", "resource clear web"):
+            done = self.as_user("eve", *line.split())
+            self.assertEqual(done.returncode, 0, f"{line}: {done.stderr}")
+        self.assertEqual(self.status()["overrides"], [])
+        self.refused("eve", "resource", "param", "web", "set", "state", "/run/other")
+        self.refused("eve", "node", "status-attr", "node1", "set", "pingd", "1")
+        # Her role names an id that does not exist, which must not become a resource.
+        done = self.as_user("eve", "configure", "primitive", "cli-prefer-web", DUMMY)
+        self.assertIn("root access", done.stderr)
+        done = self.done("configure", "role", "bare", "deny", "xpath://primitive[@id=web]")
+        self.assertIn("lost its quotes", done.stderr)
+        self.assertIn("[@id='web']", self.good("configure", "show", "bare"))
+        access = json.loads(self.good("configure", "access", "--format", "json"))["access"]
+        self.assertEqual([one["who"] for one in access if "root" in one], ["bert"])
+        self.assertIn('"bert" is effectively root', self.tool("check").stdout)
+
     def everything(self):
         """All that a request could change."""
         return re.sub(r'(execution-date|num_updates|update-[a-z]+)=[^ ]*', "",
                       self.good("api", "cib"))
-
-    def requests_of(self, name, which="all", **options):
-        """What the daemon says to each request that a user can think of."""
-        done = self.run_as(name, "python3", f"{TRY}/every_request.py", which, **options)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return json.loads(done.stdout)
 
     def reads_only(self, name, **options):
         """Nothing is changed by whatever he tries, and no password is told."""
@@ -232,6 +280,137 @@ class Access(LabTest):
         # Without the option all is as before.
         self.done("configure", "property", "enable-acl=false")
         self.assertEqual(self.as_user("eve", "node", "standby", "node1").returncode, 0)
+
+
+# Fails once, and quotes its parameters in the exit reason.
+TALKER = GATE_AGENT.replace("<parameters/>", "<parameters>" + "".join(
+    f'<parameter name="{name}"><content type="string"/></parameter>'
+    for name in ("password", "url", "options", "private")) + "</parameters>").replace(
+    "monitor) ", """monitor) if [ -e "$state" ] && [ ! -e "$state-failed" ]; then
+        : >"$state-failed"
+        echo "ocf-exit-reason:$OCF_RESKEY_password $OCF_RESKEY_url $OCF_RESKEY_options" \\
+            "$OCF_RESKEY_private" >&2
+        exit 1
+    fi
+    """)
+FORGED = "\n2026-01-01T00:00:00.000Z  fencing  Forged"
+# No user but root may see a Marker. The role of bert also hides what is Hidden.
+PLANTED = [
+    "configure property stonith-enabled=false",
+    f"configure primitive web {DUMMY}",
+    "configure primitive db ocf:lab:Talker params password=Marker1 private=Hidden1"
+    " url=https://u:Marker2@h/p?key=Marker3 options=user=u,password=Marker4"
+    " op monitor interval=1s",
+    "configure primitive Hidden2 ocf:lab:Talker params private=Hidden3"
+    " op monitor interval=1s",
+    "configure primitive Hidden4 ocf:lab:Talker params private=Hidden5"
+    " op monitor interval=1s",
+    "configure alert chat /bin/false attributes token=Marker5"
+    " to https://bot:Marker6@127.0.0.1:9/hook/Marker7",
+    "configure alert old /bin/false to https://127.0.0.1:9/Marker8",
+    "configure delete old",
+    "configure primitive power stonith:fence_lab params pcmk_host_list=node1"
+    " password=Marker9 meta target-role=Stopped",
+    "configure primitive nightly ocf:muster:schedule params when=03:00"
+    " 'command=dump --password=Marker10' meta target-role=Stopped",
+    "node attribute node1 set api_key Marker11",
+    "node status-attr node1 set auth_token Marker12",
+    "node status-attr node1 set endpoint https://u:Marker13@h/",
+    "resource param db set password Marker14 -m 'now password=Marker14'",
+    "job submit --env KEY=Marker15 -- sh -c 'echo Marker16; exit 1'",
+    "job submit -- /no/such/program Marker17",
+    f"job submit --name 'a{FORGED}' -- true",
+    f"node status-attr node1 set note 'a{FORGED}'",
+    f"resource meta web set priority 1 -m 'a{FORGED}'",
+    "configure role webmaster read xpath:/cib write meta:web deny ref:Hidden2"
+    " deny ref:Hidden4 deny params:db:private deny xpath://acls",
+    "configure acl_target bert webmaster",
+]
+PCMK_CALLS = ["cibadmin -Q", "crm_mon -1rfAtn", "crm_mon --output-as=xml", "crm_simulate -LRs",
+              "crm_verify -LVVV", "crm_resource -L", "crm_resource -r db -q", "crm_resource -O",
+              "crm_resource -r db -g password", "crm_resource -r db -Y", "crm_resource -o",
+              "crm_resource -r db -N node1 --digests", "crm_attribute -N node1 -n api_key -G",
+              "attrd_updater -Q -A -n auth_token", "attrd_updater -Q -A -n endpoint",
+              "stonith_admin -H '*'", "crm_failcount -G -r db"]
+
+
+class Secrets(Users):
+    """Markers in every place that can hold a secret, and a search of every output."""
+
+    def command_lines(self):
+        """Each command of the table, with each kind of argument, and Pacemaker's tools."""
+        with open(f"{HERE}/../../tools/commands/command.def", encoding="utf-8") as file:
+            names = re.findall(r'^COMMAND\("([^"]+)"', file.read(), re.MULTILINE)
+        self.assertIn("revisions", names)
+        lines = [f"muster {name} {arguments}" for name in names
+                 for arguments in ("--full", "--format json", "db --full", "1 --format json")]
+        lines += ["muster diff 0.1", "muster status --classic", "muster resource param db show"
+                  " password", "muster job show 2", "muster job list --all"]
+        pcmk = self.lab.shell("node1", "dirname $(command -v muster)").strip()
+        pcmk += "/../libexec/muster/pcmk"
+        lines += [f"{pcmk}/{call}" for call in PCMK_CALLS + self.lab.shell(
+            "node1", f"ls {pcmk}").split()]
+        return [shlex.split(line) for line in lines]
+
+    def outputs_of(self, name, group):
+        """{source: text} of all that a user can get, files included."""
+        home = f"/tmp/{name}"
+        self.lab.run("node1", "install", "-d", "-o", name, home)
+        done = self.run_as(name, "env", "-C", home, f"HOME={home}", "EDITOR=cat", "python3",
+                           f"{TRY}/every_command.py", group=group,
+                           text=json.dumps(self.command_lines()))
+        outputs = json.loads(done.stdout)
+        outputs["files"] = self.lab.shell(
+            "node1", f"find {home} -type f -exec zcat -f {{}} + | tr -cd '\\n -~'")
+        if group != NO_GROUP:
+            outputs |= {f"request {request}": json.dumps(answers) for request, answers
+                        in self.requests_of(name, group=group).items()}
+        return outputs
+
+    def assert_absent(self, pattern, outputs):
+        found = {source: re.findall(f".{{0,60}}{pattern}.{{0,20}}", text)[:2]
+                 for source, text in outputs.items() if re.search(pattern, text)}
+        self.assertFalse(found, "\n".join(f"{key}: {value}" for key, value in found.items()))
+
+    def test_no_output_has_a_marker(self):
+        self.lab.install_agent("Talker", TALKER)
+        for line in PLANTED:
+            self.good("-F", *shlex.split(line))
+            if "Talker" in line:
+                self.lab.wait(lambda name=line.split()[2]: self.lab.files(
+                    "node1", f"/run/gate-{name}-failed"), "the monitor fails")
+                self.settle()
+        self.good("-F", "configure", "delete", "Hidden4")
+        self.settle()
+        self.assertIn("Marker6", self.configuration())
+
+        viewer = self.outputs_of("carl", VIEW_GROUP)
+        self.assertIn("https://[removed]@127.0.0.1:9/[removed]",
+                      viewer["muster configure show --full"])
+        self.assertIn("Hidden3", viewer["muster history --full"])
+        self.assertIn("cib.xml", viewer["files"])
+        self.assert_absent("Marker", viewer)
+        self.assert_absent("(?:Marker|Hidden)", self.outputs_of("eve", NO_GROUP))
+        root = {"report": self.lab.shell("node1", "muster report --output /tmp/r.tar.gz;"
+                                                  " tar xzOf /tmp/r.tar.gz | tr -cd '\\n -~'"),
+                "log": self.lab.log("node1", "musterd.log")}
+        self.assertIn("alert chat", root["log"])
+        self.assert_absent("Marker", root)
+        self.assertIn("fencing  Forged", viewer["muster history --full"])
+        self.assert_absent("\n2026-01-01", {
+            source: text for source, text in (viewer | root).items()
+            if re.search("history|events|timeline|revisions|job|log", source)})
+
+        self.good("configure", "property", "enable-acl=true")
+        limited = self.outputs_of("bert", GROUP)
+        self.assertIn("primitive db", limited["muster configure show --full"])
+        self.assert_absent("(?:Marker|Hidden)", limited)
+
+        # A configuration with masked values can be loaded, and loses nothing.
+        before = self.configuration()
+        self.good("configure", "load", "update", "-", text=self.run_as(
+            "bert", "muster", "configure", "show", "chat", "nightly").stdout)
+        self.assertEqual(self.configuration(), before)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,9 @@
 
 #include "base/text.h"
 #include "model/acl.h"
+#include "model/acl_root.h"
 #include "model/acl_tell.h"
+#include "model/secret.h"
 
 #define CIB(enabled, resources, roles) \
     "<cib epoch='3' update-user='root'><configuration><crm_config>" \
@@ -40,7 +42,7 @@
 
 static const char standard[] = CIB("true", WEB DB, ROLES);
 static struct mu_arena arena;
-static struct mu_doc *docs[8];
+static struct mu_doc *docs[16];
 static unsigned docs_count;
 
 static void
@@ -185,7 +187,8 @@ START_TEST(people_read_who_may_do_what)
 {
     static const char *const expected[][2] = {
         {"anna", "sees all but wp; changes nothing"},
-        {"bert", "sees all but wp; changes web"},
+        {"bert", "sees all but wp; changes web; effectively root: may change the agent of "
+                 "web"},
         {"cleo", "sees nothing; changes nothing"},
         {"group night", "sees all but nodes, wp; changes nothing"},
         {"others", "see nothing; root and hacluster may do everything"}};
@@ -214,6 +217,54 @@ START_TEST(a_password_is_for_those_who_may_change_it)
 }
 END_TEST
 
+#define WRITER(xpath) \
+    CIB("true", WEB, "<acl_role id='r'><acl_permission id='p' kind='write' xpath=\"" xpath \
+        "\"/></acl_role><acl_target id='anna'><role id='r'/></acl_target>")
+
+static const struct {
+    const char *cib;
+    const char *reason;
+} root_cases[] = {
+    {WRITER("/cib"), "may change the agent of a resource"},
+    {WRITER("//primitive"), "may change the agent of web"},
+    {WRITER("//nvpair[@id='wp']"), "may change the parameters of web"},
+    {WRITER("//alerts"), "may change alerts, whose agents run as hacluster"},
+    {WRITER("//acl_target"), "may change the ACLs or enable-acl"},
+    {WRITER("//cluster_property_set"), "may change the ACLs or enable-acl"},
+    {WRITER("//meta_attributes"), NULL},
+    {WRITER("//nodes | //constraints"), NULL},
+    {WRITER("//*[@id='new']"), NULL},
+};
+
+START_TEST(root_access_is_found)
+{
+    ck_assert_pstr_eq(mu_acl_root_reason(&arena, read_doc(root_cases[_i].cib),
+                                         &(struct mu_acl_user){"anna", ""}),
+                      root_cases[_i].reason);
+}
+END_TEST
+
+static const char *const mask_cases[][2] = {
+    {"http://localhost:80/server-status?auto", NULL},
+    {"ops@example.org rc=1 password=***", NULL},
+    {"https://u:p@h:8/a", "https://[removed]@h:8/a"},
+    {"https://u:p/q@h/a", "https://[removed]@h/a"},
+    {"https://[::1]/a?sig=x&b=y", "https://[::1]/a?sig=[removed]&b=[removed]"},
+    {"curl 'https://h/ping/0123456789abcdef' -s", "curl 'https://h/ping/[removed]' -s"},
+    {"host=db password='a b' port=1", "host=db password='[removed]' port=1"},
+    {"dump --password=x -v", "dump --password=[removed] -v"},
+};
+
+START_TEST(secrets_in_text_are_masked)
+{
+    const char *text = mask_cases[_i][0];
+    const char *masked = mu_secret_mask(&arena, text, MU_SECRET_URL_TOKENS);
+
+    ck_assert_str_eq(masked, mask_cases[_i][1] ? mask_cases[_i][1] : text);
+    ck_assert_ptr_eq(mu_secret_mask(&arena, masked, MU_SECRET_URL_TOKENS), masked);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -231,6 +282,10 @@ main(void)
     tcase_add_test(tcase, who_may_write_a_thing_writes_that_alone);
     tcase_add_test(tcase, people_read_who_may_do_what);
     tcase_add_test(tcase, a_password_is_for_those_who_may_change_it);
+    tcase_add_loop_test(tcase, root_access_is_found, 0,
+                        sizeof(root_cases) / sizeof(root_cases[0]));
+    tcase_add_loop_test(tcase, secrets_in_text_are_masked, 0,
+                        sizeof(mask_cases) / sizeof(mask_cases[0]));
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

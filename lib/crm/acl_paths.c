@@ -130,3 +130,40 @@ mu_acl_paths_compress(struct mu_arena *arena, const char *xpath)
     }
     return NULL;
 }
+
+/* Returns the length of the bare value at 'text', or 0. */
+static size_t
+bare_length(const char *text)
+{
+    size_t length = strcspn(text, " ]),'\"@([/$");
+    const char *dot = memchr(text, '.', length);
+    bool is_number = strspn(text, "-0123456789.") >= length &&
+                     (!dot || !memchr(dot + 1, '.', length - (size_t)(dot + 1 - text)));
+
+    return is_number || !text[length] || !strchr(" ])", text[length]) ? 0 : length;
+}
+
+const char *
+mu_acl_paths_quote(struct mu_arena *arena, const char *xpath)
+{
+    struct mu_text_buffer result;
+    const char *copied = xpath;
+    char quote = '\0';
+
+    mu_text_buffer_init(&result, arena);
+    for (const char *at = xpath; *at; at++) {
+        if (quote ? *at == quote : *at == '\'' || *at == '"') {
+            quote = quote ? '\0' : *at;
+        } else if (!quote && (*at == '=' || *at == ',')) {
+            const char *value = at + 1 + strspn(at + 1, " ");
+            size_t length = value < copied ? 0 : bare_length(value);
+
+            if (length > 0) {
+                mu_text_buffer_add(&result, "%.*s'%.*s'", (int)(value - copied), copied,
+                                   (int)length, value);
+                copied = value + length;
+            }
+        }
+    }
+    return copied == xpath ? NULL : mu_text_make(arena, "%s%s", result.data, copied);
+}

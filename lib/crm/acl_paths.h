@@ -16,4 +16,8 @@ const char *mu_acl_paths_expand(struct mu_arena *arena, const char *word);
 /* Returns the short name for 'xpath', or null when there is none. */
 const char *mu_acl_paths_compress(struct mu_arena *arena, const char *xpath);
 
+/* Returns 'xpath' with quotes around each bare value ([@id=web] gives [@id='web']), on
+ * 'arena'; null if it has none. XPath reads a bare value as the name of a child element. */
+const char *mu_acl_paths_quote(struct mu_arena *arena, const char *xpath);
+
 #endif /* MU_CRM_ACL_PATHS_H */

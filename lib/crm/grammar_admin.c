@@ -213,6 +213,7 @@ permission_spec_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
     const struct mu_word *word = mu_grammar_peek(grammar);
     const char *attribute = NULL;
     const char *value = NULL;
+    const char *quoted;
 
     for (size_t i = 0; i < sizeof(specs) / sizeof(specs[0]); i++) {
         size_t length = strlen(specs[i].prefix);
@@ -234,6 +235,15 @@ permission_spec_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
             "utilization:, location:, property, node, nodeattr, nodeutil, "
             "status or cib",
             NULL);
+    }
+    quoted = strcmp(attribute, "xpath") == 0 ? mu_acl_paths_quote(grammar->arena, value)
+                                             : NULL;
+    if (quoted) {
+        mu_report_warning(grammar->report, word, NULL,
+                          "a value in the XPath has lost its quotes; it is stored as "
+                          "xpath:\"%s\"",
+                          quoted);
+        value = quoted;
     }
     grammar->position++;
     *permission = permission_next(role, permission, attribute);

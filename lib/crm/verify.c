@@ -9,6 +9,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "crm/acl_check.h"
 #include "crm/agent_check.h"
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
@@ -133,7 +134,8 @@ coverage_check(struct verify *verify, const struct mu_config *config)
 }
 
 static void
-findings_check(struct verify *verify, const struct mu_config *config)
+findings_check(struct verify *verify, const struct mu_doc *cib,
+               const struct mu_config *config)
 {
     struct mu_report found;
 
@@ -143,6 +145,7 @@ findings_check(struct verify *verify, const struct mu_config *config)
     mu_twin_check(config, &found);
     mu_opposite_check(config, &found);
     mu_schedule_check(config, &found);
+    mu_acl_check(cib, &found);
     for (size_t i = 0; i < found.count; i++) {
         if (is_about_wanted(verify, found.items[i].text) ||
             is_name_wanted(verify, found.items[i].object)) {
@@ -227,7 +230,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
             mu_report_warning(verify->report, NULL, NULL, "%s", sentence);
         }
     }
-    findings_check(verify, config);
+    findings_check(verify, cib, config);
     unfencing_check(verify, config);
     if (verify->options->unit_stop) {
         unit_stops_check(verify, config);

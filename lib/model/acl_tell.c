@@ -4,7 +4,7 @@
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/acl.h"
+#include "model/acl_root.h"
 
 enum { NAMES_MAX = 6 }; /* More say nothing to a person. */
 
@@ -101,6 +101,33 @@ with_status(const struct mu_doc *cib)
     return copy;
 }
 
+bool
+mu_acl_tell_user(const struct mu_doc_element *holder, struct mu_acl_user *ret_user)
+{
+    const char *name = mu_doc_get(holder, "name");
+    bool is_group = mu_doc_is(holder, "acl_group");
+
+    name = name ? name : mu_doc_get(holder, "id");
+    *ret_user = (struct mu_acl_user){is_group ? "" : name, is_group ? name : ""};
+    return name &&
+           (is_group || mu_doc_is(holder, "acl_target") || mu_doc_is(holder, "acl_user"));
+}
+
+static struct mu_acl_line
+line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
+{
+    struct mu_acl_line line = {
+        .who = mu_text_make(arena, "%s%s%s", *user->groups ? "group " : "", user->groups,
+                            user->name),
+        .text = user_tell(arena, cib, user),
+        .root = mu_acl_root_reason(arena, cib, user)};
+
+    if (line.root) {
+        line.text = mu_text_make(arena, "%s; effectively root: %s", line.text, line.root);
+    }
+    return line;
+}
+
 struct mu_acl_lines
 mu_acl_tell(struct mu_arena *arena, const struct mu_doc *cib)
 {
@@ -115,27 +142,19 @@ mu_acl_tell(struct mu_arena *arena, const struct mu_doc *cib)
     MU_VEC(struct mu_acl_line) lines = {0};
 
     for (; one; one = mu_doc_next(one)) {
-        const char *name = mu_doc_get(one, "name");
-        bool is_group = mu_doc_is(one, "acl_group");
+        struct mu_acl_user user;
 
-        name = name ? name : mu_doc_get(one, "id");
-        if (name && (is_group || mu_doc_is(one, "acl_target") ||
-                     mu_doc_is(one, "acl_user"))) {
-            const struct mu_acl_user user = {is_group ? "" : name,
-                                             is_group ? name : ""};
-
-            *mu_vec_add(arena, &lines) = (struct mu_acl_line){
-                is_group ? mu_text_make(arena, "group %s", name)
-                         : mu_arena_strdup(arena, name),
-                user_tell(arena, whole, &user)};
+        if (mu_acl_tell_user(one, &user)) {
+            *mu_vec_add(arena, &lines) = line_make(arena, whole, &user);
         }
     }
     mu_doc_free(whole);
     if (is_asked || lines.count > 0) {
         *mu_vec_add(arena, &lines) = (struct mu_acl_line){
-            "others", is_asked ? "see nothing; root and hacluster may do everything"
-                               : "all may do what their groups may, and these roles "
-                                 "decide nothing: enable-acl is false"};
+            .who = "others",
+            .text = is_asked ? "see nothing; root and hacluster may do everything"
+                             : "enable-acl is false, so these roles have no effect: the "
+                               "groups muster and haclient are effectively root"};
     }
     return (struct mu_acl_lines){lines.items, (uint32_t)lines.count};
 }

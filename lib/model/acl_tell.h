@@ -8,17 +8,22 @@
  * than around them. */
 
 #include "base/arena.h"
-#include "doc/doc.h"
+#include "model/acl.h"
 
 struct mu_acl_line {
     const char *who;
     const char *text;
+    const char *root; /* Why this is effectively root, or null. */
 };
 
 struct mu_acl_lines {
     const struct mu_acl_line *items;
     uint32_t count;
 };
+
+/* Returns a user who has only the roles of 'holder', an acl_target or acl_group. False
+ * for other elements. */
+bool mu_acl_tell_user(const struct mu_doc_element *holder, struct mu_acl_user *ret_user);
 
 /* Returns a line for each user and group that 'cib' speaks of, on 'arena'; none when it
  * limits nobody and speaks of nobody. */

@@ -20,8 +20,10 @@ mu_access_json(const struct mu_acl_lines *lines)
 
     for (uint32_t i = 0; i < lines->count; i++) {
         (void)json_array_append_new(list,
-                                    json_pack("{s:s, s:s}", "who", lines->items[i].who,
-                                              "text", lines->items[i].text));
+                                    json_pack("{s:s, s:s, s:s*}", "who",
+                                              lines->items[i].who, "text",
+                                              lines->items[i].text, "root",
+                                              lines->items[i].root));
     }
     return list;
 }
@@ -44,8 +46,9 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
     if (!is_told && lines.count > 0) {
         mu_access_print(&lines);
     } else if (!is_told) {
-        mu_outlet_line("no roles: members of the group muster may do everything, those "
-                       "of muster-view see everything");
+        mu_outlet_line("no roles: members of the groups muster and haclient may do "
+                       "everything and are effectively root; members of muster-view see "
+                       "everything but secrets");
     }
     mu_cib_edit_close(&edit);
     return MU_TOOL_OK;

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_CRM_ACL_CHECK_H
+#define MU_CRM_ACL_CHECK_H
+
+/* Finds ACLs that grant more, or deny less, than they appear to. */
+
+#include "crm/report.h"
+#include "doc/doc.h"
+
+/* Warns of each user and group that is effectively root without having write access to
+ * the whole configuration, unless its acl_target or acl_group, or one of its roles, has
+ * "root" in its description. Also warns of XPath values without quotes. */
+void mu_acl_check(const struct mu_doc *cib, struct mu_report *report);
+
+#endif /* MU_CRM_ACL_CHECK_H */

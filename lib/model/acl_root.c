@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/acl_root.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/index.h"
+#include "model/names.h"
+
+enum power {
+    POWER_NONE,
+    POWER_AGENT,
+    POWER_PARAMETERS,
+    POWER_ALERTS,
+    POWER_ACLS,
+};
+
+static bool
+is_one_of(const struct mu_doc_element *element, const char *names)
+{
+    return mu_names_is_among(mu_doc_name(element), names);
+}
+
+/* Returns 'element' or its nearest ancestor with one of 'names', or null. */
+static const struct mu_doc_element *
+enclosing(const struct mu_doc_element *element, const char *names)
+{
+    while (element && !is_one_of(element, names)) {
+        element = mu_doc_parent(element);
+    }
+    return element;
+}
+
+static bool
+affects_enable_acl(const struct mu_doc_element *element)
+{
+    const struct mu_doc_element *set = enclosing(element, "cluster_property_set");
+
+    if (mu_doc_is(element, "nvpair") && !mu_doc_get(element, "id-ref")) {
+        return set && mu_text_equal_or_null(mu_doc_get(element, "name"), "enable-acl");
+    }
+    return set && (mu_doc_get(element, "id-ref") ||
+                   mu_doc_first_with(set, "nvpair", "name", "enable-acl"));
+}
+
+/* What the attributes of 'element' itself control. */
+static enum power
+power_direct(const struct mu_doc_element *element)
+{
+    const struct mu_doc_element *part;
+
+    if (enclosing(element, "acls") || affects_enable_acl(element)) {
+        return POWER_ACLS;
+    }
+    if (enclosing(element, "alerts")) {
+        return POWER_ALERTS;
+    }
+    if (!enclosing(element, "resources")) {
+        return POWER_NONE;
+    }
+    if (is_one_of(element, "primitive template bundle")) {
+        return POWER_AGENT;
+    }
+    part = enclosing(element, "instance_attributes meta_attributes primitive bundle");
+    return mu_doc_is(part, "instance_attributes") || mu_doc_is(part, "bundle")
+               ? POWER_PARAMETERS
+               : POWER_NONE;
+}
+
+/* What can be created inside 'element'. */
+static enum power
+power_inside(const struct mu_doc_element *element)
+{
+    if (is_one_of(element, "cib configuration resources group clone master")) {
+        return POWER_AGENT;
+    }
+    if (is_one_of(element, "operations op") && enclosing(element, "resources")) {
+        return POWER_PARAMETERS;
+    }
+    return mu_doc_is(element, "crm_config") ? POWER_ACLS : POWER_NONE;
+}
+
+/* Like power_direct(), and follows id-refs: 'referenced' has their targets. */
+static enum power
+power_of(const struct mu_doc_element *element, const struct mu_index *referenced)
+{
+    enum power power = power_direct(element);
+
+    for (; element && power == POWER_NONE; element = mu_doc_parent(element)) {
+        const char *id = mu_doc_get(element, "id");
+
+        if (id && mu_index_find(referenced, id) != MU_INDEX_NONE) {
+            power = (enum power)mu_index_find(referenced, id);
+        }
+    }
+    return power;
+}
+
+static void
+references_collect(struct mu_arena *arena, const struct mu_doc *cib,
+                   struct mu_index *referenced)
+{
+    const struct mu_doc_element *root = mu_doc_root(cib);
+    bool has_grown = true;
+
+    mu_index_init(referenced, arena);
+    while (has_grown) {
+        has_grown = false;
+        for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+            const char *target = mu_doc_get(one, "id-ref");
+            enum power power = target ? power_of(one, referenced) : POWER_NONE;
+
+            has_grown |= power != POWER_NONE && mu_index_add(referenced, target, power);
+        }
+    }
+}
+
+static struct mu_doc_element *
+child_get(struct mu_doc_element *parent, const char *name)
+{
+    struct mu_doc_element *child = mu_doc_first_named(parent, name);
+
+    return child ? child : mu_doc_add(parent, name);
+}
+
+/* Returns a copy with the elements that a role usually names before they exist. */
+static struct mu_doc *
+with_placeholders(const struct mu_doc *cib)
+{
+    struct mu_doc *copy = mu_doc_copy(cib);
+    struct mu_doc_element *configuration =
+        child_get(mu_doc_edit(copy, mu_doc_root(copy)), "configuration");
+    struct mu_doc_element *resources = child_get(configuration, "resources");
+
+    (void)child_get(child_get(configuration, "alerts"), "alert");
+    (void)child_get(resources, "primitive");
+    for (struct mu_doc_element *one = resources; one; one = mu_doc_walk(one, resources)) {
+        if (mu_doc_is(one, "primitive")) {
+            (void)child_get(one, "instance_attributes");
+        }
+    }
+    return copy;
+}
+
+static const char *
+power_describe(struct mu_arena *arena, enum power power,
+               const struct mu_doc_element *element)
+{
+    const struct mu_doc_element *resource =
+        enclosing(element, "primitive template bundle group clone master");
+    const char *id = resource ? mu_doc_get(resource, "id") : NULL;
+
+    if (power == POWER_ACLS) {
+        return "may change the ACLs or enable-acl";
+    }
+    if (power == POWER_ALERTS) {
+        return "may change alerts, whose agents run as hacluster";
+    }
+    return mu_text_make(arena, "may change the %s of %s",
+                        power == POWER_AGENT ? "agent" : "parameters",
+                        id ? id : "a resource");
+}
+
+const char *
+mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
+                   const struct mu_acl_user *user)
+{
+    struct mu_doc *doc = with_placeholders(cib);
+    const struct mu_doc_element *root = mu_doc_root(doc);
+    const struct mu_acl *acl = mu_acl_make(arena, cib, doc, user);
+    const char *reason = NULL;
+    struct mu_index referenced;
+
+    references_collect(arena, doc, &referenced);
+    for (const struct mu_doc_element *one = root; one && !reason;
+         one = mu_doc_walk(one, root)) {
+        if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE && !enclosing(one, "status")) {
+            enum power power = power_of(one, &referenced);
+
+            power = power == POWER_NONE ? power_inside(one) : power;
+            reason = power == POWER_NONE ? NULL : power_describe(arena, power, one);
+        }
+    }
+    mu_doc_free(doc);
+    return reason;
+}
+
+/* Returns all attributes of 'cib' that control what runs as root, as one string. */
+static const char *
+privileged_list(struct mu_arena *arena, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *root = mu_doc_root(cib);
+    struct mu_text_buffer text;
+    struct mu_index referenced;
+
+    references_collect(arena, cib, &referenced);
+    mu_text_buffer_init(&text, arena);
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        unsigned count = mu_doc_attributes_count(one);
+
+        if (count == (mu_doc_get(one, "id") ? 1U : 0U) ||
+            power_of(one, &referenced) == POWER_NONE) {
+            continue;
+        }
+        mu_text_buffer_add(&text, "<%s", mu_doc_name(one));
+        for (unsigned i = 0; i < count; i++) {
+            mu_text_buffer_add(&text, " %s=\"", mu_doc_attribute_name(one, i));
+            mu_doc_write_value(mu_doc_attribute_value(one, i), &text);
+            mu_text_buffer_add(&text, "\"");
+        }
+    }
+    return text.data;
+}
+
+int
+mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from,
+                  const struct mu_doc *to, const struct mu_acl_user *user,
+                  struct mu_errbuf *err)
+{
+    if (mu_acl_root_reason(scratch, from, user) ||
+        (mu_text_equal_or_null(privileged_list(scratch, from),
+                               privileged_list(scratch, to)) &&
+         !mu_acl_root_reason(scratch, to, user))) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "permission denied: user \"%s\" may not create an agent, a parameter, "
+                  "an alert or an ACL, because that amounts to root access; ask root to "
+                  "create it first; see muster-security(7)",
+                  user->name);
+    return -EACCES;
+}
