@@ -332,6 +332,32 @@ class Cli(LabTest):
         self.call("crm_resource", "--restart", "-r", "slow")
         self.assertEqual(self.resource("slow")["role"], "Started")
 
+    def test_scripts_restart_an_instance_and_clear_failures(self):
+        def starts():
+            return [line for line in self.call(
+                "crm_resource", "-O", "-r", "a").splitlines()
+                    if "a_start_0" in line]
+
+        def count():
+            return self.call("crm_failcount", "-G", "-q", "-r", "a", "-N", "NODE2")
+
+        self.define("a")
+        self.good("configure", "clone", "all", "a")
+        self.settle()
+        before = starts()
+        self.call("crm_resource", "--restart", "-r", "all", "-N", "NODE2")
+        changed, = set(starts()) - set(before)
+        self.assertIn("node=node2", changed)
+        self.assertEqual(self.status()["overrides"], [])
+        for words in (["crm_resource", "-C", "-r", "a"],
+                      ["crm_failcount", "-D", "-r", "a", "-N", "node2"]):
+            self.lab.shell("node2", "rm /run/resource-agents/Dummy-a*.state")
+            self.lab.wait(lambda: count() == "1\n", "the failure is counted")
+            self.settle()
+            self.assertIn("Cleaned up a:", self.call(*words))
+            self.lab.wait(lambda: count() == "0\n", "the failure is cleared")
+            self.settle()
+
     def test_the_cib_is_read_and_changed_as_xml(self):
         """What rabbitmq-cluster, crm-fence-peer and administrators do."""
         call = self.call

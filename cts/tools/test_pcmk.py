@@ -149,18 +149,15 @@ class Commands(unittest.TestCase):
                        "-l", "until-monday"),
                       ("crm_attribute", "-P", "a.*", "-D"),
                       ("crm_attribute", "-t", "nonsense", "-n", "x", "-v", "1"),
-                      ("cibadmin", "--delete-all", "--xpath", "//primitive"),
                       ("crm_failcount", "-r", "web", "-v", "3"),
-                      ("crm_failcount", "-r", "web", "-D", "-n", "start"),
                       ("cibadmin", "-Q", "--user", "vera"),
                       ("crm_ticket", "-t", "t", "-S", "x"),
                       ("crm_ticket", "-t", "t", "-g"),
                       ("crm_ticket", "-t", "t", "-S", "a b=", "-v", "1"),
-                      ("crm_resource", "-r", "a", "-W", "--lifetime", "PT1H"),
+                      ("crm_resource", "-r", "a", "-W", "--expired"),
                       ("crm_resource", "--wait", "--nonsense"),
                       ("crm_verify", "-L", "--nonsense"),
                       ("crm_simulate", "-L", "-O", "file"),
-                      ("crm_shadow", "-b", "-C", "copy"),
                       ("crm_rule", "--check"),
                       ("stonith_admin", "--reboot", "beta", "--nonsense")):
             done = self.call(*words)
@@ -172,9 +169,7 @@ class Commands(unittest.TestCase):
         for words, advice in (
                 (("stonith_admin", "--unfence", "beta"), "by themselves"),
                 (("stonith_admin", "-Q", "power"), "muster fence check"),
-                (("cibadmin", "--md5-sum"), "muster revisions"),
-                (("pacemakerd", "--shutdown"), "muster cluster stop"),
-                (("crm_verify", "-L", "--output-as=xml"), "text only")):
+                (("pacemakerd", "--shutdown"), "muster cluster stop")):
             done = self.call(*words)
             self.assertEqual(done.returncode, 64, words)
             self.assertIn(advice, done.stderr)
@@ -194,7 +189,6 @@ class Commands(unittest.TestCase):
                 (("crm_resource", "-r", "web", "-q"), "resource_config/xml"),
                 (("crm_resource", "-r", "web", "-a"), "constraints"),
                 (("crm_resource", "-Y"), "reason/resources/resource/check"),
-                (("crm_resource", "-O"), "operations"),
                 (("crm_resource", "--list-standards"), "list/item"),
                 (("crm_attribute", "-n", "a", "-G", "-d", "1"),
                  "attribute[@value='1']")):
@@ -346,7 +340,8 @@ class OnFiles(unittest.TestCase):
                 ("cibadmin -E", "", 107),
                 ("cibadmin -D --xpath //nosuch", "", 0),
                 ("cibadmin -R -o resources -X <constraints/>", "", 105),
-                ("cibadmin -C -X '<rsc_location id=\"x\" rsc=\"no\" "
+                ("cibadmin --delete-all --xpath //primitive", "", 107),
+                ("cibadmin -C -o constraints -X '<rsc_location id=\"x\" rsc=\"no\" "
                  "node=\"alpha\" score=\"1\"/>'", "", 78),
                 ("crm_verify -p", STATE, 0),
                 ("crm_verify -p", STATE.replace('rsc="web"', 'rsc="no"'), 78),
@@ -358,6 +353,7 @@ class OnFiles(unittest.TestCase):
                 ("crm_resource -r web -d nosuch", "", 0),
                 ("crm_resource --list-ocf-alternatives nosuch", "", 105),
                 ("crm_resource --show-metadata ocf:lab:nosuch", "", 105),
+                ("crm_shadow -b -C copy", "", 64),
                 ("crm_shadow -b -C nosuch --force", "", 105),
                 ("crm_rule -c -r nosuch", "", 105),
                 ("iso8601 -d nonsense", "", 2)):
@@ -414,6 +410,38 @@ class OnFiles(unittest.TestCase):
         self.assertNotIn("cli-ban-one", self.saved())
         self.call("crm_resource -r web -M")
         self.assertIn('node="alpha" score="-INFINITY"', self.saved())
+
+    def test_a_meta_attribute_reaches_the_members_that_have_it(self):
+        """A member's own value would override that of its group."""
+        members = "".join(
+            f'<primitive id="{name}" class="ocf" provider="heartbeat" '
+            f'type="Dummy"><meta_attributes id="{name}-m"><nvpair id="{name}-n"'
+            ' name="is-managed" value="true"/></meta_attributes></primitive>'
+            for name in ("cart", "till"))
+        with open(self.path, "w", encoding="utf-8") as file:
+            file.write(STATE.replace(
+                "</resources>", f'<group id="shop">{members}</group></resources>'))
+        self.call("crm_resource -r shop --meta -p is-managed -v false")
+        self.assertEqual(self.saved().count('"is-managed" value="false"'), 3)
+        self.call("crm_resource -r shop --meta -d is-managed")
+        self.assertNotIn("is-managed", self.saved())
+
+    def test_a_cleanup_of_a_file_is_a_dry_run(self):
+        for line in ("crm_resource -C -r web", "crm_failcount -D -r web -N alpha"):
+            done = self.call(line)
+            self.assertEqual((done.returncode, done.stderr), (
+                0, "Dry run: skipping clean-up of web on alpha due to CIB_file\n"))
+        self.assertEqual(self.saved(), STATE)
+
+    def test_a_file_with_pending_actions_is_not_idle(self):
+        done = self.call("crm_resource --wait")
+        self.assertEqual(done.returncode, 124)
+        self.assertIn("one_start_0", done.stdout)
+
+    def test_resource_options_are_listed_for_pcs(self):
+        done = self.call("crm_resource --list-options primitive --output-as xml")
+        self.assertIsNotNone(ET.fromstring(done.stdout).find(
+            "resource-agent/parameters/parameter[@name='target-role']"))
 
     def test_what_ended_is_cleared(self):
         self.call("crm_resource -Q -r web -B -N beta --lifetime "

@@ -60,8 +60,9 @@ start(struct mu_arena *arena, const struct mu_capture *capture,
                  ? posix_spawn_file_actions_adddup2(&actions, capture->input, 0)
                  : posix_spawn_file_actions_addopen(&actions, 0, "/dev/null",
                                                     O_RDONLY, 0)) ||
-            (capture->with_errors
-                 ? posix_spawn_file_actions_adddup2(&actions, end, 2)
+            (capture->with_errors || capture->errors > 0
+                 ? posix_spawn_file_actions_adddup2(
+                       &actions, capture->with_errors ? end : capture->errors, 2)
                  : posix_spawn_file_actions_addopen(&actions, 2, "/dev/null",
                                                     O_WRONLY, 0));
     error = error ? ENOMEM

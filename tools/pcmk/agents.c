@@ -13,18 +13,10 @@
 #include "tools/lib/agents.h"
 #include "tools/lib/capture.h"
 #include "tools/lib/outlet.h"
-#include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
 enum { VALIDATE_MS = 20000, SAID_SIZE_MAX = 1 << 20 };
-
-/* How a list of names is told to programs. */
-struct form {
-    const char *tag;
-    const char *const *pairs;
-    const char *item;
-    bool is_xml;
-};
 
 #define RUNNING_SYSTEMD "/run/systemd/system"
 
@@ -35,89 +27,82 @@ has_systemd(void)
     return access(RUNNING_SYSTEMD, F_OK) == 0;
 }
 
-/* An element TAG with 'pairs' around one ITEM for each name. */
+/* Prints 'names' as the list 'title'; in XML, as children of 'tags[0]' that are
+ * called 'tags[1]'. */
 static void
-print(struct mu_tool *tool, const struct mu_agents_list *list,
-      const struct form *form)
+names_print(struct mu_tool *tool, const struct mu_agents_list *names,
+            const char *title, const char *const *tags, const char *const *pairs)
 {
-    struct mu_text_buffer text;
+    struct mu_pcmk_list list = {.title = title};
+    struct mu_text_buffer items;
 
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_result_open(&text, 1, form->tag, form->pairs);
-    mu_text_buffer_add(&text, "\n");
-    for (size_t i = 0; i < list->count; i++) {
-        mu_pcmk_result_add(&text, 2, form->item, NULL, list->names[i]);
-        if (!form->is_xml) {
-            mu_outlet_line(list->names[i]);
-        }
+    mu_text_buffer_init(&items, &tool->arena);
+    for (size_t i = 0; i < names->count; i++) {
+        *mu_vec_add(&tool->arena, &list.items) = names->names[i];
+        mu_pcmk_result_add(&items, 2, tags[1], NULL, names->names[i]);
     }
-    mu_text_buffer_add(&text, "  </%s>\n", form->tag);
-    if (form->is_xml) {
-        mu_outlet_xml(text.data);
+    if (mu_pcmk_result_wants_xml()) {
+        mu_outlet_xml(mu_pcmk_xml_wrap(&tool->arena, 1, tags[0], pairs, items.data));
+    } else {
+        mu_pcmk_list_print(tool, &list);
     }
 }
 
 int
-mu_pcmk_agents_standards(struct mu_tool *tool, bool is_xml)
+mu_pcmk_agents_standards(struct mu_tool *tool)
 {
-    const char *names[] = {"ocf", "lsb", "service", "systemd", "stonith"};
-    struct mu_agents_list list = {.names = names, .count = 5};
+    static const char *const names[] = {"ocf", "lsb", "service", "systemd",
+                                        "stonith"};
+    struct mu_pcmk_list list = {.title = "Standards"};
 
-    if (!has_systemd()) {
-        names[3] = names[4];
-        list.count--;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcmp(names[i], "systemd") != 0 || has_systemd()) {
+            *mu_vec_add(&tool->arena, &list.items) = names[i];
+        }
     }
-    print(tool, &list,
-          &(struct form){
-              "list",
-              (const char *[]){"name", "standards", "count",
-                               mu_text_make(&tool->arena, "%zu", list.count),
-                               NULL},
-              "item", is_xml});
+    mu_pcmk_list_print(tool, &list);
     return MU_PCMK_OK;
 }
 
 int
-mu_pcmk_agents_list(struct mu_tool *tool, const char *standard, bool is_xml)
+mu_pcmk_agents_list(struct mu_tool *tool, const char *standard,
+                    const char **ret_problem)
 {
     const char *colon = strchr(standard, ':');
     const char *name =
-        mu_arena_strndup(&tool->arena, standard,
-                         colon ? (size_t)(colon - standard) : strlen(standard));
-    const char *provider = colon ? colon + 1 : NULL;
+        mu_arena_strndup(&tool->arena, standard, strcspn(standard, ":"));
+    const char *provider = colon && colon[1] ? colon + 1 : NULL;
     struct mu_agents_list list = mu_agents_types(&tool->arena, name, provider);
 
-    if (list.count == 0 ||
-        (strcmp(standard, "systemd") == 0 && !has_systemd())) {
-        (void)fprintf(stderr, "%s: No agents found for standard '%s'\n",
-                      tool->program, standard);
+    if (list.count == 0 || (strcmp(name, "systemd") == 0 && !has_systemd())) {
+        *ret_problem = mu_text_make(
+            &tool->arena, "No agents found for standard '%s%s%s'", name,
+            colon ? "' and provider '" : "", colon ? colon + 1 : "");
         return MU_PCMK_ERROR;
     }
-    print(tool, &list,
-          &(struct form){
-              "agents",
-              (const char *[]){"standard", name, "provider", provider, NULL},
-              "agent", is_xml});
+    names_print(tool, &list,
+                mu_text_make(&tool->arena, "%s agents", provider ? provider : name),
+                (const char *[]){"agents", "agent"},
+                (const char *[]){"standard", name, "provider", provider, NULL});
     return MU_PCMK_OK;
 }
 
 int
-mu_pcmk_agents_providers(struct mu_tool *tool, const char *type, bool is_xml)
+mu_pcmk_agents_providers(struct mu_tool *tool, const char *type,
+                         const char **ret_problem)
 {
     struct mu_agents_list list =
         type ? mu_agents_providers_of(&tool->arena, type)
              : mu_agents_providers(&tool->arena);
 
     if (list.count == 0) {
-        (void)fprintf(stderr, "%s: No OCF providers found%s%s\n", tool->program,
-                      type ? " for " : "", type ? type : "");
+        *ret_problem = mu_text_make(&tool->arena, "No OCF providers found%s%s",
+                                    type ? " for " : "", type ? type : "");
         return MU_PCMK_NOT_THERE;
     }
-    print(tool, &list,
-          &(struct form){"providers",
-                         (const char *[]){type ? "for" : "standard",
-                                          type ? type : "ocf", NULL},
-                         "provider", is_xml});
+    names_print(
+        tool, &list, "Providers", (const char *[]){"providers", "provider"},
+        (const char *[]){type ? "for" : "standard", type ? type : "ocf", NULL});
     return MU_PCMK_OK;
 }
 
@@ -195,38 +180,38 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
 }
 
 int
-mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name, bool is_xml)
+mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
+                        const char **ret_problem)
 {
-    struct mu_errbuf err = {.text = "is no CLASS:[PROVIDER:]TYPE"};
+    struct mu_errbuf err = {.text = ""};
     struct mu_agents_name agent;
     const char *colon = strchr(name, ':');
     bool is_ocf = strncmp(name, "ocf:", 4) == 0;
     bool is_name = colon && mu_agents_parse(&tool->arena, name, &agent) &&
                    is_ocf == (strchr(colon + 1, ':') != NULL);
     const char *said = NULL;
-    struct mu_text_buffer text;
     size_t size;
     char *xml;
 
     if (is_name && !is_ocf && strcmp(agent.class_name, "stonith") != 0) {
-        (void)mu_errbuf_set(&err, "there is no such service here");
         said = plain_describe(tool, &agent);
     } else if (is_name && mu_agents_metadata(&tool->arena, &agent, &xml, &size,
                                              &err) == 0) {
         said = is_ocf ? xml : device_describe(tool, xml, size);
     }
     if (!said) {
-        (void)fprintf(stderr, "%s: Metadata query for %s failed: %s\n",
-                      tool->program, name, err.text);
+        *ret_problem = mu_text_make(
+            &tool->arena,
+            is_name ? "Metadata query for %s failed: No such device or address"
+                    : "'%s' is not a valid agent specification",
+            name);
         return MU_PCMK_NOT_THERE;
     }
-    if (!is_xml) {
+    if (!mu_pcmk_result_wants_xml()) {
         /* As it is: it may be in any encoding. */
         return fputs(said, stdout) < 0 ? MU_PCMK_ERROR : MU_PCMK_OK;
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_result_add(&text, 1, "metadata", NULL, said);
-    mu_outlet_xml(text.data);
+    mu_outlet_xml(mu_pcmk_xml_cdata(&tool->arena, 1, "metadata", said));
     return MU_PCMK_OK;
 }
 
@@ -280,14 +265,12 @@ validity_print(struct mu_tool *tool, const char *agent, int rc,
     mu_pcmk_result_add(&text, 3, "output",
                        (const char *[]){"source", "stderr", NULL}, said);
     mu_text_buffer_add(&text, "    </command>\n  </validate>\n");
-    mu_pcmk_result_begin(tool);
     mu_outlet_xml(text.data);
-    (void)mu_pcmk_result_end(tool, rc == 0 ? MU_PCMK_OK : MU_PCMK_ERROR);
 }
 
 int
 mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
-                        const char *options, bool is_xml)
+                        const char *options)
 {
     const char *path = mu_text_make(&tool->arena, "/usr/sbin/%s", agent);
     int input =
@@ -318,7 +301,7 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
                       strerror(-error));
         return MU_PCMK_TIMEOUT;
     }
-    if (is_xml) {
+    if (mu_pcmk_result_wants_xml()) {
         validity_print(tool, agent, rc, said);
     } else {
         mu_outlet_format("Validation of %s %s\n", agent,

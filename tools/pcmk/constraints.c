@@ -1,14 +1,170 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_resource --constraints: what decides about the place of a resource? */
+/* crm_resource --constraints: the location and colocation constraints that
+ * apply to a resource, with sets, patterns and rules expanded. */
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/limits.h"
-#include "model/params.h"
+#include "model/names.h"
 #include "model/rule.h"
+#include "tools/lib/outlet.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
+
+/* Collects the colocations of one resource in one direction. */
+struct collector {
+    const struct mu_pcmk_look *look;
+    uint32_t index;
+    bool of_dependents;
+    struct mu_pcmk_colocations found;
+};
+
+struct page {
+    const struct mu_pcmk_look *look;
+    struct mu_text_buffer text;
+    bool *is_seen; /* By resource: its partners are listed already. */
+    bool of_dependents;
+};
+
+/* A constraint that names a part of a clone applies to the clone. */
+static uint32_t
+subject_of(const struct mu_config *config, uint32_t index)
+{
+    uint32_t top = mu_config_outermost(config, index);
+
+    return config->resources[top].kind == MU_RESOURCE_CLONE ? top : index;
+}
+
+static int32_t
+priority_of(const struct mu_pcmk_look *look, uint32_t index)
+{
+    const struct mu_params_context context =
+        mu_pcmk_look_context(look, index, MU_CONFIG_NONE);
+    struct mu_instant next = MU_INSTANT_NEVER;
+    const char *text = mu_params_meta(&context, "priority", &next);
+    int32_t priority = 0;
+
+    return text && mu_text_parse_score(text, &priority) == 0 ? priority : 0;
+}
+
+static bool
+comes_before(const struct mu_pcmk_look *look, uint32_t a, uint32_t b)
+{
+    const struct mu_config_resource *resources = look->config->resources;
+    int64_t now_ms = look->classic.snapshot->now_ms;
+    bool is_promotable = mu_params_is_promotable(look->config, a, now_ms);
+
+    if (priority_of(look, a) != priority_of(look, b)) {
+        return priority_of(look, a) > priority_of(look, b);
+    }
+    if (resources[a].kind != resources[b].kind) {
+        return resources[a].kind > resources[b].kind;
+    }
+    if (is_promotable != mu_params_is_promotable(look->config, b, now_ms)) {
+        return is_promotable;
+    }
+    return strcmp(resources[a].id, resources[b].id) <= 0;
+}
+
+static uint32_t
+partner_of(const struct mu_pcmk_colocation *pair, bool of_dependents)
+{
+    return of_dependents ? pair->dependent : pair->primary;
+}
+
+static void
+pair_add(struct collector *collector, struct mu_pcmk_colocation pair)
+{
+    const struct mu_pcmk_look *look = collector->look;
+    bool of_dependents = collector->of_dependents;
+    size_t at = collector->found.all.count;
+    struct mu_pcmk_colocation *items;
+
+    pair.dependent = subject_of(look->config, pair.dependent);
+    pair.primary = subject_of(look->config, pair.primary);
+    if (pair.score == 0 ||
+        partner_of(&pair, !of_dependents) != collector->index) {
+        return;
+    }
+    (void)mu_vec_add(look->arena, &collector->found.all);
+    items = collector->found.all.items;
+    for (; at > 0 && comes_before(look, partner_of(&pair, of_dependents),
+                                  partner_of(&items[at - 1], of_dependents));
+         at--) {
+        items[at] = items[at - 1];
+    }
+    items[at] = pair;
+}
+
+/* Members follow their predecessor, or avoid all before them. */
+static void
+set_add(struct collector *collector, const struct mu_config_set *set,
+        int32_t score)
+{
+    score = set->has_score ? set->score : score;
+    for (uint32_t i = 1; i < set->resources_count && set->is_sequential; i++) {
+        bool is_reversed = set->is_listed && score > 0;
+
+        for (uint32_t j = score > 0 ? i - 1 : 0; j < i; j++) {
+            pair_add(collector,
+                     (struct mu_pcmk_colocation){
+                         set->id, set->resources[is_reversed ? j : i],
+                         set->resources[is_reversed ? i : j], set->role,
+                         set->role, score, NULL});
+        }
+    }
+}
+
+/* A sequential set is linked by its first member as the dependent, and by its
+ * last as the primary. */
+static void
+sets_link(struct collector *collector, const struct mu_config_colocation *one,
+          const struct mu_config_set *dependents)
+{
+    const struct mu_config_set *primaries = dependents + 1;
+
+    for (uint32_t i = 0; i < dependents->resources_count; i++) {
+        for (uint32_t j = 0; j < primaries->resources_count; j++) {
+            if ((!dependents->is_sequential || i == 0) &&
+                (!primaries->is_sequential ||
+                 j + 1 == primaries->resources_count)) {
+                pair_add(collector,
+                         (struct mu_pcmk_colocation){
+                             one->id, dependents->resources[i],
+                             primaries->resources[j], dependents->role,
+                             primaries->role, one->score, NULL});
+            }
+        }
+    }
+}
+
+struct mu_pcmk_colocations
+mu_pcmk_constraints_colocations(const struct mu_pcmk_look *look, uint32_t index,
+                                bool of_dependents)
+{
+    struct collector collector = {
+        .look = look, .index = index, .of_dependents = of_dependents};
+
+    for (uint32_t i = 0; i < look->config->colocations_count; i++) {
+        const struct mu_config_colocation *one = &look->config->colocations[i];
+
+        if (one->dependent != MU_CONFIG_NONE &&
+            one->primary != MU_CONFIG_NONE) {
+            pair_add(&collector, (struct mu_pcmk_colocation){
+                                     one->id, one->dependent, one->primary,
+                                     one->dependent_role, one->primary_role,
+                                     one->score, one->node_attribute});
+        }
+        for (uint32_t j = 0; j < one->sets_count; j++) {
+            set_add(&collector, &one->sets[j], one->score);
+            if (j > 0) {
+                sets_link(&collector, one, &one->sets[j - 1]);
+            }
+        }
+    }
+    return collector.found;
+}
 
 static const char *
 score_text(const struct mu_pcmk_look *look, int32_t score)
@@ -16,204 +172,242 @@ score_text(const struct mu_pcmk_look *look, int32_t score)
     return score >= MU_SCORE_INFINITY ? "INFINITY"
            : score <= -MU_SCORE_INFINITY
                ? "-INFINITY"
-               : mu_text_make(&look->tool->arena, "%" PRId32, score);
+               : mu_text_make(look->arena, "%" PRId32, score);
 }
 
-/* The first rule of a constraint that holds for a node, or null. */
-static const struct mu_config_location_rule *
-rule_find(const struct mu_pcmk_look *look,
-          const struct mu_config_location *location, uint32_t node)
+static const char *
+role_text(enum mu_role role)
 {
-    const struct mu_snapshot *snapshot = look->classic.snapshot;
-    struct mu_params_context context = {.config = snapshot->config,
-                                        .resource = location->resource,
-                                        .node = &snapshot->status->nodes[node],
-                                        .is_coordinator =
-                                            node == snapshot->coordinator,
-                                        .now_ms = snapshot->now_ms};
-    const struct mu_rule_input input = {.now_ms = snapshot->now_ms,
-                                        .node_lookup = mu_params_lookup_node,
-                                        .node_context = &context};
-    struct mu_instant next = MU_INSTANT_NEVER;
-
-    for (uint32_t i = 0; i < location->rules_count; i++) {
-        if (mu_rule_is_true(location->rules[i].rule, &input, &next)) {
-            return &location->rules[i];
-        }
-    }
-    return NULL;
+    return role == MU_ROLE_PROMOTED     ? "Promoted"
+           : role == MU_ROLE_UNPROMOTED ? "Unpromoted"
+           : role == MU_ROLE_STOPPED    ? "Stopped"
+                                        : NULL;
 }
 
-/* What a constraint says of a node. False when that is nothing. */
-static bool
-write_location(struct mu_pcmk_look *look,
-               const struct mu_config_location *location, uint32_t node,
-               unsigned depth)
-{
-    const struct mu_config_location_rule *rule =
-        location->node ? NULL : rule_find(look, location, node);
-    const char *rsc =
-        look->classic.snapshot->config->resources[location->resource].id;
-    const char *score;
-    const char *id;
-
-    if (location->node
-            ? strcmp(location->node, mu_pcmk_look_node(look, node)) != 0
-            : !rule) {
-        return false;
-    }
-    score = score_text(look, rule ? rule->score : location->score);
-    id = rule && rule->id ? rule->id : location->id;
-    if (look->call->is_xml) {
-        mu_pcmk_result_add(
-            &look->text, 2, "rsc_location",
-            (const char *[]){"node", mu_pcmk_look_node(look, node), "rsc", rsc,
-                             "id", id, "score", score, NULL},
-            NULL);
-    } else {
-        mu_text_buffer_add(
-            &look->text, "%*s* Node %s (score=%s, id=%s, rsc=%s)\n",
-            (int)depth + 2, "", mu_pcmk_look_node(look, node), score, id, rsc);
-    }
-    return true;
-}
-
-/* Location constraints of a resource, those with rules by node. */
+/* Begins a line within 'depth' lists. */
 static void
-write_locations(struct mu_pcmk_look *look, uint32_t resource, unsigned depth)
+bullet_write(struct page *page, unsigned depth)
 {
-    const struct mu_snapshot *snapshot = look->classic.snapshot;
-    size_t before = look->text.length;
-    bool has_one = false;
-
-    if (!look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "%*s%sLocations:\n", (int)depth, "",
-                           depth > 0 ? "* " : "");
-    }
-    for (uint32_t i = 0; i < snapshot->config->locations_count; i++) {
-        const struct mu_config_location *one = &snapshot->config->locations[i];
-
-        for (uint32_t j = 0;
-             j < snapshot->status->nodes_count && one->resource == resource;
-             j++) {
-            has_one |= write_location(look, one, j, depth);
-        }
-    }
-    if (!has_one && !look->call->is_xml) {
-        look->text.length = before; /* No heading over nothing. */
-        look->text.data[before] = '\0';
-    }
+    mu_text_buffer_add(&page->text, "%*s%s", (int)depth * 2, "",
+                       depth > 0 ? "* " : "");
 }
 
-/* A resource whose partners are being told. */
-struct partner {
-    uint32_t resource;
-    uint32_t next; /* The constraint that is looked at next. */
-    bool has_head;
+/* The score that one constraint or rule gives a resource on a node. */
+struct preference {
+    const char *id;
+    uint32_t node;
+    int32_t score;
+};
+
+struct preferences {
+    MU_VEC(struct preference) all;
 };
 
 static void
-write_partner_head(struct mu_pcmk_look *look, struct partner *partner,
-                   bool is_dependent, unsigned depth)
+rule_add(const struct mu_pcmk_look *look,
+         const struct mu_config_location_rule *rule,
+         const struct mu_config_match *match, struct preferences *found)
 {
-    if (!partner->has_head && !look->call->is_xml) {
-        mu_text_buffer_add(
-            &look->text,
-            is_dependent ? "%*s%sResources %s is colocated with:\n"
-                         : "%*s%sResources colocated with %s:\n",
-            (int)depth, "", depth > 0 ? "* " : "",
-            look->classic.snapshot->config->resources[partner->resource].id);
+    uint32_t count = look->status->nodes_count;
+
+    for (uint32_t at = 0; at < count; at++) {
+        uint32_t i = mu_rule_is_or(rule->rule) ? at : count - 1 - at;
+        const struct mu_params_context context =
+            mu_pcmk_look_context(look, match->resource, i);
+        const struct mu_rule_input input = {
+            .now_ms = context.now_ms,
+            .node_lookup = mu_params_lookup_node,
+            .node_context = &context,
+            .params_lookup = mu_params_lookup_param,
+            .meta_lookup = mu_params_lookup_meta,
+            .resource_context = &context,
+            .matches = match->submatches,
+            .matches_count = match->submatches[0] ? 10 : 0};
+        int32_t score = rule->score;
+
+        if (rule->score_attribute) {
+            const char *text =
+                mu_params_lookup_node(&context, rule->score_attribute);
+
+            if (!text || mu_text_parse_score(text, &score)) {
+                score = text ? 0 : -MU_SCORE_INFINITY;
+            }
+        }
+        if (mu_rule_is_true(rule->rule, &input, NULL)) {
+            *mu_vec_add(look->arena, &found->all) =
+                (struct preference){rule->id ? rule->id : "", i, score};
+        }
     }
-    partner->has_head = true;
+}
+
+static bool
+location_names(const struct mu_config *config,
+               const struct mu_config_location *location,
+               struct mu_config_match *match)
+{
+    for (uint32_t i = 0; i < location->matches_count; i++) {
+        if (location->matches[i].resource == match->resource) {
+            *match = location->matches[i];
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < location->sets_count; i++) {
+        for (uint32_t j = 0; j < location->sets[i].resources_count; j++) {
+            if (subject_of(config, location->sets[i].resources[j]) ==
+                match->resource) {
+                return true;
+            }
+        }
+    }
+    return location->resource != MU_CONFIG_NONE &&
+           subject_of(config, location->resource) == match->resource;
+}
+
+/* The last constraint and the last rule come first. */
+static struct preferences
+preferences_of(const struct mu_pcmk_look *look, uint32_t index)
+{
+    struct preferences found = {0};
+
+    for (uint32_t i = look->config->locations_count; i-- > 0;) {
+        const struct mu_config_location *one = &look->config->locations[i];
+        struct mu_config_match match = {.resource = index};
+        uint32_t node = one->node ? mu_pcmk_look_find_node(look, one->node)
+                                  : MU_CONFIG_NONE;
+
+        if (!location_names(look->config, one, &match)) {
+            continue;
+        }
+        if (node != MU_CONFIG_NONE) {
+            *mu_vec_add(look->arena, &found.all) =
+                (struct preference){one->id, node, one->score};
+        }
+        for (uint32_t j = one->rules_count; j-- > 0;) {
+            rule_add(look, &one->rules[j], &match, &found);
+        }
+    }
+    return found;
 }
 
 static void
-write_pair(struct mu_pcmk_look *look, const struct mu_config_colocation *one)
+locations_write(struct page *page, uint32_t index, unsigned depth)
 {
-    const struct mu_config_resource *resources =
-        look->classic.snapshot->config->resources;
+    const struct mu_pcmk_look *look = page->look;
+    const struct preferences found = preferences_of(look, index);
+    const char *rsc = look->config->resources[index].id;
 
-    mu_pcmk_result_add(
-        &look->text, 2, "rsc_colocation",
-        (const char *[]){"id", one->id, "rsc", resources[one->dependent].id,
-                         "with-rsc", resources[one->primary].id, "score",
-                         score_text(look, one->score), NULL},
-        NULL);
-}
+    if (found.all.count > 0 && !look->is_xml) {
+        bullet_write(page, depth);
+        mu_text_buffer_add(&page->text, "Locations:\n");
+    }
+    for (size_t i = 0; i < found.all.count; i++) {
+        const struct preference *one = &found.all.items[i];
+        const char *node = mu_pcmk_look_node(look, one->node);
+        const char *score = score_text(look, one->score);
 
-/* The partners of a resource in one direction, with what decides about them,
- * and theirs when that is asked for. A circle ends where it closes. */
-static void
-write_partners(struct mu_pcmk_look *look, uint32_t resource, bool is_dependent)
-{
-    const struct mu_config *config = look->classic.snapshot->config;
-    struct partner *row = mu_arena_new(&look->tool->arena, struct partner,
-                                       config->resources_count + 1);
-    bool *seen =
-        mu_arena_new(&look->tool->arena, bool, config->resources_count);
-    unsigned length = 1;
-
-    row[0] = (struct partner){.resource = resource};
-    seen[resource] = true;
-    while (length > 0) {
-        struct partner *last = &row[length - 1];
-        const struct mu_config_colocation *one =
-            &config->colocations[last->next];
-        unsigned depth = (length - 1) * 4;
-        uint32_t other;
-
-        if (last->next++ == config->colocations_count) {
-            seen[last->resource] = false;
-            length--;
-            continue;
-        }
-        other = is_dependent ? one->primary : one->dependent;
-        if ((is_dependent ? one->dependent : one->primary) != last->resource ||
-            other == MU_CONFIG_NONE) {
-            continue;
-        }
-        write_partner_head(look, last, is_dependent, depth);
-        if (look->call->is_xml) {
-            write_pair(look, one);
+        if (look->is_xml) {
+            mu_pcmk_result_add(&page->text, 2, "rsc_location",
+                               (const char *[]){"node", node, "rsc", rsc, "id",
+                                                one->id, "score", score, NULL},
+                               NULL);
         } else {
-            mu_text_buffer_add(&look->text, "%*s* %s (score=%s, id=%s%s)\n",
-                               (int)depth + 2, "", config->resources[other].id,
-                               score_text(look, one->score), one->id,
-                               seen[other] ? " - loop" : "");
-        }
-        if (seen[other]) {
-            continue;
-        }
-        write_locations(look, other, depth + 4);
-        if (look->call->is_recursive || look->call->what == 'A') {
-            seen[other] = true;
-            row[length++] = (struct partner){.resource = other};
+            bullet_write(page, depth + 1);
+            mu_text_buffer_add(&page->text,
+                               "Node %s (score=%s, id=%s, rsc=%s)\n", node,
+                               score, one->id, rsc);
         }
     }
 }
 
-/* What decides about a copy is that of the clone or group around it. */
-int
-mu_pcmk_look_constraints(struct mu_pcmk_look *look)
+static void
+pair_write(struct page *page, const struct mu_pcmk_colocation *pair,
+           unsigned depth)
 {
-    const struct mu_config *config = look->classic.snapshot->config;
-    uint32_t resource = mu_pcmk_look_find(look);
+    const struct mu_config_resource *resources = page->look->config->resources;
+    uint32_t partner = partner_of(pair, page->of_dependents);
+    const char *score = score_text(page->look, pair->score);
 
-    if (resource == MU_CONFIG_NONE) {
-        return MU_PCMK_NOT_THERE;
+    if (page->look->is_xml) {
+        mu_pcmk_result_add(
+            &page->text, 2, "rsc_colocation",
+            (const char *[]){"id", pair->id, "rsc",
+                             resources[pair->dependent].id, "with-rsc",
+                             resources[pair->primary].id, "score", score,
+                             "node-attribute", pair->node_attribute, "rsc-role",
+                             role_text(pair->dependent_role), "with-rsc-role",
+                             role_text(pair->primary_role), NULL},
+            NULL);
+        return;
     }
-    while (!look->call->is_forced &&
-           config->resources[resource].parent != MU_CONFIG_NONE) {
-        resource = config->resources[resource].parent;
+    bullet_write(page, depth);
+    mu_text_buffer_add(&page->text, "%s (", resources[partner].id);
+    if (page->is_seen[partner]) {
+        mu_text_buffer_add(&page->text, "id=%s - loop)\n", pair->id);
+        return;
     }
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  <constraints>\n");
+    mu_text_buffer_add(&page->text, "score=%s, ", score);
+    if (pair->primary_role > MU_ROLE_STARTED) {
+        mu_text_buffer_add(&page->text, "%s role=%s, ",
+                           page->of_dependents ? "needs" : "with",
+                           role_text(pair->primary_role));
     }
-    write_locations(look, resource, 0);
-    write_partners(look, resource, true);
-    write_partners(look, resource, false);
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  </constraints>\n");
+    mu_text_buffer_add(&page->text, "id=%s)\n", pair->id);
+}
+
+/* Recurses at most once for each resource. */
+static void
+partners_write(struct page *page, uint32_t index, unsigned depth)
+{
+    const struct mu_pcmk_look *look = page->look;
+    const struct mu_pcmk_colocations pairs =
+        mu_pcmk_constraints_colocations(look, index, page->of_dependents);
+
+    page->is_seen[index] = true;
+    if (pairs.all.count > 0 && !look->is_xml) {
+        bullet_write(page, depth);
+        mu_text_buffer_add(&page->text,
+                           page->of_dependents
+                               ? "Resources colocated with %s:\n"
+                               : "Resources %s is colocated with:\n",
+                           look->config->resources[index].id);
+    }
+    for (size_t i = 0; i < pairs.all.count; i++) {
+        uint32_t partner = partner_of(&pairs.all.items[i], page->of_dependents);
+
+        pair_write(page, &pairs.all.items[i], depth + 1);
+        if (page->is_seen[partner]) {
+            continue;
+        }
+        locations_write(page, partner, depth + 2);
+        if (look->call->is_recursive || look->call->what == 'A') {
+            partners_write(page, partner, depth + 2);
+        }
+    }
+}
+
+int
+mu_pcmk_constraints_run(struct mu_pcmk_look *look)
+{
+    uint32_t index =
+        (look->call->is_forced ? look->item : mu_pcmk_look_top(look->item))
+            ->index;
+    struct page page = {.look = look};
+
+    mu_text_buffer_init(&page.text, look->arena);
+    if (index != MU_CONFIG_NONE) {
+        locations_write(&page, index, 0);
+        for (int pass = 0; pass < 2; pass++) {
+            page.of_dependents = pass == 0;
+            page.is_seen =
+                mu_arena_new(look->arena, bool, look->config->resources_count);
+            partners_write(&page, index, 0);
+        }
+    }
+    if (look->is_xml) {
+        mu_outlet_xml(mu_pcmk_xml_wrap(look->arena, 1, "constraints", NULL,
+                                       page.text.data));
+    } else {
+        mu_outlet_print(page.text.data);
     }
     return MU_PCMK_OK;
 }

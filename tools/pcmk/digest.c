@@ -1,24 +1,63 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_resource --digests: by which numbers would a change of parameters be
- * noticed? */
+/* crm_resource --digests: the hashes by which a change of parameters is
+ * detected. */
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
-#include "model/params.h"
+#include "model/names.h"
 #include "tools/lib/outlet.h"
-#include "tools/lib/snapshot.h"
-#include "tools/pcmk/resource.h"
+#include "tools/pcmk/hash_order.h"
+#include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
+static const char timeout_name[] = "CRM_meta_timeout";
+
 struct digest {
-    const char *type;  /* For programs. */
-    const char *words; /* For people. */
-    char text[MU_DIGEST_TEXT_SIZE];
+    const char *type;    /* For XML. */
+    const char *words;   /* For text. */
+    const char *only;    /* Space-separated names of its parameters, or null. */
+    const char *without; /* Space-separated names that it omits, or null. */
 };
+
+static bool
+sets_parameters(const struct mu_status_op *op)
+{
+    return op->interval_ms == 0 &&
+           mu_names_is_among(op->name, "monitor start promote migrate_from");
+}
+
+/* Tells whether 'op', which is newer, describes the parameters at least as well
+ * as 'best'. */
+static bool
+is_as_good(const struct mu_status_op *op, const struct mu_status_op *best)
+{
+    if (!sets_parameters(op) &&
+        (sets_parameters(best) ||
+         (best->interval_ms != 0 && op->interval_ms == 0))) {
+        return false;
+    }
+    return (best->is_failure || !op->is_failure) &&
+           (!best->digest_restart || op->digest_restart);
+}
+
+static const struct mu_status_op *
+history_find(const struct mu_status_node *node, const char *resource)
+{
+    const struct mu_status_op *best = NULL;
+
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        const struct mu_status_resource *one = &node->resources[i];
+
+        for (uint32_t j = 0;
+             j < one->ops_count && strcmp(one->id, resource) == 0; j++) {
+            best =
+                !best || is_as_good(&one->ops[j], best) ? &one->ops[j] : best;
+        }
+    }
+    return best;
+}
 
 static int
 pair_cmp(const void *a, const void *b)
@@ -27,149 +66,148 @@ pair_cmp(const void *a, const void *b)
                   ((const struct mu_pair *)b)->name);
 }
 
-/* A number of milliseconds in place of the operation's own. */
-static int
-number_override(const char *option, const char *value, int64_t *number)
+/* Adds those of 'pairs' that are not there yet, in Pacemaker's order. */
+static void
+pairs_merge(struct mu_arena *arena, struct mu_pcmk_pairs *all,
+            const struct mu_pair *pairs, size_t count)
 {
-    if (mu_text_parse_int64(value, number) == 0) {
-        return MU_PCMK_OK;
+    struct mu_pair *ordered = mu_arena_new(arena, struct mu_pair, count + 1);
+
+    for (size_t i = 0; i < count; i++) {
+        ordered[i] = pairs[i];
     }
-    (void)fprintf(stderr, "crm_resource: %s: is no number of milliseconds\n",
-                  option);
-    return MU_PCMK_USAGE;
+    mu_pcmk_hash_order(arena, ordered, count);
+    for (size_t i = 0; i < count; i++) {
+        if (!mu_pcmk_pairs_get(all, ordered[i].name) &&
+            strncmp(ordered[i].name, "CRM_meta_", 9) != 0) {
+            *mu_vec_add(arena, &all->all) = ordered[i];
+        }
+    }
 }
 
-/* Puts the values of NAME=VALUE in place of those that are configured. */
-static int
-override(struct mu_arena *arena, const struct mu_pcmk_resource *call,
-         struct mu_params *params)
+static bool
+is_included(const struct digest *digest, const char *name)
 {
-    struct mu_pair *pairs = mu_arena_new(
-        arena, struct mu_pair, params->params_count + call->options_count + 1);
-    uint32_t count = params->params_count;
-    int code = MU_PCMK_OK;
-
-    for (uint32_t i = 0; i < count; i++) {
-        pairs[i] = params->params[i];
-    }
-    for (unsigned i = 0; i < call->options_count && !code; i++) {
-        const char *option = call->options[i];
-        const char *value = strchr(option, '=') + 1;
-        const char *name =
-            mu_text_make(arena, "%.*s", (int)(value - 1 - option), option);
-        uint32_t at = 0;
-
-        if (strcmp(name, "CRM_meta_interval") == 0) {
-            code = number_override(option, value, &params->interval_ms);
-            continue;
-        }
-        if (strcmp(name, "CRM_meta_timeout") == 0) {
-            code = number_override(option, value, &params->timeout_ms);
-            continue;
-        }
-        while (at < count && strcmp(pairs[at].name, name) != 0) {
-            at++;
-        }
-        count += at == count ? 1 : 0;
-        pairs[at] = (struct mu_pair){name, value};
-    }
-    if (count > 1) {
-        qsort(pairs, count, sizeof(*pairs), pair_cmp);
-    }
-    params->params = pairs;
-    params->params_count = count;
-    return code;
+    return (!digest->only || mu_names_is_among(name, digest->only)) &&
+           (!digest->without || !mu_names_is_among(name, digest->without));
 }
 
-/* The last run that says which parameters can be reloaded, or are private. */
-static const struct mu_status_op *
-history_find(const struct mu_status_node *node, const char *resource)
+/* Returns the line or the element for one digest of 'whole'. */
+static const char *
+digest_make(const struct mu_pcmk_look *look, const struct digest *digest,
+            const struct mu_params *whole)
 {
-    const struct mu_status_resource *one = node->resources;
-    const struct mu_status_resource *end = one + node->resources_count;
+    struct mu_arena *arena = look->arena;
+    struct mu_pair *pairs =
+        mu_arena_new(arena, struct mu_pair, whole->params_count + 1);
+    const char **attributes =
+        mu_arena_new(arena, const char *, 2 * (size_t)whole->params_count + 3);
+    struct mu_params params = {.params = pairs,
+                               .timeout_ms = whole->timeout_ms};
+    char hash[MU_DIGEST_TEXT_SIZE];
+    size_t at = 0;
 
-    while (one < end && strcmp(one->id, resource) != 0) {
-        one++;
-    }
-    for (uint32_t i = 0; one < end && i < one->ops_count; i++) {
-        if (one->ops[i].interval_ms == 0) {
-            return &one->ops[i];
+    for (uint32_t i = 0; i < whole->params_count; i++) {
+        if (is_included(digest, whole->params[i].name)) {
+            pairs[params.params_count++] = whole->params[i];
+            attributes[at++] = whole->params[i].name;
+            attributes[at++] = whole->params[i].value;
         }
     }
-    return NULL;
+    if (whole->interval_ms > 0 && strcmp(digest->type, "all") == 0) {
+        params.interval_ms = whole->interval_ms;
+        attributes[at++] = timeout_name;
+        attributes[at] = mu_text_make(arena, "%" PRId64, whole->timeout_ms);
+    }
+    qsort(pairs, params.params_count, sizeof(*pairs), pair_cmp);
+    mu_params_digest(&params, hash);
+    if (!look->is_xml) {
+        return mu_text_make(arena, "%s (%s parameters)", hash, digest->words);
+    }
+    return mu_pcmk_xml_wrap(
+        arena, 2, "digest",
+        (const char *[]){"type", digest->type, "hash", hash, NULL},
+        mu_pcmk_xml_wrap(arena, 3, "parameters", attributes, NULL));
+}
+
+static int64_t
+override_ms(const struct mu_pcmk_look *look, const char *name, int64_t instead)
+{
+    const char *text = mu_pcmk_pairs_get(&look->call->overrides, name);
+    int64_t ms;
+
+    return text && mu_text_parse_int64(text, &ms) == 0 && ms >= 0 ? ms
+                                                                  : instead;
 }
 
 static void
-print(struct mu_tool *tool, const struct mu_pcmk_resource *call,
-      const struct mu_params *params, const struct digest *digests)
+digests_print(const struct mu_pcmk_look *look, const char *task,
+              int64_t interval_ms, struct mu_pcmk_list *list)
 {
-    struct mu_text_buffer text;
+    const char *node = mu_pcmk_look_node(look, look->node);
+    const char *interval =
+        mu_text_make(look->arena, "%" PRId64 "ms", interval_ms);
+    struct mu_text_buffer inner;
 
-    mu_text_buffer_init(&text, &tool->arena);
-    if (call->is_xml) {
-        mu_pcmk_result_open(
-            &text, 1, "digests",
-            (const char *[]){"resource", call->resource, "node", call->node,
-                             "task", "start", "interval",
-                             mu_text_make(&tool->arena, "%" PRId64 "ms",
-                                          params->interval_ms),
-                             NULL});
-        mu_text_buffer_add(&text, "\n");
+    if (!look->is_xml) {
+        list->title = mu_text_make(
+            look->arena, "Digests for %s %s action on %s", look->item->name,
+            interval_ms > 0
+                ? mu_text_make(look->arena, "%s-interval %s", interval, task)
+            : strcmp(task, "monitor") == 0 ? "probe"
+                                           : task,
+            node);
+        mu_pcmk_list_print(look->tool, list);
+        return;
     }
-    for (size_t i = 0; i < 3; i++) {
-        if (digests[i].text[0] && call->is_xml) {
-            mu_pcmk_result_add(&text, 2, "digest",
-                               (const char *[]){"type", digests[i].type, "hash",
-                                                digests[i].text, NULL},
-                               NULL);
-        } else if (digests[i].text[0]) {
-            mu_text_buffer_add(&text, "%s (%s parameters)\n", digests[i].text,
-                               digests[i].words);
-        }
+    mu_text_buffer_init(&inner, look->arena);
+    for (size_t i = 0; i < list->items.count; i++) {
+        mu_text_buffer_add(&inner, "%s", list->items.items[i]);
     }
-    mu_text_buffer_add(&text, "%s", call->is_xml ? "  </digests>\n" : "");
-    mu_outlet_xml(text.data);
+    mu_outlet_xml(mu_pcmk_xml_wrap(
+        look->arena, 1, "digests",
+        (const char *[]){"resource", look->item->name, "node", node, "task",
+                         task, "interval", interval, NULL},
+        inner.data));
 }
 
 int
-mu_pcmk_digest_run(struct mu_tool *tool, const struct mu_pcmk_resource *call)
+mu_pcmk_digest_run(struct mu_pcmk_look *look)
 {
-    struct digest digests[] = {
-        {.type = "all", .words = "all"},
-        {.type = "nonprivate", .words = "non-private"},
-        {.type = "nonreloadable", .words = "non-reloadable"}};
-    const struct mu_snapshot *snapshot;
-    const struct mu_status_op *last;
-    struct mu_params_context context;
-    struct mu_params params;
-    int code = mu_pcmk_exit_of(mu_snapshot_get(tool, &snapshot));
+    const struct mu_pcmk_pairs *overrides = &look->call->overrides;
+    const struct mu_params_context context =
+        mu_pcmk_look_context(look, look->item->index, look->node);
+    const struct mu_status_op *last =
+        history_find(context.node, look->item->name);
+    const struct digest digests[] = {
+        {"all", "all", NULL, NULL},
+        {"nonprivate", "non-private", NULL,
+         last ? last->private_params : "passwd password user"},
+        {"nonreloadable", "non-reloadable", last ? last->restart_params : NULL,
+         NULL}};
+    const char *task = last ? last->name : "start";
+    struct mu_params params = {.interval_ms =
+                                   override_ms(look, "CRM_meta_interval",
+                                               last ? last->interval_ms : 0)};
+    struct mu_pcmk_pairs all = {0};
+    struct mu_pcmk_list list = {0};
 
-    if (code) {
-        return code;
+    if (look->item->kind != MU_RESOURCE_PRIMITIVE) {
+        return MU_PCMK_UNIMPLEMENTED;
     }
-    context = mu_pcmk_resource_context(snapshot, call->resource, call->node);
-    if (context.resource == MU_CONFIG_NONE ||
-        snapshot->config->resources[context.resource].kind !=
-            MU_RESOURCE_PRIMITIVE) {
-        return mu_pcmk_resource_missing(call->resource);
+    if (context.resource != MU_CONFIG_NONE) {
+        mu_params_resolve_values(look->arena, &context, task,
+                                 params.interval_ms, &params);
     }
-    if (!context.node) {
-        (void)fprintf(stderr, "crm_resource: Node '%s' not found\n",
-                      call->node);
-        return MU_PCMK_NOT_THERE;
+    pairs_merge(look->arena, &all, overrides->all.items, overrides->all.count);
+    pairs_merge(look->arena, &all, params.params, params.params_count);
+    params.params = all.all.items;
+    params.params_count = (uint32_t)all.all.count;
+    params.timeout_ms = override_ms(look, timeout_name, params.timeout_ms);
+    for (size_t i = 0; i < (last && last->digest_restart ? 3U : 2U); i++) {
+        *mu_vec_add(look->arena, &list.items) =
+            digest_make(look, &digests[i], &params);
     }
-    mu_params_resolve_values(&tool->arena, &context, "start", 0, &params);
-    code = override(&tool->arena, call, &params);
-    last = history_find(context.node, call->resource);
-    mu_params_digest(&params, digests[0].text);
-    mu_params_digest_nonprivate(&params, last ? last->private_params : NULL,
-                                digests[1].text);
-    if (last && last->restart_params) {
-        mu_params_digest_restart(&params, last->restart_params,
-                                 digests[2].text);
-    }
-    if (!code) {
-        print(tool, call, &params, digests);
-    }
-    return code;
+    digests_print(look, task, params.interval_ms, &list);
+    return MU_PCMK_OK;
 }

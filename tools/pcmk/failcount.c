@@ -1,162 +1,174 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_failcount: how often has a resource failed? */
+/* crm_failcount: shows and clears the fail count of a resource on one node. */
 
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/text.h"
 #include "model/failcount.h"
 #include "tools/lib/field.h"
-#include "tools/lib/wish.h"
-#include "tools/pcmk/pcmk.h"
-
-/* What crm_failcount is asked about. */
-struct failures {
-    const char *resource;
-    const char *node;    /* Null: this one. */
-    const char *op;      /* Null: all. */
-    int64_t interval_ms; /* -1: any. */
-    bool is_delete;
-    bool is_quiet; /* Only the number. */
-};
-
-/* Takes one option. Returns a sentence when it is not obeyed, else null. */
-static const char *
-failures_take(struct failures *failures, int option)
-{
-    switch (option) {
-    case 'r':
-        failures->resource = optarg;
-        return NULL;
-    case 'N':
-    case 'U':
-        failures->node = optarg;
-        return NULL;
-    case 'n':
-        failures->op = optarg;
-        return NULL;
-    case 'D':
-        failures->is_delete = true;
-        return NULL;
-    case 'q':
-    case 'Q':
-        failures->is_quiet = true;
-        return NULL;
-    case 'I':
-        return mu_text_parse_duration(optarg, &failures->interval_ms) < 0
-                   ? "--interval: is no interval such as 10s"
-                   : NULL;
-    case 'v':
-        return "--update: use: muster resource failcount RESOURCE set NODE "
-               "COUNT";
-    case '?':
-        return "an option is not known or lacks its value";
-    default:
-        return NULL;
-    }
-}
+#include "tools/lib/outlet.h"
+#include "tools/pcmk/resource.h"
+#include "tools/pcmk/result.h"
 
 const struct option mu_pcmk_failures_options[] = {
     {"resource", required_argument, NULL, 'r'},
     {"node", required_argument, NULL, 'N'},
     {"query", no_argument, NULL, 'G'},
     {"delete", no_argument, NULL, 'D'},
-    {"quiet", no_argument, NULL, 'Q'},
-    {"verbose", no_argument, NULL, 'V'},
+    {"quiet", no_argument, NULL, 'q'},
     {"operation", required_argument, NULL, 'n'},
     {"interval", required_argument, NULL, 'I'},
-    {"update", required_argument, NULL, 'v'},
+    /* Deprecated. */
+    {"get-value", no_argument, NULL, 'G'},
+    {"delete-attr", no_argument, NULL, 'D'},
+    {"quiet", no_argument, NULL, 'Q'},
+    {"resource-id", required_argument, NULL, 'r'},
+    {"uname", required_argument, NULL, 'U'},
+    {"attr-value", required_argument, NULL, 'v'},
+    {"attr-id", required_argument, NULL, 'i'},
+    {"lifetime", required_argument, NULL, 'l'},
+    MU_PCMK_COMMON_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
-static int
-failures_read(int argc, char **argv, struct failures *failures)
+/* Returns the option that was just read, as it was written. */
+static const char *
+option_text(struct mu_tool *tool, char **argv)
 {
-    const char *trouble = NULL;
-    int c;
+    const char *word = argv[optind - (optarg == argv[optind - 1] ? 2 : 1)];
 
-    opterr = 0;
-    while (!trouble &&
-           (c = getopt_long(argc, argv, "r:N:U:GDQqVv:n:I:",
-                            mu_pcmk_failures_options, NULL)) != -1) {
-        trouble = failures_take(failures, c);
-    }
-    if (!trouble && !failures->resource) {
-        trouble = "name the resource with -r";
-    } else if (!trouble && failures->is_delete && failures->op) {
-        trouble = "--delete forgets failures of all operations; for one use: "
-                  "muster resource failcount RESOURCE delete NODE OPERATION "
-                  "INTERVAL";
-    }
-    if (trouble) {
-        (void)fprintf(stderr, "crm_failcount: %s\n", trouble);
-    }
-    return trouble ? MU_PCMK_USAGE : MU_PCMK_OK;
+    return mu_arena_strndup(&tool->arena, word,
+                            word[1] == '-' ? strcspn(word, "=") : 2);
 }
 
-/* Tells whether the attribute 'name' counts failures that are asked about. */
-static bool
-failures_have(const struct failures *failures, const char *name)
+/* Reads the options as those of "crm_resource --cleanup"; 'what' stays 0 for a
+ * query. */
+static int
+options_read(struct mu_tool *tool, int argc, char **argv,
+             struct mu_pcmk_resource *call)
 {
-    const struct mu_failcount_op op = {failures->resource, failures->op,
-                                       failures->interval_ms};
-    struct mu_failcount_key key;
+    static const char letters[] = "rNUnI";
+    const char **texts[] = {&call->resource, &call->node, &call->node,
+                            &call->operation, &call->interval};
+    int option;
 
-    return mu_failcount_read(name, &key) && !key.is_time &&
-           mu_failcount_is_of(&key, &op);
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_failures_options)) != -1) {
+        if (option == '?') {
+            return MU_PCMK_USAGE;
+        }
+        if (strchr(letters, option)) {
+            *texts[strchr(letters, option) - letters] = optarg;
+        } else if (option == 'G' || option == 'D' ||
+                   (option == 'v' && strcmp(optarg, "0") == 0)) {
+            call->what = option == 'G' ? 0 : 'C';
+        } else if (option == 'v') {
+            return mu_pcmk_result_error(
+                tool, MU_PCMK_USAGE,
+                "cannot set a fail count other than 0; run \"muster resource "
+                "failcount RESOURCE set NODE COUNT\"");
+        } else if (option == 'i' || option == 'l') {
+            mu_pcmk_result_complain(tool,
+                                    "warning: ignoring deprecated option '%s'",
+                                    option_text(tool, argv));
+        } else {
+            call->is_quiet = true;
+        }
+    }
+    if (!call->resource) {
+        mu_pcmk_result_complain(tool, "error: resource name required");
+        mu_outlet_line("\nUsage: crm_failcount <command> [<options>]");
+        return MU_PCMK_USAGE;
+    }
+    return MU_PCMK_OK;
+}
+
+static int64_t
+count_sum(const json_t *attributes, const struct mu_failcount_op *op)
+{
+    const json_t *value;
+    const char *name;
+    int64_t sum = 0;
+
+    json_object_foreach((json_t *)(uintptr_t)attributes, name, value)
+    {
+        struct mu_failcount_key key;
+        int32_t count;
+
+        if (strchr(name, '#') && mu_failcount_read(name, &key) &&
+            !key.is_time && mu_failcount_is_of(&key, op) &&
+            json_is_string(value) &&
+            mu_text_parse_score(json_string_value(value), &count) == 0) {
+            sum += count;
+        }
+    }
+    return sum;
+}
+
+static void
+count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call,
+            const json_t *attributes, int64_t interval_ms)
+{
+    const struct mu_failcount_op op = {call->resource, call->operation,
+                                       interval_ms};
+    const char *name =
+        mu_text_make(&tool->arena, "fail-count-%s", call->resource);
+    const char *legacy = mu_field_text(attributes, name);
+    int64_t sum = count_sum(attributes, &op);
+    const char *value = sum >= MU_SCORE_INFINITY
+                            ? "INFINITY"
+                            : mu_text_make(&tool->arena, "%" PRId64, sum);
+
+    if (sum == 0 && legacy && strcmp(legacy, "0") != 0) {
+        value = legacy;
+    } else if (call->operation) {
+        name = mu_text_make(&tool->arena, "%s#%s_%" PRId64, name,
+                            call->operation, interval_ms);
+    }
+    if (call->is_quiet) {
+        mu_outlet_line(value);
+    } else {
+        mu_outlet_format("scope=status  name=%s value=%s\n", name, value);
+    }
 }
 
 int
 mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
 {
-    struct failures failures = {.interval_ms = -1};
-    int32_t sum = 0;
-    json_t *nodes;
-    json_t *value;
-    const char *key;
-    int code = failures_read(argc, argv, &failures);
+    struct mu_pcmk_resource call = {0};
+    int code = options_read(tool, argc, argv, &call);
+    int64_t interval_ms = call.operation ? 0 : -1;
+    const json_t *node;
+    json_t *nodes = NULL;
 
-    if (code) {
-        return code;
+    if (!code && call.interval &&
+        mu_text_parse_duration(call.interval, &interval_ms)) {
+        mu_pcmk_result_complain(tool,
+                                "warning: Unrecognized interval, using 0");
+        call.interval = "0";
+        interval_ms = 0;
     }
-    if (failures.is_delete) {
-        return mu_pcmk_exit_of(
-            mu_wish_send(tool, "cleanup",
-                         (const char *[]){"resource", failures.resource,
-                                          failures.node ? "node" : NULL,
-                                          failures.node, NULL}));
-    }
-    code = mu_pcmk_nodes_seen(tool, &nodes);
-    if (!code && !mu_pcmk_find_node(nodes, failures.node)) {
-        (void)fprintf(stderr, "crm_failcount: there is no node %s\n",
-                      failures.node ? failures.node
-                                    : "of this name: name one with -N");
-        code = MU_PCMK_NOT_THERE;
-    }
-    json_object_foreach(
-        json_object_get(mu_pcmk_find_node(nodes, failures.node), "attributes"),
-        key, value)
-    {
-        int32_t count;
-
-        if (failures_have(&failures, key) && json_is_string(value) &&
-            mu_text_parse_score(json_string_value(value), &count) == 0) {
-            sum += count;
+    if (!code && (call.what != 'C' || !call.node)) {
+        code = mu_pcmk_nodes_seen(tool, &nodes);
+        node = mu_pcmk_find_node(nodes, call.node);
+        if (!code && !node) {
+            code =
+                mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
+                                     "node %s not found; specify one with -N",
+                                     call.node ? call.node : "of this host");
+        } else if (!code && call.what == 'C') {
+            call.node = mu_field_text(node, "name");
+        } else if (!code) {
+            count_print(tool, &call, json_object_get(node, "attributes"),
+                        interval_ms);
         }
+    }
+    if (!code && call.what == 'C') {
+        code = mu_pcmk_resource_perform(tool, &call);
     }
     json_decref(nodes);
-    if (!code && failures.is_quiet) {
-        (void)printf("%d\n", (int)sum);
-    } else if (!code) {
-        (void)printf("scope=status  name=fail-count-%s%s%s", failures.resource,
-                     failures.op ? "#" : "", failures.op ? failures.op : "");
-        if (failures.op) {
-            (void)printf("_%" PRId64,
-                         failures.interval_ms < 0 ? 0 : failures.interval_ms);
-        }
-        (void)printf(" value=%d\n", (int)sum);
-    }
     return code;
 }

@@ -1,54 +1,78 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_resource: how things are, with the resources and around them. */
-
 #include "tools/pcmk/look.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "model/names.h"
-#include "model/params.h"
-#include "sched/sched.h"
-#include "tools/lib/cib_edit.h"
 #include "tools/lib/outlet.h"
 #include "tools/pcmk/result.h"
 
-static bool
-is_called(const struct mu_tree_item *item, const char *id)
+const char *
+mu_pcmk_pairs_get(const struct mu_pcmk_pairs *pairs, const char *name)
 {
-    size_t length = strlen(id);
-
-    return strncmp(item->id, id, length) == 0 &&
-           (item->id[length] == '\0' || item->id[length] == ':');
+    for (size_t i = 0; i < pairs->all.count; i++) {
+        if (strcmp(pairs->all.items[i].name, name) == 0) {
+            return pairs->all.items[i].value;
+        }
+    }
+    return NULL;
 }
 
-/* What is called 'id', or null. */
-static const struct mu_tree_item *
-find(const struct mu_pcmk_look *look, const char *id)
+void
+mu_pcmk_pairs_put(struct mu_arena *arena, struct mu_pcmk_pairs *pairs,
+                  struct mu_pair pair)
 {
-    const struct mu_tree *tree = &look->classic.tree;
-    size_t i = 0;
-
-    while (i < tree->rows.count && !is_called(tree->rows.items[i], id)) {
-        i++;
+    for (size_t i = 0; i < pairs->all.count; i++) {
+        if (strcmp(pairs->all.items[i].name, pair.name) == 0) {
+            pairs->all.items[i] = pair;
+            return;
+        }
     }
-    return i < tree->rows.count ? tree->rows.items[i] : NULL;
+    *mu_vec_add(arena, &pairs->all) = pair;
+}
+
+int
+mu_pcmk_look_fail(struct mu_pcmk_look *look, int code, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    look->problem = mu_text_vmake(look->arena, format, args);
+    va_end(args);
+    return code;
+}
+
+const struct mu_doc_element *
+mu_pcmk_look_cib(struct mu_pcmk_look *look)
+{
+    if (!look->doc &&
+        mu_doc_parse(look->classic.origin.xml, &look->doc, NULL)) {
+        look->doc = mu_doc_new("cib");
+    }
+    return mu_doc_root(look->doc);
+}
+
+const struct mu_doc_element *
+mu_pcmk_look_element(const struct mu_doc_element *cib, const char *id)
+{
+    const struct mu_doc_element *top = mu_doc_first_named(cib, "configuration");
+
+    top = mu_doc_first_named(top ? top : cib, "resources");
+    return top ? mu_doc_find(top, id) : NULL;
 }
 
 const struct mu_tree_item *
-mu_pcmk_look_next(const struct mu_pcmk_look *look, const char *id, size_t *at)
+mu_pcmk_look_find(const struct mu_pcmk_look *look, const char *id, bool is_any)
 {
     const struct mu_tree *tree = &look->classic.tree;
+    size_t length = strlen(id);
 
-    while (*at < tree->rows.count) {
-        const struct mu_tree_item *one = tree->rows.items[(*at)++];
-        const struct mu_tree_item *around = one;
-        bool is_instance = id && strchr(id, ':') && strcmp(one->name, id) == 0;
+    for (size_t i = 0; i < tree->rows.count; i++) {
+        const struct mu_tree_item *one = tree->rows.items[i];
 
-        while (id && !is_instance && around && !is_called(around, id)) {
-            around = around->parent;
-        }
-        if (around && one->kind == MU_RESOURCE_PRIMITIVE) {
+        if (strncmp(one->name, id, length) == 0 &&
+            (one->name[length] == '\0' ||
+             (one->name[length] == ':' &&
+              (is_any || !mu_pcmk_look_top(one)->is_unique)))) {
             return one;
         }
     }
@@ -56,459 +80,200 @@ mu_pcmk_look_next(const struct mu_pcmk_look *look, const char *id, size_t *at)
 }
 
 const char *
+mu_pcmk_look_base(const struct mu_pcmk_look *look,
+                  const struct mu_tree_item *item)
+{
+    return mu_arena_strndup(look->arena, item->name, strcspn(item->name, ":"));
+}
+
+const struct mu_tree_item *
+mu_pcmk_look_top(const struct mu_tree_item *item)
+{
+    while (item->parent && item->parent->kind != MU_RESOURCE_BUNDLE) {
+        item = item->parent;
+    }
+    return item;
+}
+
+uint32_t
+mu_pcmk_look_find_node(const struct mu_pcmk_look *look, const char *name)
+{
+    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
+        if (mu_text_casecmp(look->status->nodes[i].name, name) == 0) {
+            return i;
+        }
+    }
+    return MU_CONFIG_NONE;
+}
+
+const char *
 mu_pcmk_look_node(const struct mu_pcmk_look *look, uint32_t node)
 {
-    return look->classic.snapshot->status->nodes[node].name;
+    return look->status->nodes[node].name;
+}
+
+static void
+active_add(struct mu_arena *arena, const struct mu_tree_item *item,
+           struct mu_pcmk_nodes *nodes)
+{
+    for (size_t i = 0; i < item->children.count; i++) {
+        active_add(arena, item->children.items[i], nodes);
+    }
+    for (uint32_t i = 0; i < item->nodes_count; i++) {
+        size_t at = 0;
+
+        while (at < nodes->all.count &&
+               nodes->all.items[at] != item->nodes[i]) {
+            at++;
+        }
+        if (at == nodes->all.count) {
+            *mu_vec_add(arena, &nodes->all) = item->nodes[i];
+        }
+    }
+}
+
+struct mu_pcmk_nodes
+mu_pcmk_look_active(const struct mu_pcmk_look *look,
+                    const struct mu_tree_item *item)
+{
+    struct mu_pcmk_nodes nodes = {0};
+
+    active_add(look->arena, item, &nodes);
+    return nodes;
 }
 
 bool
 mu_pcmk_look_is_on(const struct mu_tree_item *item, uint32_t node)
 {
+    for (size_t i = 0; i < item->children.count; i++) {
+        if (mu_pcmk_look_is_on(item->children.items[i], node)) {
+            return true;
+        }
+    }
     for (uint32_t i = 0; i < item->nodes_count; i++) {
-        if (item->nodes[i] == node) {
+        if (node == MU_CONFIG_NONE || item->nodes[i] == node) {
             return true;
         }
     }
     return false;
 }
 
-static void
-write_ids(struct mu_pcmk_look *look)
+struct mu_params_context
+mu_pcmk_look_context(const struct mu_pcmk_look *look, uint32_t index,
+                     uint32_t node)
 {
-    const struct mu_tree_item *one;
+    const struct mu_snapshot *snapshot = look->classic.snapshot;
+    bool has_node = node != MU_CONFIG_NONE;
+
+    return (struct mu_params_context){
+        .config = look->config,
+        .resource = index,
+        .node = has_node ? &look->status->nodes[node] : NULL,
+        .is_coordinator = has_node && node == snapshot->coordinator,
+        .now_ms = snapshot->now_ms};
+}
+
+const char *
+mu_pcmk_look_meta(const struct mu_pcmk_look *look,
+                  const struct mu_tree_item *item, const char *name)
+{
+    const struct mu_params_context context =
+        mu_pcmk_look_context(look, item->index, MU_CONFIG_NONE);
+    struct mu_instant next = MU_INSTANT_NEVER;
+
+    return item->index == MU_CONFIG_NONE
+               ? NULL
+               : mu_params_meta(&context, name, &next);
+}
+
+void
+mu_pcmk_look_info(const struct mu_pcmk_look *look, const char *format, ...)
+{
+    va_list args;
+
+    if (!look->call->is_quiet) {
+        va_start(args, format);
+        mu_pcmk_result_info(look->tool, "%s",
+                            mu_text_vmake(look->arena, format, args));
+        va_end(args);
+    }
+}
+
+static void
+list_print_xml(struct mu_arena *arena, const struct mu_pcmk_list *list)
+{
+    char *name = mu_arena_strdup(arena, list->title);
     struct mu_text_buffer items;
-    unsigned count = 0;
-    size_t at = 0;
 
-    mu_text_buffer_init(&items, &look->tool->arena);
-    while ((one = mu_pcmk_look_next(look, NULL, &at))) {
-        if (!one->is_removed) {
-            const char *name = one->name;
-
-            mu_text_buffer_add(&look->text, "%s\n", name);
-            mu_pcmk_result_add(&items, 2, "item",
-                               (const char *[]){"name", "resource", NULL},
-                               name);
-            count++;
-        }
+    for (char *c = name; *c; c++) {
+        *c = (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
     }
-    if (look->call->is_xml) {
-        mu_text_buffer_init(&look->text, &look->tool->arena);
-        mu_text_buffer_add(&look->text,
-                           "  <list name=\"resource names\" count=\"%u\">\n"
-                           "%s  </list>\n",
-                           count, items.data ? items.data : "");
+    mu_text_buffer_init(&items, arena);
+    for (size_t i = 0; i < list->items.count; i++) {
+        mu_pcmk_result_add(&items, 2, "item",
+                           (const char *[]){"name", list->label, NULL},
+                           list->items.items[i]);
     }
+    mu_outlet_xml(mu_pcmk_xml_wrap(
+        arena, 1, "list",
+        (const char *[]){"name", name, "count",
+                         mu_text_make(arena, "%zu", list->items.count), NULL},
+        items.data));
 }
 
-static void
-write_places(struct mu_pcmk_look *look, const struct mu_tree_item *item)
+void
+mu_pcmk_list_print(struct mu_tool *tool, const struct mu_pcmk_list *list)
 {
-    for (uint32_t i = 0; i < item->nodes_count; i++) {
-        const char *node = mu_pcmk_look_node(look, item->nodes[i]);
-        bool is_promoted = item->role == MU_ROLE_PROMOTED;
+    bool is_fancy = mu_pcmk_result_is_fancy();
+    int indent = (int)list->depth * 2;
 
-        if (look->call->is_xml) {
-            mu_pcmk_result_add(&look->text, 2, "node",
-                               (const char *[]){"state",
-                                                is_promoted ? "promoted" : NULL,
-                                                NULL},
-                               node);
-        } else if (look->call->is_quiet) {
-            mu_text_buffer_add(&look->text, "%s\n", node);
-        } else {
-            mu_text_buffer_add(&look->text, "resource %s is running on: %s%s\n",
-                               look->call->resource, node,
-                               is_promoted ? " Promoted" : "");
-        }
-    }
-}
-
-static void
-list(struct mu_pcmk_look *look)
-{
-    const struct mu_classic_view view = {.has_inactive = true,
-                                         .is_placeless = true};
-
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  <resources>\n");
-        for (size_t i = 0; i < look->classic.tree.items.count; i++) {
-            mu_classic_xml_write_item(
-                &look->classic, look->classic.tree.items.items[i], 2, &look->text);
-        }
-        mu_text_buffer_add(&look->text, "  </resources>\n");
+    if (mu_pcmk_result_wants_xml()) {
+        list_print_xml(&tool->arena, list);
         return;
     }
-    mu_text_buffer_add(&look->text, "Full List of Resources:\n");
-    mu_classic_resources_write(&look->classic, &view, &look->text);
+    if (is_fancy && list->title) {
+        mu_outlet_format("%*s%s%s:\n", indent, "", indent > 0 ? "* " : "",
+                         list->title);
+    }
+    for (size_t i = 0; i < list->items.count; i++) {
+        if (is_fancy) {
+            mu_outlet_format("%*s  * %s%s", indent, "",
+                             list->label ? list->label : "",
+                             list->label ? ": " : "");
+        }
+        mu_outlet_line(list->items.items[i]);
+    }
 }
 
-uint32_t
-mu_pcmk_look_find(const struct mu_pcmk_look *look)
+const char *
+mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag,
+                 const char *const *pairs, const char *inner)
 {
-    const struct mu_config *config = look->classic.snapshot->config;
-    uint32_t i = 0;
+    struct mu_text_buffer text;
 
-    while (i < config->resources_count &&
-           strcmp(config->resources[i].id, look->call->resource) != 0) {
-        i++;
-    }
-    if (i < config->resources_count) {
-        return i;
-    }
-    (void)mu_pcmk_resource_missing(look->call->resource);
-    return MU_CONFIG_NONE;
-}
-
-/* How a resource stands, and then the element that configures it. */
-static void
-write_element(struct mu_pcmk_look *look, const struct mu_doc_element *one)
-{
-    const char *id = look->call->resource;
-    const struct mu_tree_item *entry;
-    struct mu_text_buffer element;
-    size_t at = 0;
-
-    mu_text_buffer_init(&element, &look->tool->arena);
-    mu_doc_write_pretty(one, 0, &element);
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  <resource_config>\n");
-        mu_classic_xml_write_item(&look->classic,
-                                  find(look, id), 2,
-                                  &look->text);
-        mu_pcmk_result_add(&look->text, 2, "xml", NULL, element.data);
-        mu_text_buffer_add(&look->text, "  </resource_config>\n");
-        return;
-    }
-    while ((entry = mu_pcmk_look_next(look, id, &at))) {
-        mu_classic_resources_write_state(&look->classic, entry, true,
-                                         &look->text);
-        mu_text_buffer_add(&look->text, "\n");
-    }
-    mu_text_buffer_add(&look->text, "Resource XML:\n%s", element.data);
-}
-
-static int
-show_element(struct mu_pcmk_look *look)
-{
-    const struct mu_doc_element *one;
-    struct mu_cib_edit edit;
-    int code = mu_cib_edit_open(look->tool, false, &edit);
-
-    if (code) {
-        return mu_pcmk_exit_of(code);
-    }
-    one = mu_doc_find(mu_doc_root(edit.doc), look->call->resource);
-    if (!one || !find(look, look->call->resource)) {
-        code = mu_pcmk_resource_missing(look->call->resource);
-    } else if (look->call->what == 'q' && mu_doc_get(one, "template")) {
-        (void)fprintf(stderr, "crm_resource: --query-xml: the resource is made "
-                              "of a template; see both with --query-xml-raw\n");
-        code = MU_PCMK_ERROR;
+    mu_text_buffer_init(&text, arena);
+    if (inner && *inner) {
+        mu_pcmk_result_open(&text, depth, tag, pairs);
+        mu_text_buffer_add(&text, "\n%s%*s</%s>\n", inner, (int)depth * 2, "",
+                           tag);
     } else {
-        write_element(look, one);
+        mu_pcmk_result_add(&text, depth, tag, pairs, NULL);
     }
-    mu_cib_edit_close(&edit);
-    return code;
+    return text.data;
 }
 
-static int
-locate(struct mu_pcmk_look *look)
+const char *
+mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag,
+                  const char *text)
 {
-    const char *id = look->call->resource;
-    const struct mu_tree_item *one;
-    size_t at = 0;
+    struct mu_text_buffer xml;
+    const char *end;
 
-    if (!mu_pcmk_look_next(look, id, &at)) {
-        return mu_pcmk_resource_missing(id);
+    mu_text_buffer_init(&xml, arena);
+    mu_text_buffer_add(&xml, "%*s<%s><![CDATA[", (int)depth * 2, "", tag);
+    for (; (end = strstr(text, "]]>")); text = end + 2) {
+        mu_text_buffer_add(&xml, "%.*s]]]]><![CDATA[", (int)(end - text), text);
     }
-    if (look->call->is_xml) {
-        mu_pcmk_result_open(&look->text, 1, "nodes",
-                            (const char *[]){"resource", id, NULL});
-        mu_text_buffer_add(&look->text, "\n");
-    }
-    at = 0;
-    while ((one = mu_pcmk_look_next(look, id, &at))) {
-        write_places(look, one);
-    }
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  </nodes>\n");
-    } else if (look->text.length == 0 && !look->call->is_quiet) {
-        (void)fprintf(stderr, "resource %s is NOT running\n", id);
-    }
-    return MU_PCMK_OK;
-}
-
-/* A meta attribute may come from what is around the resource, or be a default;
- * others may come from a template. */
-static int
-show_value(struct mu_pcmk_look *look)
-{
-    const struct mu_pcmk_resource *call = look->call;
-    uint32_t resource = mu_pcmk_look_find(look);
-    const struct mu_config *config = look->classic.snapshot->config;
-    const char *value = NULL;
-    struct mu_cib_edit edit;
-    int code;
-
-    if (resource == MU_CONFIG_NONE) {
-        return MU_PCMK_NOT_THERE;
-    }
-    code = mu_cib_edit_open(look->tool, false, &edit);
-    if (code) {
-        return mu_pcmk_exit_of(code);
-    }
-    value = mu_edit_get(edit.doc, call->resource, call->set, call->word);
-    if (!value && config->resources[resource].template_id) {
-        value = mu_edit_get(edit.doc, config->resources[resource].template_id,
-                            call->set, call->word);
-    }
-    if (!value && call->set == MU_EDIT_META) {
-        const struct mu_params_context context = {
-            .config = config,
-            .resource = resource,
-            .now_ms = look->classic.snapshot->now_ms};
-        struct mu_instant next = MU_INSTANT_NEVER;
-
-        value = mu_params_meta(&context, call->word, &next);
-    }
-    if (value && call->is_xml) {
-        mu_text_buffer_add(&look->text,
-                           "  <list name=\"attributes\" count=\"1\">\n");
-        mu_pcmk_result_add(&look->text, 2, "item",
-                           (const char *[]){"name", call->word, NULL}, value);
-        mu_text_buffer_add(&look->text, "  </list>\n");
-    } else if (value) {
-        mu_text_buffer_add(&look->text, "%s\n", value);
-    } else {
-        (void)fprintf(stderr, "Attribute '%s' not found for '%s'\n", call->word,
-                      call->resource);
-    }
-    mu_cib_edit_close(&edit);
-    return MU_PCMK_OK;
-}
-
-/* One that is asked about, and whether it runs: on the node of the call when
- * that names one. */
-struct question {
-    const char *id;
-    const struct mu_tree_item *item; /* Top level: what may keep it. */
-    bool is_running;
-};
-
-static void
-write_why_xml(struct mu_pcmk_look *look, const struct question *question)
-{
-    const char *node = look->call->node;
-    const char *running = question->is_running ? "true" : "false";
-    const char *const check[] = {
-        "id",
-        question->item->id,
-        "remain_stopped",
-        question->item->target == MU_ROLE_STOPPED ? "true" : NULL,
-        "unmanaged",
-        question->item->is_managed ? NULL : "true",
-        NULL};
-
-    if (look->call->resource) {
-        mu_pcmk_result_open(&look->text, 1, "reason",
-                            (const char *[]){node ? "running_on" : "running",
-                                             !node                  ? running
-                                             : question->is_running ? node
-                                                                    : NULL,
-                                             NULL});
-        mu_text_buffer_add(&look->text, "\n");
-        mu_pcmk_result_add(&look->text, 2, "check", check, NULL);
-        mu_text_buffer_add(&look->text, "  </reason>\n");
-        return;
-    }
-    mu_pcmk_result_open(&look->text, 3, "resource",
-                        (const char *[]){"id", question->id, "running", running,
-                                         node ? "host" : NULL, node, NULL});
-    mu_text_buffer_add(&look->text, "\n");
-    mu_pcmk_result_add(&look->text, 4, "check", check, NULL);
-    mu_text_buffer_add(&look->text, "      </resource>\n");
-}
-
-/* Whether it runs, and else what keeps it. */
-static void
-write_why(struct mu_pcmk_look *look, const struct question *question,
-          const struct mu_plan *plan)
-{
-    const char *node = look->call->node;
-
-    if (look->call->is_xml) {
-        write_why_xml(look, question);
-        return;
-    }
-    mu_text_buffer_add(&look->text, "Resource %s is %srunning%s%s\n",
-                       question->id, question->is_running ? "" : "not ",
-                       node ? " on host " : "", node ? node : "");
-    for (uint32_t i = 0; i < plan->after_count && !question->is_running; i++) {
-        if (strcmp(plan->after[i].resource, question->item->id) == 0 &&
-            plan->after[i].reason) {
-            mu_text_buffer_add(&look->text, "%s\n", plan->after[i].reason);
-        }
-    }
-}
-
-/* Of 'asked' whether it runs on a node; when that is null, of all those that do. */
-static void
-write_why_there(struct mu_pcmk_look *look, const struct mu_tree_item *asked,
-                uint32_t node, const struct mu_plan *plan)
-{
-    const char *resource = look->call->resource;
-    const struct mu_tree_item *one;
-    bool is_there = false;
-    size_t at = 0;
-
-    while ((one = mu_pcmk_look_next(look, resource, &at))) {
-        const struct mu_tree_item *top = one;
-
-        while (top->parent) {
-            top = top->parent;
-        }
-        is_there |= mu_pcmk_look_is_on(one, node);
-        if (!asked && mu_pcmk_look_is_on(one, node)) {
-            write_why(look, &(struct question){one->name, top, true}, plan);
-        }
-    }
-    if (asked) {
-        write_why(look, &(struct question){resource, asked, is_there}, plan);
-    }
-}
-
-static int
-why(struct mu_pcmk_look *look)
-{
-    const struct mu_status *status = look->classic.snapshot->status;
-    const char *resource = look->call->resource;
-    const struct mu_tree_item *found = resource ? find(look, resource) : NULL;
-    const struct mu_tree *tree = &look->classic.tree;
-    const struct mu_plan *plan = mu_sched_plan(
-        &look->tool->arena, look->classic.snapshot, MU_SCHED_REASONS);
-    bool is_list = look->call->is_xml && !resource;
-    uint32_t node = 0;
-
-    if (resource && !found) {
-        return mu_pcmk_resource_missing(resource);
-    }
-    while (look->call->node && node < status->nodes_count &&
-           strcmp(status->nodes[node].name, look->call->node) != 0) {
-        node++;
-    }
-    if (look->call->node && node == status->nodes_count) {
-        (void)fprintf(stderr, "crm_resource: Node '%s' not found\n",
-                      look->call->node);
-        return MU_PCMK_NOT_THERE;
-    }
-    mu_text_buffer_add(&look->text, "%s",
-                       is_list ? "  <reason>\n    <resources>\n" : "");
-    if (look->call->node) {
-        write_why_there(look, found, node, plan);
-    }
-    for (size_t i = 0; i < tree->rows.count && !look->call->node; i++) {
-        const struct mu_tree_item *one = tree->rows.items[i];
-
-        if (found ? one == found : !one->parent) {
-            write_why(
-                look,
-                &(struct question){one->id, one,
-                                   mu_classic_is_active(one, false)},
-                plan);
-        }
-    }
-    mu_text_buffer_add(&look->text, "%s",
-                       is_list ? "    </resources>\n  </reason>\n" : "");
-    return MU_PCMK_OK;
-}
-
-int
-mu_pcmk_look_run(struct mu_tool *tool, const struct mu_pcmk_resource *call)
-{
-    struct mu_pcmk_look look = {.tool = tool, .call = call};
-    json_t *answer = NULL;
-    int code = mu_pcmk_exit_of(mu_classic_run_read(tool, &look.classic, &answer));
-
-    if (code) {
-        return code;
-    }
-    mu_text_buffer_init(&look.text, &tool->arena);
-    switch (call->what) {
-    case 'L':
-        list(&look);
-        break;
-    case 'l':
-        write_ids(&look);
-        break;
-    case 'O':
-    case 'o':
-        mu_pcmk_look_operations(&look);
-        break;
-    case 'W':
-        code = locate(&look);
-        break;
-    case 'a':
-    case 'A':
-        code = mu_pcmk_look_constraints(&look);
-        break;
-    case 'Y':
-        code = why(&look);
-        break;
-    case 'g':
-        code = show_value(&look);
-        break;
-    default:
-        code = show_element(&look);
-        break;
-    }
-    if (call->is_xml) {
-        mu_outlet_xml(look.text.data ? look.text.data : "");
-    } else {
-        mu_outlet_print(look.text.data);
-    }
-    json_decref(answer);
-    return code;
-}
-
-int
-mu_pcmk_look_places(struct mu_tool *tool, const char *resource,
-                    struct mu_pcmk_places *ret_places)
-{
-    struct mu_pcmk_look look = {.tool = tool};
-    struct mu_pcmk_places places = {.count = 0};
-    struct mu_pcmk_places promoted = {.count = 0};
-    const struct mu_tree_item *one;
-    json_t *answer = NULL;
-    size_t at = 0;
-    int code = mu_pcmk_exit_of(mu_classic_run_read(tool, &look.classic, &answer));
-
-    if (!code && !mu_pcmk_look_next(&look, resource, &at)) {
-        code = mu_pcmk_resource_missing(resource);
-    }
-    at = 0;
-    while (!code && (one = mu_pcmk_look_next(&look, resource, &at))) {
-        const char *node = one->nodes_count > 0
-                               ? mu_pcmk_look_node(&look, one->nodes[0])
-                               : NULL;
-
-        for (const struct mu_tree_item *it = one; it; it = it->parent) {
-            places.is_promotable |= it->is_promotable;
-        }
-        if (node && (!places.node || strcmp(places.node, node) != 0)) {
-            places.node = mu_arena_strdup(&tool->arena, node);
-            places.count++;
-        }
-        if (node && one->role == MU_ROLE_PROMOTED) {
-            promoted.node = mu_arena_strdup(&tool->arena, node);
-            promoted.count++;
-        }
-    }
-    if (promoted.count == 1) {
-        places.node = promoted.node;
-        places.count = 1;
-    }
-    *ret_places = places;
-    json_decref(answer);
-    return code;
+    mu_text_buffer_add(&xml, "%s]]></%s>\n", text, tag);
+    return xml.data;
 }

@@ -1,209 +1,219 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_resource --list-operations: what was done with the resources? */
+/* crm_resource --list-operations: the recorded operations, in the order and
+ * with the values of the CIB's status section. */
 
-#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "model/names.h"
 #include "model/peer_words.h"
+#include "tools/lib/outlet.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
-/* "RESOURCE (AGENT): STATE: ", by its instance on that node, or any. */
-static void
-write_head(struct mu_pcmk_look *look, const struct mu_status_resource *resource,
-           const char *id, uint32_t node)
+struct entry {
+    const struct mu_doc_element *op;
+    int64_t call; /* A pending operation has the highest. */
+    int64_t time_s;
+    size_t position; /* In the document. */
+};
+
+struct history {
+    const char *node;
+    const char *resource;
+    MU_VEC(struct entry) entries;
+};
+
+static int64_t
+number_of(const struct mu_doc_element *op, const char *name, int64_t instead)
 {
-    const struct mu_tree_item *found = NULL;
-    const struct mu_tree_item *one;
-    size_t at = 0;
+    const char *text = mu_doc_get(op, name);
+    int64_t number;
 
-    while ((one = mu_pcmk_look_next(look, id, &at))) {
-        found =
-            !found || mu_pcmk_look_is_on(one, node) ? one : found;
-    }
-    if (found) {
-        struct mu_tree_item item = *found;
-
-        item.id = id;
-        mu_classic_resources_write_state(&look->classic, &item, false,
-                                         &look->text);
-    } else {
-        mu_text_buffer_add(&look->text, "%s\t(%s%s%s:%s):\t ORPHANED", id,
-                           resource->class_name, resource->provider ? ":" : "",
-                           resource->provider ? resource->provider : "",
-                           resource->type);
-    }
+    return text && mu_text_parse_int64(text, &number) == 0 ? number : instead;
 }
 
-/* The call with which the present activity of a resource began, and where it
- * ended: what was before does not belong to it. */
-static int32_t
-activity_begin(const struct mu_status_resource *resource, bool *ret_has_ended)
+static const char *
+text_of(const struct mu_doc_element *op, const char *name)
 {
-    int32_t start = -1;
-    int32_t stop = -1;
-    int32_t implied = -1;
+    return mu_doc_get(op, name) ? mu_doc_get(op, name) : "(null)";
+}
 
-    for (uint32_t i = 0; i < resource->ops_count; i++) {
-        const struct mu_status_op *op = &resource->ops[i];
-        bool is_start = strcmp(op->name, "start") == 0 ||
-                        strcmp(op->name, "migrate_from") == 0;
-        bool was_found =
-            strcmp(op->name, "monitor") == 0 && (op->rc == 0 || op->rc == 8);
+static int
+entry_cmp(const void *left, const void *right)
+{
+    const struct entry *a = left;
+    const struct entry *b = right;
 
-        if (strcmp(op->name, "stop") == 0 && op->rc == 0) {
-            stop = op->call_id > stop ? op->call_id : stop;
-        } else if (is_start) {
-            start = op->call_id > start ? op->call_id : start;
-        } else if (was_found || strcmp(op->name, "promote") == 0 ||
-                   strcmp(op->name, "demote") == 0) {
-            implied =
-                implied < 0 || op->call_id < implied ? op->call_id : implied;
+    return a->call != b->call          ? (a->call < b->call ? -1 : 1)
+           : a->time_s != b->time_s    ? (a->time_s < b->time_s ? -1 : 1)
+           : a->position > b->position ? -1
+                                       : 1;
+}
+
+/* Returns the entry with which the present activity began; the count if the
+ * resource has stopped since. */
+static size_t
+activity_begin(const struct history *history)
+{
+    ptrdiff_t start = -1;
+    ptrdiff_t stop = -1;
+    ptrdiff_t monitor = -1;
+    ptrdiff_t role_change = -1;
+
+    for (ptrdiff_t i = 0; i < (ptrdiff_t)history->entries.count; i++) {
+        const struct mu_doc_element *op = history->entries.items[i].op;
+        const char *task = text_of(op, "operation");
+
+        if (strcmp(task, "stop") == 0 && number_of(op, "op-status", -1) == 0) {
+            stop = i;
+        } else if (mu_names_is_among(task, "start migrate_from")) {
+            start = i;
+        } else if (monitor <= stop && strcmp(task, "monitor") == 0 &&
+                   mu_names_is_among(text_of(op, "rc-code"), "0 8")) {
+            monitor = i;
+        } else if (mu_names_is_among(task, "promote demote")) {
+            role_change = i;
         }
     }
-    start = start < 0 ? implied : start;
-    *ret_has_ended = start < stop;
-    return start;
+    start = start >= 0 ? start : role_change >= 0 ? role_change : monitor;
+    return start < stop ? history->entries.count
+           : start < 0  ? 0
+                        : (size_t)start;
 }
 
-/* The same for programs. */
-static void
-write_xml(struct mu_pcmk_look *look, const struct mu_status_resource *resource,
-          const struct mu_status_op *op, uint32_t node)
+/* Of an anonymous clone, the history names no instance: the first one stands
+ * for all. */
+static const struct mu_tree_item *
+item_of(const struct mu_pcmk_look *look, const struct history *history)
 {
-    struct mu_arena *arena = &look->tool->arena;
-    bool is_done = op->last_change_ms > 0;
-    const char *provider = resource->provider;
+    return mu_pcmk_look_find(look, history->resource, false);
+}
 
-    mu_pcmk_result_add(
-        &look->text, 2, "operation",
-        (const char *[]){
-            "op",
-            mu_text_make(arena, "%s_%s_%" PRId64, resource->id, op->name,
-                         op->interval_ms),
-            "node", mu_pcmk_look_node(look, node), "call",
-            mu_text_make(arena, "%" PRId32, op->call_id), "rc",
-            mu_text_make(arena, "%" PRId32, op->rc), "status",
-            mu_peer_words_status(op->status), "rsc", resource->id, "agent",
-            mu_text_make(arena, "%s:%s%s%s", resource->class_name,
-                         provider ? provider : "", provider ? ":" : "",
-                         resource->type),
-            "last-rc-change",
-            is_done ? mu_classic_words_time(arena, op->last_change_ms) : NULL,
-            "exec-time",
-            is_done ? mu_text_make(arena, "%" PRId64, op->exec_ms) : NULL,
-            NULL},
+static const char *
+entry_xml(const struct mu_pcmk_look *look, const struct history *history,
+          const struct entry *entry, const char *const *words)
+{
+    const struct mu_tree_item *item = item_of(look, history);
+    const char *agent = item ? item->agent : NULL;
+    const char *colon = agent ? strchr(agent, ':') : NULL;
+
+    if (colon && strncmp(agent, "ocf:", 4) != 0) {
+        agent = mu_text_make(look->arena, "%.*s:%s", (int)(colon - agent),
+                             agent, colon);
+    }
+    return mu_pcmk_xml_wrap(
+        look->arena, 2, "operation",
+        (const char *[]){"op", words[0], "node", history->node, "call",
+                         mu_doc_get(entry->op, "call-id"), "rc",
+                         mu_doc_get(entry->op, "rc-code"), "status", words[1],
+                         "rsc", item ? item->id : NULL, "agent", agent,
+                         "last-rc-change", words[2], "exec-time",
+                         words[2] ? mu_doc_get(entry->op, "exec-time") : NULL,
+                         NULL},
         NULL);
 }
 
-static void
-write_operation(struct mu_pcmk_look *look, const struct mu_status_op *op,
-                const char *id, uint32_t node)
+static const char *
+entry_text(const struct mu_pcmk_look *look, const struct history *history,
+           const struct entry *entry)
 {
-    mu_text_buffer_add(&look->text,
-                       ": %s_%s_%" PRId64 " (node=%s, call=%" PRId32
-                       ", rc=%" PRId32,
-                       id, op->name, op->interval_ms,
-                       mu_pcmk_look_node(look, node), op->call_id, op->rc);
-    if (op->last_change_ms > 0) {
-        mu_text_buffer_add(
-            &look->text, ", last-rc-change='%s', exec=%" PRId64 "ms",
-            mu_classic_words_time(&look->tool->arena, op->last_change_ms),
-            op->exec_ms);
+    const struct mu_tree_item *item = item_of(look, history);
+    const struct mu_doc_element *op = entry->op;
+    const char *const words[] = {
+        text_of(op, mu_doc_get(op, "operation_key") ? "operation_key" : "id"),
+        mu_peer_words_status((enum mu_op_status)number_of(op, "op-status", -2)),
+        entry->time_s < 0
+            ? NULL
+            : mu_classic_words_time(look->arena, entry->time_s * 1000)};
+    struct mu_text_buffer text;
+
+    if (look->is_xml) {
+        return entry_xml(look, history, entry, words);
     }
-    mu_text_buffer_add(&look->text, "): %s\n",
-                       mu_peer_words_status(op->status));
-}
-
-static bool
-is_wanted(const struct mu_pcmk_look *look, const char *id, uint32_t node)
-{
-    const struct mu_pcmk_resource *call = look->call;
-
-    return (!call->resource || strcmp(call->resource, id) == 0) &&
-           (!call->node ||
-            strcmp(call->node, mu_pcmk_look_node(look, node)) == 0);
-}
-
-static void
-write_result(struct mu_pcmk_look *look,
-             const struct mu_status_resource *resource,
-             const struct mu_status_op *op, uint32_t node)
-{
-    if (look->call->is_xml) {
-        write_xml(look, resource, op, node);
+    mu_text_buffer_init(&text, look->arena);
+    if (item && item->kind == MU_RESOURCE_PRIMITIVE) {
+        mu_classic_resources_write_state(&look->classic, item, false, &text);
     } else {
-        write_head(look, resource, resource->id, node);
-        write_operation(look, op, resource->id, node);
+        mu_text_buffer_add(&text, "Unknown resource %s", history->resource);
     }
-}
-
-/* The agent of a resource in the form of a history; empty when it is not
- * configured. */
-static struct mu_status_resource
-resource_of(const struct mu_pcmk_look *look, const char *id)
-{
-    const struct mu_config *config = look->classic.snapshot->config;
-    uint32_t index = mu_config_find_resource(config, id);
-    struct mu_status_resource one = {.id = id, .class_name = "", .type = ""};
-
-    if (index != MU_CONFIG_NONE &&
-        config->resources[index].kind == MU_RESOURCE_PRIMITIVE) {
-        one.class_name = config->resources[index].class_name;
-        one.provider = config->resources[index].provider;
-        one.type = config->resources[index].type;
+    mu_text_buffer_add(&text, ": %s (node=%s, call=%s, rc=%s", words[0],
+                       history->node, text_of(op, "call-id"),
+                       text_of(op, "rc-code"));
+    if (words[2]) {
+        mu_text_buffer_add(&text, ", last-rc-change='%s', exec=%sms", words[2],
+                           text_of(op, "exec-time"));
     }
-    return one;
+    mu_text_buffer_add(&text, "): %s", words[1]);
+    return text.data;
 }
 
 static void
-write_history(struct mu_pcmk_look *look, const struct mu_status_resource *one,
-              uint32_t node)
+history_add(const struct mu_pcmk_look *look, const char *node,
+            const struct mu_doc_element *resource, struct mu_pcmk_list *list)
 {
-    bool has_ended = false;
-    int32_t begin = activity_begin(one, &has_ended);
+    struct history history = {.node = node,
+                              .resource = text_of(resource, "id")};
+    const struct mu_doc_element *op =
+        mu_doc_first_named(resource, "lrm_rsc_op");
 
-    for (uint32_t i = 0; i < one->ops_count && is_wanted(look, one->id, node);
-         i++) {
-        if (!one->ops[i].is_failure &&
-            (look->call->what == 'o' ||
-             (!has_ended && one->ops[i].call_id >= begin))) {
-            write_result(look, one, &one->ops[i], node);
-        }
+    if (!op || (look->call->resource &&
+                mu_text_casecmp(look->call->resource, history.resource) != 0)) {
+        return;
+    }
+    for (size_t i = 0; op; op = mu_doc_next_named(op, "lrm_rsc_op")) {
+        int64_t call = number_of(op, "call-id", -1);
+
+        *mu_vec_add(look->arena, &history.entries) =
+            (struct entry){op, call < 0 ? INT64_MAX : call,
+                           number_of(op, "last-rc-change", -1), i++};
+    }
+    qsort(history.entries.items, history.entries.count, sizeof(struct entry),
+          entry_cmp);
+    for (size_t i = look->call->what == 'O' ? activity_begin(&history) : 0;
+         i < history.entries.count; i++) {
+        *mu_vec_add(look->arena, &list->items) =
+            entry_text(look, &history, &history.entries.items[i]);
     }
 }
 
-/* What is under way ends the list: agents wait until none of it is. */
-void
-mu_pcmk_look_operations(struct mu_pcmk_look *look)
+/* Without fencing, the history of a node that is down does not count. */
+static bool
+is_wanted(const struct mu_pcmk_look *look, const char *name)
 {
-    const struct mu_status *status = look->classic.snapshot->status;
+    uint32_t node = name ? mu_pcmk_look_find_node(look, name) : MU_CONFIG_NONE;
 
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  <operations>\n");
-    }
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        for (uint32_t j = 0; j < status->nodes[i].resources_count; j++) {
-            write_history(look, &status->nodes[i].resources[j], i);
+    return node != MU_CONFIG_NONE &&
+           (look->node == MU_CONFIG_NONE || look->node == node) &&
+           (look->config->options.fencing_enabled ||
+            look->classic.plan->nodes_before[node].is_online);
+}
+
+int
+mu_pcmk_operations_run(struct mu_pcmk_look *look)
+{
+    const struct mu_doc_element *status =
+        mu_doc_first_named(mu_pcmk_look_cib(look), "status");
+    struct mu_pcmk_list list = {.title = "Resource Operations"};
+    const char *node = NULL;
+
+    for (const struct mu_doc_element *one = status; one;
+         one = mu_doc_walk(one, status)) {
+        if (mu_doc_is(one, "node_state")) {
+            node = mu_doc_get(one, "uname");
+            node = is_wanted(look, node) ? node : NULL;
+        } else if (node && mu_doc_is(one, "lrm_resource")) {
+            history_add(look, node, one, &list);
         }
     }
-    for (uint32_t i = 0; i < status->flights_count; i++) {
-        const struct mu_status_flight *flight = &status->flights[i];
-        const struct mu_status_op op = {.name = flight->task,
-                                        .interval_ms = flight->interval_ms,
-                                        .call_id = -1,
-                                        .rc = 193,
-                                        .status = MU_OP_STATUS_PENDING};
-
-        if (flight->resource &&
-            is_wanted(look, flight->resource, flight->node)) {
-            const struct mu_status_resource one =
-                resource_of(look, flight->resource);
-
-            write_result(look, &one, &op, flight->node);
+    if (list.items.count > 0 && look->is_xml) {
+        mu_outlet_xml("  <operations>\n");
+        for (size_t i = 0; i < list.items.count; i++) {
+            mu_outlet_xml(list.items.items[i]);
         }
+        mu_outlet_xml("  </operations>\n");
+    } else if (list.items.count > 0) {
+        mu_pcmk_list_print(look->tool, &list);
     }
-    if (look->call->is_xml) {
-        mu_text_buffer_add(&look->text, "  </operations>\n");
-    }
+    return MU_PCMK_OK;
 }

@@ -22,6 +22,8 @@
 enum mu_pcmk_exit {
     MU_PCMK_OK = 0,
     MU_PCMK_ERROR = 1,
+    MU_PCMK_INVALID_PARAM = 2,
+    MU_PCMK_UNIMPLEMENTED = 3,
     MU_PCMK_NO_RIGHT = 4,
     MU_PCMK_USAGE = 64,
     MU_PCMK_NOT_XML = 65,
@@ -92,19 +94,19 @@ const char *mu_pcmk_shadow_path(struct mu_tool *tool, const char *name);
 
 /* Agents of this machine: the standards; those of a standard, "ocf" or
  * "ocf:heartbeat"; providers that have an OCF agent (null: all providers); and
- * what an agent says of itself. Each returns an exit code. As XML they are the
- * content of a result, see pcmk_result.h. */
-int mu_pcmk_agents_standards(struct mu_tool *tool, bool is_xml);
+ * the metadata of an agent. Each returns an exit code, and on failure a message
+ * in '*ret_problem'. */
+int mu_pcmk_agents_standards(struct mu_tool *tool);
 int mu_pcmk_agents_list(struct mu_tool *tool, const char *standard,
-                        bool is_xml);
+                        const char **ret_problem);
 int mu_pcmk_agents_providers(struct mu_tool *tool, const char *type,
-                             bool is_xml);
+                             const char **ret_problem);
 int mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
-                            bool is_xml);
+                            const char **ret_problem);
 
 /* Asks a fence agent whether it takes 'options': NAME=VALUE, a line each. */
 int mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
-                            const char *options, bool is_xml);
+                            const char *options);
 
 /* Prints the ids of the elements of the configuration that 'xpath' names, one a
  * line. Returns an exit code. */

@@ -2,23 +2,20 @@
 #ifndef MU_TOOLS_PCMK_RESOURCE_H
 #define MU_TOOLS_PCMK_RESOURCE_H
 
-/* Pcmk resource: what the parts of crm_resource share.
- *
- * pcmk_resource.c reads the words and changes the configuration, pcmk_look.c
- * shows how things are, pcmk_act.c has something done. */
+/* Pcmk resource: a call of crm_resource, as its options describe it. */
 
-#include "crm/edit.h"
-#include "model/params.h"
-#include "model/snapshot.h"
+#include "base/pair.h"
+#include "base/vec.h"
 #include "tools/pcmk/pcmk.h"
 
-/* What has no letter of its own. */
-enum mu_pcmk_resource_word {
+/* Options without a short form. */
+enum mu_pcmk_resource_option {
     MU_PCMK_STANDARDS = 1000,
     MU_PCMK_PROVIDERS,
     MU_PCMK_ALTERNATIVES,
     MU_PCMK_AGENTS,
     MU_PCMK_METADATA,
+    MU_PCMK_LIST_OPTIONS,
     MU_PCMK_WAIT,
     MU_PCMK_RESTART,
     MU_PCMK_DIGESTS,
@@ -28,71 +25,59 @@ enum mu_pcmk_resource_word {
     MU_PCMK_FORCE_STOP,
     MU_PCMK_FORCE_PROMOTE,
     MU_PCMK_FORCE_DEMOTE,
-    /* What goes with others. */
+    /* Modifiers. */
     MU_PCMK_PROMOTED,
     MU_PCMK_CLASS,
     MU_PCMK_AGENT,
     MU_PCMK_PROVIDER,
     MU_PCMK_OPTION,
-    MU_PCMK_OUTPUT,
     MU_PCMK_RECURSIVE,
+    MU_PCMK_ALL,
+};
+
+struct mu_pcmk_pairs {
+    MU_VEC(struct mu_pair) all; /* Names are distinct. */
 };
 
 struct mu_pcmk_resource {
-    int what;         /* A letter or a word of above. */
-    const char *word; /* Its value, or null. */
+    int what;             /* The command: a letter or a constant of above. */
+    const char *argument; /* That of the command, or null. */
     const char *resource;
     const char *node;
     const char *value;
     const char *lifetime;  /* Of a move or ban. */
-    const char *element;   /* -t */
-    const char *set_id;    /* Of the attributes that are changed, */
-    const char *pair_id;   /* and of the one among them. */
-    const char *operation; /* Whose failures are forgotten. */
+    const char *element;   /* --resource-type */
+    const char *set_tag;   /* Element name of the attribute sets. */
+    const char *set_id;    /* --set-name */
+    const char *pair_id;   /* --nvpair */
+    const char *operation; /* Whose failures are cleared. */
     const char *interval;
     const char *class_name;
     const char *provider;
     const char *type;
-    const char *output;
-    const char **options; /* NAME=VALUE */
-    unsigned options_count;
-    int64_t timeout_ms; /* -1: not given. */
-    enum mu_edit_set set;
+    const char *timeout;
+    const char *xml_file;
+    struct mu_pcmk_pairs options;   /* --option */
+    struct mu_pcmk_pairs overrides; /* Arguments of the form NAME=VALUE. */
+    int64_t timeout_ms;             /* 0: the default. */
     bool is_promoted;
-    bool is_ended;     /* --expired */
-    bool is_recursive; /* Colocations of colocations, too. */
+    bool is_expired;
+    bool is_recursive;
     bool is_quiet;
-    bool is_xml; /* The answer is for programs; see pcmk_result.h. */
     bool is_forced;
-    bool is_verbose;
+    bool is_all;
 };
 
-/* Each returns an exit code of Pacemaker. */
-int mu_pcmk_look_run(struct mu_tool *tool, const struct mu_pcmk_resource *call);
-int mu_pcmk_act_run(struct mu_tool *tool, const struct mu_pcmk_resource *call);
-int mu_pcmk_digest_run(struct mu_tool *tool,
-                       const struct mu_pcmk_resource *call);
+/* Runs a call whose options are complete. Returns an exit code of Pacemaker. */
+int mu_pcmk_resource_perform(struct mu_tool *tool,
+                             const struct mu_pcmk_resource *call);
 
-/* Where a resource is active: the last of its nodes, and how many there are; of
- * a promotable clone with one promoted instance where that is. */
-struct mu_pcmk_places {
-    const char *node; /* Null: nowhere. */
-    unsigned count;
-    bool is_promotable;
-};
+/* Returns the value of 'name', or null. */
+const char *mu_pcmk_pairs_get(const struct mu_pcmk_pairs *pairs,
+                              const char *name);
 
-/* Says when there is no such resource. Returns an exit code. */
-int mu_pcmk_look_places(struct mu_tool *tool, const char *resource,
-                        struct mu_pcmk_places *ret_places);
-
-/* What configures 'resource' on 'node', null for none. In the answer 'resource'
- * is MU_CONFIG_NONE when there is none of that name, and 'node' null without
- * one. */
-struct mu_params_context
-mu_pcmk_resource_context(const struct mu_snapshot *snapshot,
-                         const char *resource, const char *node);
-
-/* Says that there is no such resource, as its callers expect it. */
-int mu_pcmk_resource_missing(const char *resource);
+/* Adds a pair, or replaces the value of its name. */
+void mu_pcmk_pairs_put(struct mu_arena *arena, struct mu_pcmk_pairs *pairs,
+                       struct mu_pair pair);
 
 #endif /* MU_TOOLS_PCMK_RESOURCE_H */

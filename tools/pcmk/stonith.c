@@ -19,7 +19,7 @@
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
-enum { WAIT_MS = 120000, LONG_TAG = 1000, LONG_TOLERANCE, LONG_OUTPUT };
+enum { WAIT_MS = 120000, LONG_TAG = 1000, LONG_TOLERANCE };
 enum { DLM_WAIT_MS = 300000 };
 /* So much may the clocks of two nodes be apart, and the cluster's be behind. */
 enum { CLOCKS_MS = 2000 };
@@ -29,7 +29,6 @@ struct call {
     const char *node;
     const char *agent;
     const char *options; /* NAME=VALUE, a line each; or null. */
-    const char *output;
     bool is_cleanup; /* Of the history. */
     int64_t timeout_ms;
     int64_t tolerance_ms; /* A fencing that is no older will do. */
@@ -53,8 +52,7 @@ const struct option mu_pcmk_stonith_options[] = {
     {"timeout", required_argument, NULL, 't'},
     {"tag", required_argument, NULL, LONG_TAG},
     {"tolerance", required_argument, NULL, LONG_TOLERANCE},
-    {"output-as", required_argument, NULL, LONG_OUTPUT},
-    {"verbose", no_argument, NULL, 'V'},
+    MU_PCMK_RESULT_OPTIONS,
     {"quiet", no_argument, NULL, 'q'},
     {NULL, 0, NULL, 0},
 };
@@ -102,9 +100,8 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
     int c;
 
-    opterr = 0;
-    while ((c = getopt_long(argc, argv, "B:F:C:H:h:l:Lt:Vqcba:MIKo:",
-                            mu_pcmk_stonith_options, NULL)) != -1) {
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv,
+                                      mu_pcmk_stonith_options)) != -1) {
         switch (c) {
         case 'B':
         case 'F':
@@ -156,12 +153,7 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
         case LONG_TAG:
             tool->message = optarg; /* Why, for the record. */
             break;
-        case LONG_OUTPUT:
-            call->output = optarg;
-            break;
         case '?':
-            (void)fprintf(stderr, "stonith_admin: an option is not known or "
-                                  "lacks its value\n");
             return MU_PCMK_USAGE;
         default: /* What changes nothing here. */
             break;
@@ -360,7 +352,7 @@ write_text(const json_t *one)
 static int
 history(struct mu_tool *tool, const struct call *call)
 {
-    bool is_xml = call->output && strcmp(call->output, "xml") == 0;
+    bool is_xml = mu_pcmk_result_wants_xml();
     json_t *fencing;
     const json_t *one;
     size_t i;
@@ -375,7 +367,6 @@ history(struct mu_tool *tool, const struct call *call)
         mu_text_buffer_init(&text, &tool->arena);
         mu_pcmk_result_open(&text, 1, "fence_history",
                             (const char *[]){"target", call->node, NULL});
-        mu_pcmk_result_begin(tool);
         mu_outlet_xml(text.data);
         (void)puts("");
     }
@@ -395,10 +386,22 @@ history(struct mu_tool *tool, const struct call *call)
     }
     if (is_xml) {
         (void)puts("  </fence_history>");
-        (void)mu_pcmk_result_end(tool, MU_PCMK_OK);
     }
     json_decref(fencing);
     return MU_PCMK_OK;
+}
+
+static int
+agents_show(struct mu_tool *tool, const struct call *call)
+{
+    const char *problem = NULL;
+    int code = call->what == 'I'
+                   ? mu_pcmk_agents_list(tool, "stonith", &problem)
+                   : mu_pcmk_agents_metadata(
+                         tool, mu_text_make(&tool->arena, "stonith:%s", call->agent),
+                         &problem);
+
+    return problem ? mu_pcmk_result_error(tool, code, "%s", problem) : code;
 }
 
 int
@@ -422,14 +425,11 @@ mu_pcmk_stonith_run(struct mu_tool *tool, int argc, char **argv)
     case 'l':
         return list_devices_for(tool, call.node);
     case 'I':
-        return mu_pcmk_agents_list(tool, "stonith", false);
     case 'M':
-        return mu_pcmk_agents_metadata(
-            tool, mu_text_make(&tool->arena, "stonith:%s", call.agent), false);
+        return agents_show(tool, &call);
     case 'K':
-        return mu_pcmk_agents_validate(
-            tool, call.agent, call.options ? call.options : "",
-            call.output && strcmp(call.output, "xml") == 0);
+        return mu_pcmk_agents_validate(tool, call.agent,
+                                       call.options ? call.options : "");
     default:
         return call.is_cleanup ? forget(tool, &call) : history(tool, &call);
     }

@@ -1,28 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_ticket: tickets of sites, shown and changed. */
+/* crm_ticket: shows and changes the tickets of this site. A file is edited; a
+ * cluster gets a request, see model/ticket_edit.h. */
 
-#include <getopt.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_edit.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/wish.h"
 #include "tools/pcmk/classic.h"
-#include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/hash_order.h"
+#include "tools/pcmk/resource.h"
+#include "tools/pcmk/result.h"
+
+enum { ANSWER_MS = 120000 };
 
 struct call {
-    const char *ticket; /* Null: all. */
-    const char *attribute;
-    const char *instead;        /* For -G when there is no such attribute. */
-    struct mu_text_buffer wish; /* What is to change; see ticket_edit.h. */
-    const char *name;  /* Of -S, until its value comes. */
-    const char *value; /* The other way round. */
-    int what; /* G, q, c, l, L or w; 0: nothing to show. */
+    struct mu_tool *tool;
+    int what; /* G, q, c, l, L, w or C; 0: a change. */
+    const char *ticket;
+    const char *attribute; /* Of --get-attr. */
+    const char *instead;   /* --default */
+    const char *name;      /* Of --set-attr, until its value comes. */
+    const char *value;     /* The other way round. */
+    const char *timeout;
+    struct mu_pcmk_pairs set;     /* Attributes to set. */
+    struct mu_pcmk_pairs deleted; /* Attributes to delete; values are "". */
     bool is_forced;
-    bool needs_force; /* To grant, revoke or forget. */
-    unsigned count;   /* Of what was found. */
+    struct mu_cib_edit edit;
 };
 
 const struct option mu_pcmk_ticket_options[] = {
@@ -43,300 +48,460 @@ const struct option mu_pcmk_ticket_options[] = {
     {"attr-value", required_argument, NULL, 'v'},
     {"default", required_argument, NULL, 'd'},
     {"force", no_argument, NULL, 'f'},
-    {"quiet", no_argument, NULL, 'Q'},
-    {"verbose", no_argument, NULL, 'V'},
     {"timeout", required_argument, NULL, 'T'},
+    /* Deprecated, and without effect in Pacemaker. */
+    {"quiet", no_argument, NULL, 'Q'},
+    {"set-name", required_argument, NULL, 'n'},
+    {"nvpair", required_argument, NULL, 'i'},
+    MU_PCMK_COMMON_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
 static bool
-is_set(const struct mu_doc_element *ticket, const char *name)
+is_true(const char *value)
 {
-    const char *value = mu_doc_get(ticket, name);
+    bool is_on = false;
 
-    return value && strcmp(value, "true") == 0;
+    return value && mu_text_parse_bool(value, &is_on) == 0 && is_on;
+}
+
+static void
+option_take(struct call *call, int option)
+{
+    static const char letters[] = "tdSvTG";
+    const char **texts[] = {&call->ticket, &call->instead, &call->name,
+                            &call->value,  &call->timeout, &call->attribute};
+    struct mu_arena *arena = &call->tool->arena;
+
+    if (strchr(letters, option)) {
+        *texts[strchr(letters, option) - letters] = optarg;
+    }
+    if (strchr("GqclLwC", option)) {
+        call->what = option;
+    } else if (strchr("grsa", option)) {
+        mu_pcmk_pairs_put(
+            arena, &call->set,
+            (struct mu_pair){strchr("gr", option) ? "granted" : "standby",
+                             strchr("gs", option) ? "true" : "false"});
+    } else if (option == 'D') {
+        mu_pcmk_pairs_put(arena, &call->deleted, (struct mu_pair){optarg, ""});
+    } else if (call->name && call->value) {
+        mu_pcmk_pairs_put(arena, &call->set,
+                          (struct mu_pair){call->name, call->value});
+        call->name = call->value = NULL;
+    }
+    call->is_forced |= option == 'f';
+}
+
+static struct mu_doc_element *
+child_find(struct mu_doc_element *parent, const char *name, bool creates)
+{
+    struct mu_doc_element *child =
+        parent ? mu_doc_first_named(parent, name) : NULL;
+
+    return !child && creates ? mu_doc_add(parent, name) : child;
+}
+
+static struct mu_doc_element *
+section_find(struct call *call, const char *outer, const char *name,
+             bool creates)
+{
+    struct mu_doc *doc = call->edit.doc;
+
+    return child_find(
+        child_find(mu_doc_edit(doc, mu_doc_root(doc)), outer, creates), name,
+        creates);
+}
+
+static struct mu_doc_element *
+state_find(struct call *call, const char *id)
+{
+    struct mu_doc_element *tickets =
+        section_find(call, "status", "tickets", false);
+
+    return tickets ? mu_doc_first_with(tickets, "ticket_state", "id", id)
+                   : NULL;
+}
+
+/* Returns the tickets that have a state or that a constraint names, as names.
+ */
+static struct mu_pcmk_pairs
+tickets_list(struct call *call)
+{
+    const struct mu_doc_element *sections[] = {
+        section_find(call, "status", "tickets", false),
+        section_find(call, "configuration", "constraints", false)};
+    struct mu_pcmk_pairs tickets = {0};
+
+    for (size_t i = 0; i < 2; i++) {
+        for (const struct mu_doc_element *one =
+                 sections[i] ? mu_doc_first(sections[i]) : NULL;
+             one; one = mu_doc_next(one)) {
+            const char *id = mu_doc_get(one, i == 0 ? "id" : "ticket");
+
+            if (id && *id) {
+                mu_pcmk_pairs_put(&call->tool->arena, &tickets,
+                                  (struct mu_pair){id, id});
+            }
+        }
+    }
+    mu_pcmk_hash_order(&call->tool->arena, tickets.all.items,
+                       tickets.all.count);
+    return tickets;
+}
+
+static struct mu_pcmk_pairs
+attributes_of(struct call *call, const char *id)
+{
+    const struct mu_doc_element *state = state_find(call, id);
+    struct mu_pcmk_pairs pairs = {0};
+
+    for (unsigned i = 0; state && i < mu_doc_attributes_count(state); i++) {
+        if (strcmp(mu_doc_attribute_name(state, i), "id") != 0) {
+            *mu_vec_add(&call->tool->arena, &pairs.all) =
+                (struct mu_pair){mu_doc_attribute_name(state, i),
+                                 mu_doc_attribute_value(state, i)};
+        }
+    }
+    mu_pcmk_hash_order(&call->tool->arena, pairs.all.items, pairs.all.count);
+    return pairs;
+}
+
+static void
+attribute_print(struct call *call, const char *before, struct mu_pair pair)
+{
+    int64_t at_s = 0;
+
+    if (strcmp(pair.name, "last-granted") != 0 &&
+        strcmp(pair.name, "expires") != 0) {
+        mu_outlet_format("%s%s=%s", before, pair.name, pair.value);
+        return;
+    }
+    if (mu_text_parse_int64(pair.value, &at_s) || at_s > INT64_MAX / 1000 ||
+        at_s < INT64_MIN / 1000) {
+        at_s = 0;
+    }
+    mu_outlet_format("%s%s='%s'", before, pair.name,
+                     mu_classic_words_time(&call->tool->arena, at_s * 1000));
+}
+
+static void
+ticket_print(struct call *call, const char *id)
+{
+    const struct mu_pcmk_pairs pairs = attributes_of(call, id);
+    const char *last = mu_pcmk_pairs_get(&pairs, "last-granted");
+
+    if (call->what == 'w') {
+        mu_outlet_line(id);
+        return;
+    }
+    mu_outlet_format(
+        "%s\t%s %-9s", id,
+        is_true(mu_pcmk_pairs_get(&pairs, "granted")) ? "granted" : "revoked",
+        is_true(mu_pcmk_pairs_get(&pairs, "standby")) ? "[standby]" : "");
+    for (size_t i = 0; i < pairs.all.count && call->what == 'L'; i++) {
+        attribute_print(call, i == 0 ? " (" : ", ", pairs.all.items[i]);
+    }
+    if (call->what == 'l' && last) {
+        attribute_print(call, " ", (struct mu_pair){"last-granted", last});
+    }
+    mu_outlet_line(call->what == 'L' && pairs.all.count > 0 ? ")" : "");
 }
 
 static int
-refuse(int code, const char *text)
+ticket_require(struct call *call)
 {
-    (void)fprintf(stderr, "crm_ticket: %s\n", text);
+    const struct mu_pcmk_pairs tickets = tickets_list(call);
+
+    return mu_pcmk_pairs_get(&tickets, call->ticket)
+               ? MU_PCMK_OK
+               : mu_pcmk_result_error(call->tool, MU_PCMK_NOT_THERE,
+                                      "No such ticket '%s'", call->ticket);
+}
+
+static int
+tickets_show(struct call *call)
+{
+    const struct mu_pcmk_pairs tickets = tickets_list(call);
+
+    for (size_t i = 0; i < tickets.all.count; i++) {
+        if (!call->ticket ||
+            strcmp(call->ticket, tickets.all.items[i].name) == 0) {
+            ticket_print(call, tickets.all.items[i].name);
+        }
+    }
+    return call->ticket ? ticket_require(call) : MU_PCMK_OK;
+}
+
+/* Returns the one constraint of the call, an element with all of them, or null.
+ */
+static const struct mu_doc_element *
+constraints_find(struct call *call)
+{
+    const struct mu_doc_element *section =
+        section_find(call, "configuration", "constraints", false);
+    struct mu_doc_element *all = mu_doc_make(call->edit.doc, "xpath-query");
+    const struct mu_doc_element *first;
+
+    for (const struct mu_doc_element *one =
+             section ? mu_doc_first_named(section, "rsc_ticket") : NULL;
+         one; one = mu_doc_next_named(one, "rsc_ticket")) {
+        if (!call->ticket ||
+            mu_text_equal_or_null(mu_doc_get(one, "ticket"), call->ticket)) {
+            mu_doc_append(all, mu_doc_make_copy(call->edit.doc, one));
+        }
+    }
+    first = mu_doc_first(all);
+    return first && mu_doc_next(first) ? all : first;
+}
+
+static int
+xml_show(struct call *call)
+{
+    const struct mu_doc_element *element =
+        call->what == 'c' ? constraints_find(call)
+        : call->ticket    ? state_find(call, call->ticket)
+                          : section_find(call, "status", "tickets", false);
+    struct mu_text_buffer text;
+
+    if (!element) {
+        return mu_pcmk_result_error(
+            call->tool, MU_PCMK_NOT_THERE,
+            "Could not %s: No such device or address",
+            call->what == 'c' ? "show ticket constraints" : "query ticket XML");
+    }
+    mu_text_buffer_init(&text, &call->tool->arena);
+    mu_text_buffer_add(&text, "%s XML:\n\n",
+                       call->what == 'c' ? "Constraints" : "State");
+    mu_doc_write_pretty(element, 0, &text);
+    mu_outlet_xml(text.data);
+    return MU_PCMK_OK;
+}
+
+static int
+attribute_show(struct call *call)
+{
+    const struct mu_pcmk_pairs pairs = attributes_of(call, call->ticket);
+    const char *value = mu_pcmk_pairs_get(&pairs, call->attribute);
+
+    if (!value && !call->instead) {
+        return MU_PCMK_NOT_THERE;
+    }
+    mu_outlet_line(value ? value : call->instead);
+    return MU_PCMK_OK;
+}
+
+static void
+force_ask(const struct call *call, bool is_grant)
+{
+    const char *id = call->ticket;
+
+    if (is_grant) {
+        mu_outlet_format("This command cannot help you verify whether '%s' has "
+                         "been already granted elsewhere.\n",
+                         id);
+    } else {
+        mu_outlet_format(
+            "Revoking '%s' can trigger the specified 'loss-policy'(s) relating "
+            "to "
+            "'%s'.\n\nYou can check that with:\ncrm_ticket --ticket %s "
+            "--constraints\n\nOtherwise before revoking '%s', you may want to "
+            "make "
+            "'%s' standby with:\ncrm_ticket --ticket %s --standby\n\n",
+            id, id, id, id, id, id);
+    }
+    mu_outlet_format(
+        "If you really want to %s '%s' %s this site now, and you know "
+        "what you are doing,\nplease specify --force.\n",
+        is_grant ? "grant" : "revoke", id, is_grant ? "to" : "from");
+}
+
+/* Commits the file, or sends 'request' to the cluster. */
+static int
+commit(struct call *call, const char *request, const char *verb)
+{
+    int code = call->tool->file
+                   ? mu_cib_edit_commit(&call->edit)
+                   : mu_wish_send(call->tool, "ticket",
+                                  (const char *[]){"name", call->ticket,
+                                                   "value", request, NULL});
+
+    return mu_cib_file_text(code)
+               ? mu_pcmk_result_error(call->tool, mu_pcmk_exit_of(code),
+                                      "Could not %s ticket: %s", verb,
+                                      mu_cib_file_text(code))
+               : mu_pcmk_exit_of(code);
+}
+
+static int
+state_delete(struct call *call)
+{
+    struct mu_doc_element *state = state_find(call, call->ticket);
+    int code = call->is_forced ? MU_PCMK_OK : ticket_require(call);
+
+    if (code || !state) {
+        return code;
+    }
+    if (!call->is_forced && is_true(mu_doc_get(state, "granted"))) {
+        force_ask(call, false);
+        return MU_PCMK_NO_RIGHT;
+    }
+    mu_doc_remove(state);
+    code = commit(call, "forget", "clean up");
+    if (!code) {
+        mu_outlet_format("Cleaned up %s\n", call->ticket);
+    }
     return code;
 }
 
+/* Appends the line for one attribute; a null value deletes it. */
 static void
-wish_add(struct call *call, const char *line)
+request_add(struct mu_text_buffer *request, const char *name, const char *value)
 {
-    mu_text_buffer_add(&call->wish, "%s%s", call->wish.length > 0 ? "\n" : "",
-                       line);
-}
-
-/* Whether a ticket is granted or in standby is set like any attribute. */
-static bool
-pair_add(struct mu_tool *tool, struct call *call, const char *name,
-         const char *value)
-{
-    bool is_standby = strcmp(name, "standby") == 0;
-    bool is_on = false;
-
-    if (strchr(name, '\n') || strchr(name, '=') ||
-        (value && strchr(value, '\n'))) {
-        return false;
-    }
-    if (!is_standby && strcmp(name, "granted") != 0) {
-        wish_add(call, value ? mu_text_make(&tool->arena, "%s=%s", name, value)
-                             : mu_text_make(&tool->arena, "-%s", name));
-        return true;
-    }
-    if (value && mu_text_parse_bool(value, &is_on)) {
-        return false;
-    }
-    call->needs_force |= !is_standby;
-    wish_add(call, is_standby ? (is_on ? "standby" : "activate")
-                              : (is_on ? "grant" : "revoke"));
-    return true;
-}
-
-/* Takes an option that says what is to change; false for others. */
-static bool
-take_change(struct call *call, int c)
-{
-    static const char *const verbs[] = {
-        ['g'] = "grant", ['r'] = "revoke", ['s'] = "standby", ['a'] = "activate"};
-
-    if (c != 'C' && !strchr("grsa", c)) {
-        return false;
-    }
-    call->needs_force |= c == 'g' || c == 'r' || c == 'C';
-    wish_add(call, c == 'C' ? "forget" : verbs[c]);
-    return true;
-}
-
-/* Options with a value. */
-static int
-take_value(struct mu_tool *tool, struct call *call, int c)
-{
-    switch (c) {
-    case 't':
-        call->ticket = optarg;
-        return MU_PCMK_OK;
-    case 'd':
-        call->instead = optarg;
-        return MU_PCMK_OK;
-    case 'G':
-        call->attribute = optarg;
-        call->what = c;
-        return MU_PCMK_OK;
-    case 'S':
-    case 'v':
-        *(c == 'S' ? &call->name : &call->value) = optarg;
-        if (!call->name || !call->value) {
-            return MU_PCMK_OK;
-        }
-        if (!pair_add(tool, call, call->name, call->value)) {
-            return refuse(MU_PCMK_USAGE, "--set-attr: a ticket cannot keep that");
-        }
-        call->name = call->value = NULL;
-        return MU_PCMK_OK;
-    case 'D':
-        return pair_add(tool, call, optarg, NULL)
-                   ? MU_PCMK_OK
-                   : refuse(MU_PCMK_USAGE, "--delete-attr: is no name");
-    default:
-        return mu_text_parse_duration(optarg, &tool->timeout_ms) < 0
-                   ? refuse(MU_PCMK_USAGE, "--timeout: is no time")
-                   : MU_PCMK_OK;
-    }
-}
-
-static int
-read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
-{
-    int code = MU_PCMK_OK;
-    int c;
-
-    opterr = 0;
-    while (!code && (c = getopt_long(argc, argv, "t:grsaG:qclLwS:D:Cv:d:fQVT:",
-                                     mu_pcmk_ticket_options, NULL)) != -1) {
-        if (c == '?') {
-            return refuse(MU_PCMK_USAGE,
-                          "an option is not known or lacks its value");
-        }
-        if (optarg) {
-            code = take_value(tool, call, c);
-        } else if (c == 'f') {
-            call->is_forced = true;
-        } else if (!take_change(call, c) && strchr("qclLw", c)) {
-            call->what = c;
-        }
-    }
-    if (code) {
-        return code;
-    }
-    if (call->name || call->value) {
-        return refuse(MU_PCMK_USAGE, "--set-attr NAME and --attr-value VALUE go "
-                                     "together");
-    }
-    if (optind < argc || (call->what == 0 && call->wish.length == 0)) {
-        return refuse(MU_PCMK_USAGE, optind < argc ? "there is a word too much"
-                                                   : "Must supply a command");
-    }
-    return (call->wish.length > 0 || call->what == 'G') && !call->ticket
-               ? refuse(MU_PCMK_USAGE, "Must supply ticket ID with -t")
-               : MU_PCMK_OK;
-}
-
-/* What else would have to be known is not known here. */
-static int
-force_ask(const struct call *call)
-{
-    if (strncmp(call->wish.data, "grant", 5) == 0) {
-        (void)printf("%s may be granted to another site, which nobody sees from "
-                     "here.\nTo grant it to this one all the same say "
-                     "--force.\n",
-                     call->ticket);
+    mu_text_buffer_add(request, "%s", request->length > 0 ? "\n" : "");
+    if (strcmp(name, "granted") == 0) {
+        mu_text_buffer_add(request, is_true(value) ? "grant" : "revoke");
+    } else if (strcmp(name, "standby") == 0) {
+        mu_text_buffer_add(request, is_true(value) ? "standby" : "activate");
+    } else if (value) {
+        mu_text_buffer_add(request, "%s=%s", name, value);
     } else {
-        (void)printf("Resources that depend on %s may be stopped by this; see: "
-                     "crm_ticket -t %s --constraints\nTo do it all the same say "
-                     "--force.\n",
-                     call->ticket, call->ticket);
+        mu_text_buffer_add(request, "-%s", name);
     }
-    return refuse(MU_PCMK_NO_RIGHT, "Ticket modification not allowed");
-}
-
-/* All that is known of a ticket but its name. */
-static void
-write_details(const struct mu_doc_element *ticket, struct mu_text_buffer *text)
-{
-    const char *before = " (";
-
-    for (unsigned i = 0; i < mu_doc_attributes_count(ticket); i++) {
-        const char *name = mu_doc_attribute_name(ticket, i);
-        const char *value = mu_doc_attribute_value(ticket, i);
-        int64_t last_s;
-
-        if (strcmp(name, "id") == 0) {
-            continue;
-        }
-        if (strcmp(name, "last-granted") == 0 &&
-            mu_text_parse_int64(value, &last_s) == 0) {
-            mu_text_buffer_add(
-                text, "%slast-granted='%s'", before,
-                mu_classic_words_time(text->arena, last_s * 1000));
-        } else {
-            mu_text_buffer_add(text, "%s%s=%s", before, name, value);
-        }
-        before = ", ";
-    }
-    mu_text_buffer_add(text, "%s", *before == ',' ? ")" : "");
-}
-
-static void
-write_one(const struct mu_doc_element *ticket, struct call *call,
-          struct mu_text_buffer *text)
-{
-    const char *last = mu_doc_get(ticket, "last-granted");
-    const char *value =
-        call->what == 'G' ? mu_doc_get(ticket, call->attribute) : NULL;
-    int64_t last_s;
-
-    switch (call->what) {
-    case 'G':
-        mu_text_buffer_add(text, "%s%s", value ? value : "", value ? "\n" : "");
-        call->count += value ? 1 : 0;
-        return;
-    case 'w':
-        mu_text_buffer_add(text, "%s\n", mu_doc_get(ticket, "id"));
-        return;
-    case 'q':
-    case 'c':
-        mu_doc_write_pretty(ticket, 0, text);
-        return;
-    default:
-        break;
-    }
-    mu_text_buffer_add(text, "%s\t%s %-9s", mu_doc_get(ticket, "id"),
-                       is_set(ticket, "granted") ? "granted" : "revoked",
-                       is_set(ticket, "standby") ? "[standby]" : "");
-    if (call->what == 'L') {
-        write_details(ticket, text);
-    } else if (last && mu_text_parse_int64(last, &last_s) == 0) {
-        mu_text_buffer_add(text, " last-granted='%s'",
-                           mu_classic_words_time(text->arena, last_s * 1000));
-    }
-    mu_text_buffer_add(text, "\n");
 }
 
 static int
-show(struct mu_tool *tool, struct call *call)
+state_change(struct call *call)
 {
-    const char *element = call->what == 'c' ? "rsc_ticket" : "ticket_state";
-    const char *key = call->what == 'c' ? "ticket" : "id";
-    const struct mu_doc_element *root;
-    struct mu_text_buffer text;
-    struct mu_cib_edit edit;
-    int code = mu_cib_edit_open(tool, true, &edit);
+    struct mu_arena *arena = &call->tool->arena;
+    struct mu_doc_element *state = state_find(call, call->ticket);
+    struct mu_text_buffer request;
+    bool was_granted = state && is_true(mu_doc_get(state, "granted"));
 
-    if (code) {
-        return mu_pcmk_exit_of(code);
-    }
-    mu_text_buffer_init(&text, &tool->arena);
-    if (call->what == 'c' || call->what == 'q') {
-        mu_text_buffer_add(&text, "%s XML:\n\n",
-                           call->what == 'c' ? "Constraints" : "State");
-    }
-    root = mu_doc_root(edit.doc);
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
-        const char *id = mu_doc_get(one, key);
-
-        if (call->what == 'q' && !call->ticket && mu_doc_is(one, "tickets")) {
-            mu_doc_write_pretty(one, 0, &text);
-            break;
-        }
-        if (mu_doc_is(one, element) && id &&
-            (!call->ticket || strcmp(id, call->ticket) == 0)) {
-            write_one(one, call, &text);
-            call->count += call->what == 'G' ? 0 : 1;
-        }
-    }
-    mu_cib_edit_close(&edit);
-    if (call->count == 0 && call->what == 'G') {
-        if (!call->instead) {
-            return MU_PCMK_NOT_THERE;
-        }
-        mu_outlet_line(call->instead);
+    if (!state && call->set.all.count == 0) {
         return MU_PCMK_OK;
     }
-    if (call->count == 0 && (call->ticket || call->what == 'c')) {
-        (void)fprintf(stderr, "crm_ticket: there is no %s%s%s\n",
-                      call->what == 'c' ? "constraint" : "ticket",
-                      call->ticket ? " of that name: " : "",
-                      call->ticket ? call->ticket : "");
-        return MU_PCMK_NOT_THERE;
+    if (!state) {
+        state = mu_doc_add(section_find(call, "status", "tickets", true),
+                           "ticket_state");
+        mu_doc_set(state, "id", call->ticket);
     }
-    mu_outlet_print(text.data);
+    mu_text_buffer_init(&request, arena);
+    for (size_t i = 0; i < call->deleted.all.count; i++) {
+        request_add(&request, call->deleted.all.items[i].name, NULL);
+        mu_doc_unset(state, call->deleted.all.items[i].name);
+    }
+    mu_pcmk_hash_order(arena, call->set.all.items, call->set.all.count);
+    for (size_t i = 0; i < call->set.all.count; i++) {
+        const struct mu_pair *pair = &call->set.all.items[i];
+
+        request_add(&request, pair->name, pair->value);
+        mu_doc_set(state, pair->name, pair->value);
+        if (strcmp(pair->name, "granted") == 0 && !was_granted &&
+            is_true(pair->value)) {
+            mu_doc_set(state, "last-granted",
+                       mu_text_make(arena, "%lld",
+                                    (long long)(mu_tool_now_ms() / 1000)));
+        }
+    }
+    return commit(call, request.data, "modify");
+}
+
+static bool
+names_are_valid(const struct mu_pcmk_pairs *pairs)
+{
+    for (size_t i = 0; i < pairs->all.count; i++) {
+        if (!mu_text_is_id(pairs->all.items[i].name) ||
+            strchr(pairs->all.items[i].value, '\n')) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Checks what does not depend on the CIB. */
+static int
+call_check(struct call *call)
+{
+    const char *granted = mu_pcmk_pairs_get(&call->set, "granted");
+    bool has_change = call->set.all.count + call->deleted.all.count > 0;
+    struct mu_tool *tool = call->tool;
+
+    tool->timeout_ms = ANSWER_MS;
+    if (call->timeout &&
+        mu_text_parse_duration(call->timeout, &tool->timeout_ms)) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Invalid timeout '%s'",
+                                    call->timeout);
+    }
+    if (!call->what && !has_change && !call->name) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "Must supply a command");
+    }
+    if (!call->ticket && (!call->what || strchr("GC", call->what))) {
+        return mu_pcmk_result_error(
+            tool, call->what == 'G' ? MU_PCMK_NOT_THERE : MU_PCMK_USAGE,
+            "Must supply ticket ID with -t");
+    }
+    if (call->what) {
+        return MU_PCMK_OK;
+    }
+    if (call->value) {
+        return mu_pcmk_result_error(
+            tool, MU_PCMK_USAGE, "Must supply attribute name with -S for -v %s",
+            call->value);
+    }
+    if (call->name) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "Must supply %svalue with -v for -S %s",
+                                    has_change ? "attribute " : "", call->name);
+    }
+    if (!names_are_valid(&call->set) || !names_are_valid(&call->deleted)) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "Invalid attribute; expected an XML name "
+                                    "and a value of one line");
+    }
+    if (!call->is_forced &&
+        (granted || mu_pcmk_pairs_get(&call->deleted, "granted"))) {
+        force_ask(call, is_true(granted));
+        return mu_pcmk_result_error(tool, MU_PCMK_NO_RIGHT,
+                                    "Ticket modification not allowed");
+    }
     return MU_PCMK_OK;
 }
 
 int
 mu_pcmk_ticket_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {.what = 0};
+    struct call call = {.tool = tool};
+    int option;
     int code;
 
-    mu_text_buffer_init(&call.wish, &tool->arena);
-    code = read_words(tool, argc, argv, &call);
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_ticket_options)) != -1) {
+        if (option == '?') {
+            return MU_PCMK_USAGE;
+        }
+        option_take(&call, option);
+    }
+    code = call_check(&call);
     if (code) {
         return code;
     }
-    if (call.wish.length == 0) {
-        return show(tool, &call);
+    code = mu_cib_edit_open(tool, true, &call.edit);
+    if (mu_cib_file_text(code)) {
+        return mu_pcmk_result_error(
+            tool, mu_pcmk_exit_of(code), "Could not %s CIB: %s",
+            code == MU_CIB_FILE_DENIED ? "get local" : "connect to the",
+            mu_cib_file_text(code));
     }
-    if (call.needs_force && !call.is_forced) {
-        return force_ask(&call);
+    if (code) {
+        return mu_pcmk_exit_of(code);
     }
-    return mu_pcmk_exit_of(mu_wish_send(
-        tool, "ticket",
-        (const char *[]){"name", call.ticket, "value", call.wish.data, NULL}));
+    code = !call.what                ? state_change(&call)
+           : call.what == 'C'        ? state_delete(&call)
+           : call.what == 'G'        ? attribute_show(&call)
+           : strchr("qc", call.what) ? xml_show(&call)
+                                     : tickets_show(&call);
+    mu_cib_edit_close(&call.edit);
+    return code;
 }

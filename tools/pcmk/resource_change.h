@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_PCMK_RESOURCE_CHANGE_H
+#define MU_TOOLS_PCMK_RESOURCE_CHANGE_H
+
+/* Resource change: a change of the configuration by crm_resource.
+ *
+ * A change consists of steps, each of which is one CIB call in Pacemaker. A
+ * file is written after each step, so that its version is the same as with
+ * Pacemaker. A cluster gets all steps as one revision, or none. */
+
+#include "tools/lib/cib_edit.h"
+#include "tools/pcmk/look.h"
+
+struct mu_pcmk_change {
+    struct mu_pcmk_look *look;
+    struct mu_cib_edit *edit;
+    const void *context;
+    struct mu_text_buffer said;
+};
+
+/* Edits 'change->edit->doc'; may be called again. Returns an exit code of
+ * Pacemaker. */
+typedef int mu_pcmk_change_function(struct mu_pcmk_change *change);
+
+/* Makes a change and prints what it reported. Returns an exit code of
+ * Pacemaker. */
+int mu_pcmk_change_run(struct mu_pcmk_look *look,
+                       mu_pcmk_change_function *function, const void *context);
+
+/* Ends a step. Returns an exit code of Pacemaker. */
+MU_NODISCARD int mu_pcmk_change_step(struct mu_pcmk_change *change);
+
+/* Reports a line, as mu_pcmk_look_info() would. */
+MU_PRINTF(2, 3)
+void mu_pcmk_change_say(struct mu_pcmk_change *change, const char *format, ...);
+
+/* Returns the element of a resource for editing, or null. */
+struct mu_doc_element *mu_pcmk_change_element(struct mu_pcmk_change *change,
+                                              const char *id);
+
+#endif /* MU_TOOLS_PCMK_RESOURCE_CHANGE_H */

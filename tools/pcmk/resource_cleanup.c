@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* crm_resource --cleanup, --refresh and --fail: requests about the history of
+ * resources. For a file, they only report what a cluster would be asked. */
+
+#include <string.h>
+
+#include "model/failcount.h"
+#include "tools/lib/wish.h"
+#include "tools/pcmk/hash_order.h"
+#include "tools/pcmk/look.h"
+#include "tools/pcmk/result.h"
+
+enum { REPLY_MS = 60000 };
+
+static int
+request_send(struct mu_pcmk_look *look, const char *request,
+             const char *resource, uint32_t node)
+{
+    look->tool->timeout_ms =
+        look->call->timeout_ms > 0 ? look->call->timeout_ms : REPLY_MS;
+    return mu_pcmk_exit_of(mu_wish_send(
+        look->tool, request,
+        (const char *[]){"resource", resource, "node",
+                         node == MU_CONFIG_NONE ? NULL
+                                                : mu_pcmk_look_node(look, node),
+                         NULL}));
+}
+
+/* Tells whether the history on 'node' is that of 'item'. */
+static bool
+is_known_on(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+            uint32_t node)
+{
+    const struct mu_status_node *one = &look->status->nodes[node];
+
+    if (strcmp(item->name, item->resource) != 0) {
+        return mu_pcmk_look_is_on(item, node);
+    }
+    for (uint32_t i = 0; i < one->resources_count; i++) {
+        if (strcmp(one->resources[i].id, item->resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns IDs and names of the nodes where 'item' is cleaned up: that of the
+ * call, or those that have its history, or else all. */
+static struct mu_pcmk_pairs
+nodes_of(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+{
+    struct mu_pcmk_pairs nodes = {0};
+    bool has_history = false;
+
+    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
+        has_history |= is_known_on(look, item, i);
+    }
+    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
+        const struct mu_status_node *node = &look->status->nodes[i];
+
+        if (look->node != MU_CONFIG_NONE
+                ? look->node == i
+                : look->classic.plan->nodes_before[i].is_online &&
+                      (has_history
+                           ? is_known_on(look, item, i)
+                           : look->call->is_forced ||
+                                 look->config->options.symmetric_cluster)) {
+            *mu_vec_add(look->arena, &nodes.all) =
+                (struct mu_pair){node->id ? node->id : node->name, node->name};
+        }
+    }
+    if (has_history || !look->call->is_forced) {
+        mu_pcmk_hash_order(look->arena, nodes.all.items, nodes.all.count);
+    }
+    return nodes;
+}
+
+static void
+cleaned_report(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+{
+    struct mu_pcmk_pairs nodes = {0};
+
+    for (size_t i = 0; i < item->children.count; i++) {
+        cleaned_report(look, item->children.items[i]);
+    }
+    if (item->kind == MU_RESOURCE_PRIMITIVE) {
+        nodes = nodes_of(look, item);
+    }
+    for (size_t i = nodes.all.count; i-- > 0;) {
+        const char *node =
+            look->call->node ? look->call->node : nodes.all.items[i].value;
+
+        if (look->tool->file) {
+            mu_pcmk_result_complain(
+                look->tool,
+                "Dry run: skipping clean-up of %s on %s due to CIB_file",
+                item->name, node);
+        } else {
+            mu_pcmk_look_info(look, "Cleaned up %s on %s", item->name, node);
+        }
+    }
+}
+
+/* Clears the failures of the call's operation of one resource on a node. The
+ * daemon clears all of that resource there, so nothing else may have failed. */
+static int
+operation_clean(struct mu_pcmk_look *look, const struct mu_tree_item *item,
+                uint32_t node, int64_t interval_ms)
+{
+    const struct mu_status_node *one = &look->status->nodes[node];
+    const struct mu_failcount_op any = {item->resource, NULL, -1};
+    const struct mu_failcount_op meant = {item->resource, look->call->operation,
+                                          interval_ms};
+    const char *other = NULL;
+    bool has_failed = false;
+
+    for (uint32_t i = 0; i < one->attributes_count; i++) {
+        struct mu_failcount_key key;
+
+        if (!mu_failcount_read(one->attributes[i].name, &key) || key.is_time) {
+            continue;
+        }
+        if (mu_failcount_is_of(&key, &meant)) {
+            has_failed = true;
+        } else if (mu_failcount_is_of(&key, &any)) {
+            other = one->attributes[i].name;
+        }
+    }
+    if (has_failed && other) {
+        return mu_pcmk_look_fail(look, MU_PCMK_ERROR,
+                                 "%s on node %s would be cleared as well; omit "
+                                 "--operation to clear all failures",
+                                 other, one->name);
+    }
+    return has_failed ? request_send(look, "cleanup", item->id, node)
+                      : MU_PCMK_OK;
+}
+
+static int
+operations_clean(struct mu_pcmk_look *look, const struct mu_tree_item *top)
+{
+    const struct mu_tree *tree = &look->classic.tree;
+    int64_t interval_ms = 0;
+    int code = MU_PCMK_OK;
+
+    if (look->call->interval &&
+        mu_text_parse_duration(look->call->interval, &interval_ms)) {
+        return mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+                                 "Invalid interval '%s'; expected a duration "
+                                 "such as 10s",
+                                 look->call->interval);
+    }
+    for (size_t i = 0; i < tree->rows.count; i++) {
+        const struct mu_tree_item *item = tree->rows.items[i];
+        const struct mu_tree_item *around = item;
+
+        while (top && around && around != top) {
+            around = around->parent;
+        }
+        if (!around || item->kind != MU_RESOURCE_PRIMITIVE) {
+            continue;
+        }
+        for (uint32_t j = 0; j < look->status->nodes_count && !code; j++) {
+            if (look->node == MU_CONFIG_NONE || look->node == j) {
+                code = operation_clean(look, item, j, interval_ms);
+            }
+        }
+    }
+    return code;
+}
+
+int
+mu_pcmk_cleanup_run(struct mu_pcmk_look *look)
+{
+    const struct mu_pcmk_resource *call = look->call;
+    const struct mu_tree_item *item = look->item && !call->is_forced
+                                          ? mu_pcmk_look_top(look->item)
+                                          : look->item;
+    const char *nodes = call->node ? call->node : "all nodes";
+    int code = MU_PCMK_OK;
+
+    if (!look->tool->file) {
+        code =
+            call->what == 'C' && call->operation && (item || !call->resource)
+                ? operations_clean(look, item)
+                : request_send(look, call->what == 'C' ? "cleanup" : "refresh",
+                               item ? item->id : call->resource, look->node);
+    }
+    if (code) {
+        return code;
+    }
+    if (item) {
+        cleaned_report(look, item);
+        if (!call->is_quiet) {
+            mu_pcmk_why_check(look, item);
+        }
+    } else if (look->tool->file) {
+        mu_pcmk_look_info(
+            look, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
+    } else {
+        mu_pcmk_look_info(look, "Cleaned up %s on %s",
+                          call->resource ? call->resource : "all resources",
+                          nodes);
+    }
+    return MU_PCMK_OK;
+}
+
+int
+mu_pcmk_cleanup_fail(struct mu_pcmk_look *look)
+{
+    return look->tool->file
+               ? mu_pcmk_look_fail(look, MU_PCMK_NOT_CONNECTED,
+                                   "--fail requires a cluster; unset CIB_file "
+                                   "and CIB_shadow")
+               : request_send(look, "fail", look->call->resource, look->node);
+}

@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* crm_resource: sets and deletes the attributes of resources, and deletes
+ * resources. */
+
+#include <string.h>
+
+#include "model/cib_update.h"
+#include "tools/pcmk/resource_change.h"
+#include "tools/pcmk/result.h"
+
+/* Which nvpair of a resource is meant; each member may be null. */
+struct selector {
+    const char *set_tag;
+    const char *set_id;
+    const char *pair_id;
+};
+
+struct targets {
+    MU_VEC(const struct mu_tree_item *) all;
+};
+
+static bool
+fits(const char *wanted, const char *value)
+{
+    return !wanted || mu_text_equal_or_null(wanted, value);
+}
+
+static bool
+is_selected(const struct mu_doc_element *pair,
+            const struct mu_doc_element *owner, const struct selector *selector,
+            const char *name)
+{
+    const struct mu_doc_element *set = mu_doc_parent(pair);
+
+    return mu_doc_is(pair, "nvpair") && fits(name, mu_doc_get(pair, "name")) &&
+           fits(selector->pair_id, mu_doc_get(pair, "id")) &&
+           (!selector->set_tag ||
+            (mu_doc_parent(set) == owner && mu_doc_is(set, selector->set_tag) &&
+             fits(selector->set_id, mu_doc_get(set, "id"))));
+}
+
+/* Finds the one nvpair of the call's name; without a kind of set, anywhere in
+ * the resource. Lists them if there are several. Returns an exit code. */
+static int
+pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+          const struct selector *selector, struct mu_doc_element **ret_pair)
+{
+    const char *name = change->look->call->argument;
+    struct mu_doc_element *owner =
+        mu_pcmk_change_element(change, mu_pcmk_look_base(change->look, item));
+    MU_VEC(struct mu_doc_element *) found = {0};
+
+    for (struct mu_doc_element *one = owner; one;
+         one = mu_doc_walk(one, owner)) {
+        if (is_selected(one, owner, selector, name)) {
+            *mu_vec_add(change->look->arena, &found) = one;
+        }
+    }
+    *ret_pair = found.count == 1 ? found.items[0] : NULL;
+    if (found.count <= 1) {
+        return found.count == 1 ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
+    }
+    mu_pcmk_change_say(change, "Multiple attributes match name=%s", name);
+    for (size_t i = 0; i < found.count; i++) {
+        const char *value = mu_doc_get(found.items[i], "value");
+
+        mu_pcmk_change_say(change, "  Value: %s \t(id=%s)",
+                           value ? value : "(null)",
+                           mu_doc_get(found.items[i], "id"));
+    }
+    mu_pcmk_change_say(change, "%s", "");
+    return MU_PCMK_MULTIPLE;
+}
+
+static bool
+has_pair(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+         const struct selector *selector)
+{
+    struct mu_doc_element *pair;
+
+    return pair_find(change, item, selector, &pair) == MU_PCMK_OK;
+}
+
+/* Tells the user if the name occurs more than once around 'item'. */
+static void
+ambiguity_report(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+                 const struct selector *selector)
+{
+    if (!selector->pair_id && !change->look->call->is_forced) {
+        (void)has_pair(change, mu_pcmk_look_top(item), &(struct selector){0});
+    }
+}
+
+/* Adds the members that have a value of their own, which would override that of
+ * 'item'. */
+static void
+members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+            const struct selector *selector, struct targets *targets)
+{
+    for (size_t i = 0; i < item->children.count; i++) {
+        const struct mu_tree_item *member = item->children.items[i];
+
+        members_add(change, member, selector, targets);
+        if (has_pair(change, member, selector)) {
+            *mu_vec_add(change->look->arena, &targets->all) = member;
+        }
+        if (item->kind == MU_RESOURCE_CLONE) {
+            break;
+        }
+    }
+}
+
+/* Returns the resources whose attribute changes when that of 'item' is to. The
+ * last one is the only one that might not have it yet. */
+static struct targets
+targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+             const struct selector *selector, const char *verb)
+{
+    const struct mu_pcmk_look *look = change->look;
+    const char *name = look->call->argument;
+    const char *asked = item == look->item ? look->call->resource : item->name;
+    const struct mu_tree_item *child =
+        item->children.count > 0 ? item->children.items[0] : NULL;
+    struct targets targets = {0};
+
+    if (look->call->is_forced) {
+        *mu_vec_add(look->arena, &targets.all) = item;
+        return targets;
+    }
+    if (item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
+        if (strchr(asked, ':') || !has_pair(change, item, selector)) {
+            item = item->parent;
+            mu_pcmk_change_say(
+                change, "Performing %s of '%s' on '%s', the parent of '%s'",
+                verb, name, item->name, asked);
+        }
+    } else if (item->kind == MU_RESOURCE_CLONE && child) {
+        if (child->kind == MU_RESOURCE_PRIMITIVE &&
+            has_pair(change, child, selector)) {
+            item = child;
+            mu_pcmk_change_say(change,
+                               "A value for '%s' already exists in child '%s', "
+                               "performing %s on that instead of '%s'",
+                               name, mu_pcmk_look_base(look, child), verb,
+                               asked);
+        }
+    } else {
+        members_add(change, item, selector, &targets);
+        (void)has_pair(change, item, selector);
+    }
+    *mu_vec_add(look->arena, &targets.all) = item;
+    return targets;
+}
+
+static struct mu_doc_element *
+child_make(struct mu_doc_element *parent, const char *tag, const char *id)
+{
+    struct mu_doc_element *child = mu_doc_first_with(parent, tag, "id", id);
+
+    if (!child) {
+        child = mu_doc_add(parent, tag);
+        mu_doc_set(child, "id", id);
+    }
+    return child;
+}
+
+static int
+pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+         const struct selector *selector)
+{
+    const struct mu_pcmk_resource *call = change->look->call;
+    struct mu_arena *arena = change->look->arena;
+    const char *id = mu_pcmk_look_base(change->look, item);
+    struct mu_doc_element *owner = mu_pcmk_change_element(change, id);
+    const char *set_id = selector->set_id;
+    struct mu_doc_element *pair;
+    int code = pair_find(change, item, selector, &pair);
+
+    if (code == MU_PCMK_MULTIPLE || !owner) {
+        return code;
+    }
+    if (!pair) {
+        set_id = set_id ? set_id
+                        : mu_text_make(arena, "%s-%s", id, selector->set_tag);
+        pair =
+            child_make(child_make(owner, selector->set_tag, set_id), "nvpair",
+                       selector->pair_id ? selector->pair_id
+                                         : mu_text_make(arena, "%s-%s", set_id,
+                                                        call->argument));
+        mu_doc_set(pair, "name", call->argument);
+    }
+    mu_cib_update_set(pair, "value", call->value);
+    /* Pacemaker does not repeat the ID that was given for a new nvpair. */
+    id = mu_text_make(arena, "'%s' option: id=%s", id,
+                      code && selector->pair_id ? "(null)"
+                                                : mu_doc_get(pair, "id"));
+    code = mu_pcmk_change_step(change);
+    if (!code) {
+        mu_pcmk_change_say(change, "Set %s%s%s name=%s value=%s", id,
+                           set_id ? " set=" : "", set_id ? set_id : "",
+                           call->argument, call->value);
+    }
+    return code;
+}
+
+/* A parameter with the name of a meta attribute is most likely a mistake. */
+static int
+meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
+{
+    const struct mu_pcmk_look *look = change->look;
+    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    const struct selector meta = {"meta_attributes", selector->set_id,
+                                  selector->pair_id};
+    struct mu_doc_element *pair;
+
+    if (look->call->is_forced || pair_find(change, top, &meta, &pair)) {
+        return MU_PCMK_OK;
+    }
+    if (!look->call->is_quiet) {
+        mu_pcmk_result_complain(
+            look->tool,
+            "WARNING: There is already a meta attribute for "
+            "'%s' called '%s' (id=%s)",
+            top->name, look->call->argument, mu_doc_get(pair, "id"));
+        mu_pcmk_result_complain(
+            look->tool,
+            "         Delete '%s' first or use the force option to override",
+            mu_doc_get(pair, "id"));
+    }
+    return MU_PCMK_MULTIPLE;
+}
+
+static int attribute_set(struct mu_pcmk_change *change,
+                         const struct mu_tree_item *item,
+                         const struct selector *selector, bool *is_done);
+
+/* Sets the attribute of what is colocated with 'item'; 'is_done', by resource,
+ * ends the recursion. */
+static int
+dependents_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+               bool *is_done)
+{
+    const struct mu_pcmk_look *look = change->look;
+    const struct mu_pcmk_colocations pairs =
+        mu_pcmk_constraints_colocations(look, item->index, true);
+    const struct selector selector = {.set_tag = look->call->set_tag};
+    int code = MU_PCMK_OK;
+
+    is_done[item->index] = true;
+    for (size_t i = 0; i < pairs.all.count && !code; i++) {
+        uint32_t index = pairs.all.items[i].dependent;
+        const struct mu_tree_item *dependent =
+            mu_pcmk_look_find(look, look->config->resources[index].id, true);
+
+        if (pairs.all.items[i].score > 0 && dependent && !is_done[index]) {
+            is_done[index] = true;
+            code = attribute_set(change, dependent, &selector, is_done);
+        }
+    }
+    return code;
+}
+
+static int
+attribute_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+              const struct selector *selector, bool *is_done)
+{
+    struct targets targets;
+    int code = MU_PCMK_OK;
+
+    ambiguity_report(change, item, selector);
+    if (strcmp(selector->set_tag, "instance_attributes") == 0) {
+        code = meta_clash_check(change, selector);
+        return code ? code : pair_set(change, item, selector);
+    }
+    targets = targets_find(change, item, selector, "update");
+    for (size_t i =
+             selector->set_id || selector->pair_id ? targets.all.count - 1 : 0;
+         i < targets.all.count && !code; i++) {
+        code = pair_set(change, targets.all.items[i], selector);
+        if (!code && change->look->call->is_recursive &&
+            strcmp(selector->set_tag, "meta_attributes") == 0) {
+            code = dependents_set(change, targets.all.items[i], is_done);
+        }
+    }
+    return code;
+}
+
+static int
+parameter_set(struct mu_pcmk_change *change)
+{
+    const struct mu_pcmk_look *look = change->look;
+
+    return attribute_set(
+        change, look->item,
+        &(struct selector){look->call->set_tag, look->call->set_id,
+                           look->call->pair_id},
+        mu_arena_new(look->arena, bool, look->config->resources_count + 1));
+}
+
+int
+mu_pcmk_parameter_set(struct mu_pcmk_look *look)
+{
+    return look->call->value && *look->call->value
+               ? mu_pcmk_change_run(look, parameter_set, NULL)
+               : mu_pcmk_look_fail(
+                     look, MU_PCMK_USAGE,
+                     "You need to supply a value with the -v option");
+}
+
+static int
+pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+            const struct selector *selector)
+{
+    struct mu_doc_element *pair;
+    int code = pair_find(change, item, selector, &pair);
+    const char *id;
+
+    if (code) {
+        return code == MU_PCMK_NOT_THERE ? MU_PCMK_OK : code;
+    }
+    id = mu_arena_strdup(change->look->arena, mu_doc_get(pair, "id"));
+    mu_doc_remove(pair);
+    code = mu_pcmk_change_step(change);
+    if (!code) {
+        mu_pcmk_change_say(change, "Deleted '%s' option: id=%s%s%s name=%s",
+                           mu_pcmk_look_base(change->look, item), id,
+                           selector->set_id ? " set=" : "",
+                           selector->set_id ? selector->set_id : "",
+                           change->look->call->argument);
+    }
+    return code;
+}
+
+static int
+parameter_delete(struct mu_pcmk_change *change)
+{
+    const struct mu_pcmk_look *look = change->look;
+    const struct selector selector = {look->call->set_tag, look->call->set_id,
+                                      look->call->pair_id};
+    struct targets targets;
+    int code = MU_PCMK_OK;
+
+    ambiguity_report(change, look->item, &selector);
+    if (strcmp(selector.set_tag, "meta_attributes") != 0) {
+        return pair_delete(change, look->item, &selector);
+    }
+    targets = targets_find(change, look->item, &selector, "delete");
+    for (size_t i = 0; i < targets.all.count && !code; i++) {
+        code = pair_delete(change, targets.all.items[i], &selector);
+    }
+    return code;
+}
+
+int
+mu_pcmk_parameter_delete(struct mu_pcmk_look *look)
+{
+    return mu_pcmk_change_run(look, parameter_delete, NULL);
+}
+
+static int
+element_change(struct mu_pcmk_change *change)
+{
+    const struct mu_pcmk_resource *call = change->look->call;
+    struct mu_doc_element *element =
+        mu_pcmk_change_element(change, call->resource);
+
+    if (!element || mu_text_casecmp(mu_doc_name(element), call->element) != 0) {
+        return call->what == 'D' ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
+    }
+    if (call->what == 'D') {
+        mu_doc_remove(element);
+    } else {
+        mu_cib_update_set(element, call->argument, call->value);
+    }
+    return mu_pcmk_change_step(change);
+}
+
+int
+mu_pcmk_element_set(struct mu_pcmk_look *look)
+{
+    const struct mu_pcmk_resource *call = look->call;
+
+    if (!call->element || !call->value || !*call->value) {
+        return mu_pcmk_look_fail(look, MU_PCMK_NOT_THERE, "%s",
+                                 call->element
+                                     ? "Must supply -v with new value"
+                                     : "Must specify -t with resource type");
+    }
+    return mu_text_is_id(call->argument)
+               ? mu_pcmk_change_run(look, element_change, NULL)
+               : MU_PCMK_INVALID;
+}
+
+int
+mu_pcmk_element_delete(struct mu_pcmk_look *look)
+{
+    return look->call->element
+               ? mu_pcmk_change_run(look, element_change, NULL)
+               : mu_pcmk_look_fail(
+                     look, MU_PCMK_NOT_THERE,
+                     "You need to specify a resource type with -t");
+}

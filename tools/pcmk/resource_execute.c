@@ -1,0 +1,424 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* crm_resource --validate and --force-*: runs an agent without the cluster. */
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "daemon/agent_ocf.h"
+#include "model/names.h"
+#include "model/peer_words.h"
+#include "tools/lib/agents.h"
+#include "tools/lib/capture.h"
+#include "tools/lib/field.h"
+#include "tools/lib/outlet.h"
+#include "tools/pcmk/hash_order.h"
+#include "tools/pcmk/look.h"
+#include "tools/pcmk/result.h"
+
+enum { AGENT_MS = 20000, OUTPUT_SIZE_MAX = 1 << 20 };
+
+/* What an agent is to do, and what came of it. */
+struct work {
+    const char *name;     /* Of the option: force-check, validate. */
+    const char *resource; /* Null: the agent is named by options. */
+    const char *node;     /* This one, or "". */
+    const char *class_name;
+    struct mu_effect_exec effect;
+    struct mu_pcmk_pairs params;
+    int rc;
+    enum mu_op_status status;
+    const char *reason; /* Or null. */
+    char *output;       /* Or null. */
+    char *errors;       /* Or null. */
+};
+
+static struct mu_exec_config
+config_make(const char *node)
+{
+    return (struct mu_exec_config){.run_folder = "/run/muster",
+                                   .ocf_root = mu_agents_ocf_root(),
+                                   .lsb_folder = "/etc/init.d",
+                                   .fence_folder = "/usr/sbin",
+                                   .helpers_folder = MU_HELPERS_FOLDER,
+                                   .rsctmp_folder = "/run/resource-agents",
+                                   .work_folder = "/var/lib/muster",
+                                   .secrets_folder =
+                                       "/var/lib/pacemaker/lrm/secrets",
+                                   .bus_address = "",
+                                   .drop_in_folder = "",
+                                   .node_name = node};
+}
+
+/* The agent's commands must work on the file that this one works on. */
+static char *const *
+variables_make(const struct mu_pcmk_look *look, char *const *usual)
+{
+    unsigned verbosity = mu_pcmk_result_verbosity();
+    const char *const extra[][2] = {
+        {"OCF_CHECK_LEVEL", look->call->argument},
+        {"HA_debug", verbosity > 0 ? "1" : "0"},
+        {"OCF_TRACE_RA", verbosity > 1 ? "1" : NULL},
+        {"OCF_TRACE_FILE", "/dev/stderr"},
+        {"CIB_file", look->tool->file}};
+    MU_VEC(char *) all = {0};
+
+    for (; *usual; usual++) {
+        *mu_vec_add(look->arena, &all) = *usual;
+    }
+    for (size_t i = 0; i < sizeof(extra) / sizeof(extra[0]); i++) {
+        if (extra[i][1]) {
+            *mu_vec_add(look->arena, &all) =
+                mu_text_make(look->arena, "%s=%s", extra[i][0], extra[i][1]);
+        }
+    }
+    *mu_vec_add(look->arena, &all) = NULL;
+    return all.items;
+}
+
+/* Returns what was written to 'file', or null for nothing. */
+static char *
+errors_read(struct mu_arena *arena, int file)
+{
+    char *text = mu_arena_new(arena, char, OUTPUT_SIZE_MAX + 1);
+
+    return pread(file, text, OUTPUT_SIZE_MAX, 0) > 0 ? text : NULL;
+}
+
+static const char *
+reason_of(struct mu_arena *arena, const char *errors)
+{
+    static const char prefix[] = "ocf-exit-reason:";
+    const char *found = NULL;
+
+    for (const char *at = errors; at && (at = strstr(at, prefix));) {
+        at += sizeof(prefix) - 1;
+        found = mu_arena_strndup(arena, at, strcspn(at, "\n"));
+    }
+    return found;
+}
+
+static void
+command_run(const struct mu_pcmk_look *look,
+            const struct mu_agent_command *command, struct work *work)
+{
+    int errors = memfd_create("errors", MFD_CLOEXEC);
+    size_t size = 0;
+    int error = mu_capture_run(
+        look->arena,
+        &(struct mu_capture){.timeout_ms = work->effect.timeout_ms,
+                             .size_max = OUTPUT_SIZE_MAX,
+                             .is_truncated = true,
+                             .variables = variables_make(look, command->envp),
+                             .errors = errors,
+                             .ret_rc = &work->rc},
+        (const char *const *)command->argv, &work->output, &size);
+
+    work->output = size > 0 ? work->output : NULL;
+    if (errors >= 0) {
+        work->errors = errors_read(look->arena, errors);
+        (void)close(errors);
+    }
+    work->reason = reason_of(look->arena, work->errors);
+    if (work->rc < 0) {
+        work->rc = MU_PCMK_ERROR;
+        work->status =
+            error == -ETIMEDOUT ? MU_OP_STATUS_TIMEOUT : MU_OP_STATUS_ERROR;
+        work->reason = error == -ETIMEDOUT
+                           ? "Process did not exit within specified timeout"
+                           : strerror(-error);
+    } else if (work->effect.agent_class == MU_AGENT_LSB) {
+        work->rc = mu_agent_lsb_rc(work->effect.op_name, work->rc);
+    }
+}
+
+static void
+agent_run(const struct mu_pcmk_look *look, struct work *work)
+{
+    const struct mu_exec_config config = config_make(work->node);
+    const struct mu_agent_context context = {
+        .arena = look->arena,
+        .config = &config,
+        .effect = &work->effect,
+        .action = work->effect.op_name,
+        .marker = mu_text_make(look->arena, "by-hand-%d", (int)getpid())};
+    enum mu_agent_class class = work->effect.agent_class;
+    struct mu_agent_command command;
+    struct mu_errbuf err = {.text = ""};
+    int error;
+
+    if (class != MU_AGENT_OCF && class != MU_AGENT_LSB) {
+        work->rc = MU_RC_UNIMPLEMENTED;
+        work->status = MU_OP_STATUS_ERROR;
+        work->reason = mu_text_make(
+            look->arena, "Manual execution of the %s standard is unsupported",
+            work->class_name);
+        return;
+    }
+    error = class == MU_AGENT_LSB
+                ? mu_agent_lsb_command(&context, &command, &err)
+                : mu_agent_ocf_command(&context, &command, &err);
+    if (error) {
+        work->rc = MU_RC_NOT_INSTALLED;
+        work->status = MU_OP_STATUS_NOT_INSTALLED;
+        work->reason = error == -ENOENT
+                           ? strerror(ENOENT)
+                           : mu_arena_strdup(look->arena, err.text);
+        return;
+    }
+    work->rc = -1;
+    command_run(look, &command, work);
+}
+
+static void
+result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
+                 const struct mu_pcmk_pairs *overrides)
+{
+    struct mu_arena *arena = look->arena;
+    const char *rc = mu_text_make(arena, "%d", work->rc);
+    const char *const streams[][2] = {{"stdout", work->output},
+                                      {"stderr", work->errors}};
+    struct mu_text_buffer items;
+    struct mu_text_buffer inner;
+
+    mu_text_buffer_init(&items, arena);
+    mu_text_buffer_init(&inner, arena);
+    for (size_t i = 0; i < overrides->all.count; i++) {
+        mu_pcmk_result_add(
+            &items, 3, "override",
+            (const char *[]){"name", overrides->all.items[i].name, "value",
+                             overrides->all.items[i].value, "rsc",
+                             work->resource, NULL},
+            NULL);
+    }
+    mu_text_buffer_add(
+        &inner, "%s",
+        mu_pcmk_xml_wrap(arena, 2, "overrides", NULL, items.data));
+    mu_pcmk_result_add(
+        &inner, 2, "agent-status",
+        (const char *[]){
+            "code", rc, "message", mu_peer_words_rc(work->rc), "execution_code",
+            mu_text_make(arena, "%d", work->status), "execution_message",
+            mu_peer_words_status(work->status), "reason", work->reason, NULL},
+        NULL);
+    mu_text_buffer_init(&items, arena);
+    for (size_t i = 0; i < 2; i++) {
+        if (streams[i][1]) {
+            mu_pcmk_result_add(&items, 3, "output",
+                               (const char *[]){"source", streams[i][0], NULL},
+                               streams[i][1]);
+        }
+    }
+    if (items.data) {
+        mu_text_buffer_add(&inner, "%s",
+                           mu_pcmk_xml_wrap(arena, 2, "command",
+                                            (const char *[]){"code", rc, NULL},
+                                            items.data));
+    }
+    mu_outlet_xml(mu_pcmk_xml_wrap(
+        arena, 1, "resource-agent-action",
+        (const char *[]){"action", work->name, "class", work->class_name,
+                         "type", work->effect.type, "rsc", work->resource,
+                         "provider", work->effect.provider, NULL},
+        inner.data));
+}
+
+static void
+result_print(const struct mu_pcmk_look *look, const struct work *work,
+             const struct mu_pcmk_pairs *overrides)
+{
+    struct mu_arena *arena = look->arena;
+    const char *id = work->resource;
+    const char *provider = work->effect.provider;
+    const char *operation = mu_text_make(
+        arena, "Operation %s%s%s (%s%s%s:%s)", work->name, id ? " for " : "",
+        id ? id : "", work->class_name, provider ? ":" : "",
+        provider ? provider : "", work->effect.type);
+    const char *reason =
+        work->reason ? mu_text_make(arena, ": %s", work->reason) : "";
+    struct mu_pcmk_list list = {.title = "overrides"};
+
+    for (size_t i = 0; i < overrides->all.count; i++) {
+        *mu_vec_add(arena, &list.items) = mu_text_make(
+            arena, "Overriding the cluster configuration %swith '%s' = '%s'",
+            id ? mu_text_make(arena, "for '%s' ", id) : "",
+            overrides->all.items[i].name, overrides->all.items[i].value);
+    }
+    mu_pcmk_list_print(look->tool, &list);
+    if (work->status == MU_OP_STATUS_DONE) {
+        mu_pcmk_look_info(look, "%s returned %d (%s%s)", operation, work->rc,
+                          mu_peer_words_rc(work->rc), reason);
+    } else {
+        mu_pcmk_result_complain(look->tool, "%s could not be executed (%s%s)",
+                                operation, mu_peer_words_status(work->status),
+                                reason);
+    }
+    if (work->output) {
+        mu_outlet_line(work->output);
+    }
+    if (work->errors) {
+        mu_outlet_line(work->errors);
+    }
+}
+
+static bool
+is_installed(struct mu_arena *arena, const struct mu_pcmk_resource *call)
+{
+    struct mu_agents_list types = {0};
+
+    if (call->class_name && call->type &&
+        (strcmp(call->class_name, "ocf") == 0) == (call->provider != NULL)) {
+        types = mu_agents_types(arena, call->class_name, call->provider);
+    }
+    for (size_t i = 0; i < types.count; i++) {
+        if (strcmp(types.names[i], call->type) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int
+agent_read(struct mu_pcmk_look *look, struct work *work)
+{
+    const struct mu_pcmk_resource *call = look->call;
+    const char *type = call->type ? call->type : "";
+    bool is_fencing = mu_text_equal_or_null(call->class_name, "stonith");
+
+    if (is_fencing && call->provider) {
+        return mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+                                 "stonith does not support providers");
+    }
+    if (!is_installed(look->arena, call)) {
+        return is_fencing
+                   ? mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+                                       "%s is not a known stonith agent", type)
+                   : mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+                                       "%s:%s:%s is not a known resource",
+                                       call->class_name ? call->class_name : "",
+                                       call->provider ? call->provider : "",
+                                       type);
+    }
+    work->class_name = call->class_name;
+    work->params = call->options;
+    work->effect.provider = call->provider;
+    work->effect.type = call->type;
+    work->effect.resource = "test";
+    work->effect.timeout_ms = AGENT_MS;
+    return MU_PCMK_OK;
+}
+
+/* Finds the primitive to run. Returns an exit code. */
+static int
+primitive_find(const struct mu_pcmk_look *look, const struct work *work,
+               const struct mu_tree_item **ret_item)
+{
+    const struct mu_tree_item *item = look->item;
+    const struct mu_tree_item *top = mu_pcmk_look_top(item);
+    uint32_t here = mu_pcmk_look_find_node(look, work->node);
+    bool is_active =
+        top->kind == MU_RESOURCE_CLONE &&
+        (item == top || here != MU_CONFIG_NONE) &&
+        mu_pcmk_look_is_on(top, item == top ? MU_CONFIG_NONE : here);
+
+    if (is_active && !look->call->is_forced &&
+        mu_names_is_among(work->effect.op_name, "start promote demote")) {
+        mu_pcmk_result_complain(look->tool,
+                                "It is not safe to %s %s here: the cluster "
+                                "claims it is already active",
+                                work->name, item->name);
+        mu_pcmk_result_complain(look->tool,
+                                "Try setting target-role=Stopped first "
+                                "or specifying the force option");
+        return MU_PCMK_UNSAFE;
+    }
+    if (item->kind == MU_RESOURCE_CLONE && item->children.count > 0) {
+        item = item->children.items[0];
+    }
+    if (item->kind != MU_RESOURCE_PRIMITIVE || top->parent) {
+        mu_pcmk_result_complain(
+            look->tool, "Sorry, the %s option doesn't support %s resources",
+            work->name, item->kind == MU_RESOURCE_GROUP ? "group" : "bundled");
+        return MU_PCMK_UNIMPLEMENTED;
+    }
+    *ret_item = item;
+    return item->index == MU_CONFIG_NONE ? MU_PCMK_NOT_THERE : MU_PCMK_OK;
+}
+
+/* Reads a resource as it is configured for this node. */
+static int
+resource_read(struct mu_pcmk_look *look, struct work *work)
+{
+    const struct mu_tree_item *item = NULL;
+    const struct mu_config_resource *one;
+    struct mu_params_context context;
+    struct mu_params params;
+    json_t *nodes = NULL;
+    int code =
+        look->tool->file ? MU_PCMK_OK : mu_pcmk_nodes(look->tool, &nodes);
+
+    if (mu_field_text(nodes, "local")) {
+        work->node =
+            mu_arena_strdup(look->arena, mu_field_text(nodes, "local"));
+    }
+    json_decref(nodes);
+    code = code ? code : primitive_find(look, work, &item);
+    if (code) {
+        return code;
+    }
+    context = mu_pcmk_look_context(look, item->index,
+                                   mu_pcmk_look_find_node(look, work->node));
+    one = &look->config->resources[item->index];
+    mu_params_resolve(look->arena, &context, work->effect.op_name, 0, &params);
+    for (uint32_t i = 0; i < params.params_count; i++) {
+        *mu_vec_add(look->arena, &work->params.all) = params.params[i];
+    }
+    work->resource = item->parent && item->parent->kind == MU_RESOURCE_CLONE &&
+                             !item->parent->is_unique
+                         ? look->call->resource
+                         : item->name;
+    work->class_name = one->class_name;
+    work->effect.provider = one->provider;
+    work->effect.type = one->type;
+    work->effect.resource = item->resource;
+    work->effect.timeout_ms = params.timeout_ms;
+    work->effect.meta = params.meta;
+    work->effect.meta_count = params.meta_count;
+    return MU_PCMK_OK;
+}
+
+int
+mu_pcmk_execute_run(struct mu_pcmk_look *look)
+{
+    static const char *const names[][2] = {
+        {"validate", "validate-all"}, {"force-check", "monitor"},
+        {"force-start", "start"},     {"force-stop", "stop"},
+        {"force-promote", "promote"}, {"force-demote", "demote"}};
+    const struct mu_pcmk_resource *call = look->call;
+    struct work work = {.name = names[call->what - MU_PCMK_VALIDATE][0],
+                        .node = "",
+                        .effect.op_name =
+                            names[call->what - MU_PCMK_VALIDATE][1]};
+    struct mu_pcmk_pairs overrides = call->overrides;
+    int code =
+        look->item ? resource_read(look, &work) : agent_read(look, &work);
+
+    if (code) {
+        return code;
+    }
+    mu_pcmk_hash_order(look->arena, overrides.all.items, overrides.all.count);
+    for (size_t i = 0; i < overrides.all.count; i++) {
+        mu_pcmk_pairs_put(look->arena, &work.params, overrides.all.items[i]);
+    }
+    work.effect.agent_class = mu_names_agent_class(work.class_name);
+    work.effect.params = work.params.all.items;
+    work.effect.params_count = (uint32_t)work.params.all.count;
+    if (call->timeout_ms > 0) {
+        work.effect.timeout_ms = call->timeout_ms;
+    }
+    agent_run(look, &work);
+    (look->is_xml ? result_print_xml : result_print)(look, &work, &overrides);
+    return work.rc;
+}

@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* crm_resource: lists resources, and shows their location, XML and values. */
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "model/names.h"
+#include "tools/lib/outlet.h"
+#include "tools/pcmk/look.h"
+#include "tools/pcmk/result.h"
+
+static bool
+is_listed(const struct mu_tree_item *item)
+{
+    return !item->is_removed || mu_classic_is_active(item, true);
+}
+
+int
+mu_pcmk_query_list(struct mu_pcmk_look *look)
+{
+    const struct mu_classic_view view = {.has_inactive = true,
+                                         .is_placeless = true};
+    const struct mu_tree *tree = &look->classic.tree;
+    struct mu_text_buffer text;
+    size_t count = 0;
+
+    mu_text_buffer_init(&text, look->arena);
+    for (size_t i = 0; i < tree->items.count; i++) {
+        if (is_listed(tree->items.items[i])) {
+            count++;
+            if (look->is_xml) {
+                mu_classic_xml_write_item(&look->classic, tree->items.items[i],
+                                          2, &text);
+            }
+        }
+    }
+    if (look->is_xml) {
+        if (count == 0) {
+            mu_pcmk_result_add(&text, 2, "item", NULL, "No resources");
+        }
+        mu_outlet_xml(
+            mu_pcmk_xml_wrap(look->arena, 1, "resources", NULL, text.data));
+    } else {
+        mu_classic_resources_write(&look->classic, &view, &text);
+        mu_outlet_line("Full List of Resources:");
+        mu_outlet_print(count > 0 ? text.data : "  * No resources\n");
+    }
+    return count > 0 ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
+}
+
+int
+mu_pcmk_query_names(struct mu_pcmk_look *look)
+{
+    const struct mu_tree *tree = &look->classic.tree;
+    struct mu_pcmk_list list = {.title = "Resource Names", .label = "resource"};
+
+    if (tree->rows.count == 0) {
+        mu_pcmk_result_complain(look->tool, "NO resources configured\n");
+        return MU_PCMK_NOT_THERE;
+    }
+    for (size_t i = 0; i < tree->rows.count; i++) {
+        if (tree->rows.items[i]->children.count == 0) {
+            *mu_vec_add(look->arena, &list.items) = tree->rows.items[i]->name;
+        }
+    }
+    mu_pcmk_list_print(look->tool, &list);
+    return MU_PCMK_OK;
+}
+
+/* Adds the nodes of 'item', the last one first. */
+static void
+places_add(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+           struct mu_pcmk_list *list, struct mu_text_buffer *xml)
+{
+    struct mu_pcmk_nodes nodes = mu_pcmk_look_active(look, item);
+    bool is_promoted = item->role == MU_ROLE_PROMOTED;
+
+    for (size_t i = nodes.all.count; i-- > 0;) {
+        const char *node = mu_pcmk_look_node(look, nodes.all.items[i]);
+
+        mu_pcmk_result_add(
+            xml, 2, "node",
+            (const char *[]){"state", is_promoted ? "promoted" : NULL, NULL},
+            node);
+        *mu_vec_add(look->arena, &list->items) =
+            look->call->is_quiet
+                ? node
+                : mu_text_make(look->arena, "resource %s is running on: %s%s",
+                               look->call->resource, node,
+                               is_promoted ? " Promoted" : "");
+    }
+}
+
+int
+mu_pcmk_query_locate(struct mu_pcmk_look *look)
+{
+    const char *id = look->call->resource;
+    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    struct mu_pcmk_list list = {.title = "Nodes", .label = "node"};
+    struct mu_text_buffer xml;
+
+    mu_text_buffer_init(&xml, look->arena);
+    if (top->kind == MU_RESOURCE_CLONE &&
+        (top == look->item || strcmp(look->item->name, id) != 0)) {
+        for (size_t i = top->children.count; i-- > 0;) {
+            places_add(look, top->children.items[i], &list, &xml);
+        }
+    } else {
+        places_add(look, look->item, &list, &xml);
+    }
+    if (look->is_xml) {
+        mu_outlet_xml(mu_pcmk_xml_wrap(look->arena, 1, "nodes",
+                                       (const char *[]){"resource", id, NULL},
+                                       xml.data));
+    } else if (list.items.count > 0) {
+        mu_pcmk_list_print(look->tool, &list);
+    } else if (!look->call->is_quiet) {
+        mu_pcmk_result_complain(look->tool, "resource %s is NOT running", id);
+    }
+    return MU_PCMK_OK;
+}
+
+/* Operations of a template and of a resource are the same if name and role
+ * are. */
+static bool
+has_like_op(const struct mu_doc_element *operations,
+            const struct mu_doc_element *op)
+{
+    static const char promoted[] = "Promoted Master";
+    const char *role = mu_doc_get(op, "role");
+
+    for (const struct mu_doc_element *one = mu_doc_first(operations); one;
+         one = mu_doc_next(one)) {
+        const char *own = mu_doc_get(one, "role");
+
+        if (mu_text_equal_or_null(mu_doc_get(one, "name"),
+                                  mu_doc_get(op, "name")) &&
+            (own && mu_names_is_among(own, promoted)) ==
+                (role && mu_names_is_among(role, promoted))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct mu_doc_element *
+template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
+                const struct mu_doc_element *template)
+{
+    struct mu_doc_element *whole = mu_doc_make(doc, mu_doc_name(resource));
+    const struct mu_doc_element *inherited =
+        mu_doc_first_named(resource, "operations")
+            ? mu_doc_first_named(template, "operations")
+            : NULL;
+    const struct mu_doc_element *one;
+
+    for (unsigned i = 0; i < mu_doc_attributes_count(template); i++) {
+        mu_doc_set(whole, mu_doc_attribute_name(template, i),
+                   mu_doc_attribute_value(template, i));
+    }
+    mu_doc_set(whole, "id", mu_doc_get(resource, "id"));
+    for (one = mu_doc_first_node(template); one; one = mu_doc_next_node(one)) {
+        if (one != inherited) {
+            mu_doc_append(whole, mu_doc_make_copy(doc, one));
+        }
+    }
+    for (one = mu_doc_first(resource); one; one = mu_doc_next(one)) {
+        struct mu_doc_element *copy = mu_doc_make_copy(doc, one);
+        const struct mu_doc_element *op =
+            inherited && mu_doc_is(one, "operations") ? mu_doc_first(inherited)
+                                                      : NULL;
+
+        mu_doc_append(whole, copy);
+        for (; op; op = mu_doc_next(op)) {
+            if (!has_like_op(one, op)) {
+                mu_doc_append(copy, mu_doc_make_copy(doc, op));
+            }
+        }
+    }
+    return whole;
+}
+
+/* Returns a copy of the element of the call's resource; an instance has its
+ * number in it. */
+static const struct mu_doc_element *
+element_make(struct mu_pcmk_look *look, bool is_raw)
+{
+    const struct mu_doc_element *cib = mu_pcmk_look_cib(look);
+    const struct mu_doc_element *own =
+        mu_pcmk_look_element(cib, mu_pcmk_look_base(look, look->item));
+    const char *name = own && !is_raw ? mu_doc_get(own, "template") : NULL;
+    const struct mu_doc_element *template =
+        name ? mu_pcmk_look_element(cib, name) : NULL;
+    const char *number = strchr(look->item->name, ':');
+    struct mu_doc_element *copy;
+
+    if (!own) {
+        copy = mu_doc_make(look->doc, "primitive");
+        mu_doc_set(copy, "id", look->item->name);
+        return copy;
+    }
+    copy = template ? template_expand(look->doc, own, template)
+                    : mu_doc_make_copy(look->doc, own);
+    for (struct mu_doc_element *one = copy; one && number;
+         one = mu_doc_walk(one, copy)) {
+        if (one == copy || mu_doc_is(one, "primitive")) {
+            mu_doc_set(one, "clone", number + 1);
+        }
+    }
+    return copy;
+}
+
+/* Prints the lines that crm_mon has for the resource, without titles and
+ * bullets. */
+static void
+state_print(const struct mu_pcmk_look *look)
+{
+    const struct mu_classic_view view = {.has_inactive = true};
+    struct mu_tree_item item = *look->item;
+    struct mu_tree_item *items[] = {&item};
+    struct mu_classic classic = look->classic;
+    struct mu_text_buffer text;
+    char *rest = NULL;
+
+    classic.tree.items.items = items;
+    classic.tree.items.count = 1;
+    mu_text_buffer_init(&text, look->arena);
+    if (item.kind == MU_RESOURCE_PRIMITIVE) {
+        mu_classic_resources_write_state(&classic, look->item, true, &text);
+    } else {
+        mu_classic_resources_write(&classic, &view, &text);
+    }
+    for (char *line = text.data ? strtok_r(text.data, "\n", &rest) : NULL; line;
+         line = strtok_r(NULL, "\n", &rest)) {
+        if (line[strlen(line) - 1] != ':' && !strstr(line, "* Stopped")) {
+            mu_outlet_line(line + strspn(line, " *"));
+        }
+    }
+}
+
+int
+mu_pcmk_query_xml(struct mu_pcmk_look *look)
+{
+    struct mu_text_buffer element;
+    struct mu_text_buffer inner;
+
+    mu_text_buffer_init(&element, look->arena);
+    mu_text_buffer_init(&inner, look->arena);
+    mu_doc_write_pretty(element_make(look, look->call->what == 'w'), 0,
+                        &element);
+    if (!look->is_xml) {
+        state_print(look);
+        mu_outlet_line("Resource XML:");
+        mu_outlet_xml(element.data);
+        return MU_PCMK_OK;
+    }
+    mu_classic_xml_write_item(&look->classic, look->item, 2, &inner);
+    mu_text_buffer_add(&inner, "%s",
+                       mu_pcmk_xml_cdata(look->arena, 2, "xml", element.data));
+    mu_outlet_xml(
+        mu_pcmk_xml_wrap(look->arena, 1, "resource_config", NULL, inner.data));
+    return MU_PCMK_OK;
+}
+
+static void
+value_print(const struct mu_pcmk_look *look, const char *title,
+            const char *value)
+{
+    struct mu_pcmk_list list = {.title = title, .label = look->call->argument};
+
+    if (look->is_xml) {
+        *mu_vec_add(look->arena, &list.items) = value;
+        mu_pcmk_list_print(look->tool, &list);
+    } else {
+        mu_outlet_line(value);
+    }
+}
+
+/* The attributes of the element count as meta attributes, and a clone hands
+ * some defaults down. */
+static const char *
+meta_get(struct mu_pcmk_look *look, const struct mu_params_context *context,
+         const char *name)
+{
+    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    const char *value = mu_doc_get(element_make(look, false), name);
+    struct mu_instant next = MU_INSTANT_NEVER;
+
+    value = value ? value : mu_params_meta(context, name, &next);
+    if (value || top == look->item || top->kind != MU_RESOURCE_CLONE) {
+        return value;
+    }
+    return strcmp(name, "resource-stickiness") == 0 ? "1"
+           : strcmp(name, "globally-unique") == 0   ? "false"
+                                                    : NULL;
+}
+
+static const char *
+value_get(struct mu_pcmk_look *look, uint32_t node)
+{
+    const struct mu_config_resource *resources = look->config->resources;
+    const char *name = look->call->argument;
+    struct mu_params_context context =
+        mu_pcmk_look_context(look, look->item->index, node);
+    const struct mu_rule_input input = {
+        .now_ms = context.now_ms,
+        .node_lookup = context.node ? mu_params_lookup_node : NULL,
+        .node_context = &context};
+    struct mu_instant next = MU_INSTANT_NEVER;
+    const char *value = NULL;
+
+    if (strcmp(look->call->set_tag, "meta_attributes") == 0) {
+        return meta_get(look, &context, name);
+    }
+    if (strcmp(look->call->set_tag, "utilization") == 0) {
+        return mu_config_lookup(&resources[context.resource].utilization, name,
+                                &input, &next);
+    }
+    for (uint32_t i = context.resource; i != MU_CONFIG_NONE && !value;
+         i = resources[i].parent) {
+        value = mu_config_lookup(&resources[i].params, name, &input, &next);
+    }
+    return value;
+}
+
+int
+mu_pcmk_query_parameter(struct mu_pcmk_look *look)
+{
+    const char *name = look->call->argument;
+    struct mu_pcmk_nodes nodes = mu_pcmk_look_active(look, look->item);
+    const char *value = NULL;
+
+    if (nodes.all.count > 1) {
+        mu_pcmk_result_complain(look->tool,
+                                "%s is active on more than one node, returning "
+                                "the default value for %s",
+                                look->item->name, name);
+    }
+    if (look->item->index != MU_CONFIG_NONE) {
+        value = value_get(look, nodes.all.count == 1 ? nodes.all.items[0]
+                                                     : MU_CONFIG_NONE);
+    }
+    if (value) {
+        value_print(look, "Attributes", value);
+    } else {
+        mu_pcmk_result_complain(look->tool, "Attribute '%s' not found for '%s'",
+                                name, look->item->name);
+    }
+    return MU_PCMK_OK;
+}
+
+int
+mu_pcmk_query_property(struct mu_pcmk_look *look)
+{
+    const char *value =
+        mu_doc_get(element_make(look, false), look->call->argument);
+
+    if (value) {
+        value_print(look, "Properties", value);
+    }
+    return MU_PCMK_OK;
+}

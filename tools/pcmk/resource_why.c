@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* crm_resource --why: whether resources run, and what keeps them stopped. */
+
+#include <string.h>
+
+#include "model/names.h"
+#include "tools/lib/outlet.h"
+#include "tools/pcmk/look.h"
+#include "tools/pcmk/result.h"
+
+struct checks {
+    bool remains_stopped;
+    bool is_unpromotable;
+    bool is_unmanaged;
+    bool is_unhealthy;
+    const char *locked_to; /* Name of a node, or null. */
+};
+
+static bool
+is_unhealthy(const struct mu_pcmk_look *look, uint32_t node)
+{
+    const char *strategy = look->config->options.node_health_strategy;
+    const char *health = mu_classic_health(&look->classic, node);
+
+    return strategy && ((strcmp(strategy, "migrate-on-red") == 0 &&
+                         strcmp(health, "red") == 0) ||
+                        (strcmp(strategy, "only-green") == 0 &&
+                         strcmp(health, "green") != 0));
+}
+
+static struct checks
+checks_make(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+{
+    const char *managed = mu_pcmk_look_meta(look, item, "is-managed");
+    const char *role = mu_pcmk_look_meta(look, item, "target-role");
+    struct checks checks = {
+        .remains_stopped = role && mu_text_casecmp(role, "Stopped") == 0,
+        .is_unpromotable = role && mu_pcmk_look_top(item)->is_promotable &&
+                           (mu_text_casecmp(role, "Unpromoted") == 0 ||
+                            mu_text_casecmp(role, "Slave") == 0),
+        .is_unhealthy = look->node != MU_CONFIG_NONE ||
+                        (look->config->options.symmetric_cluster &&
+                         look->status->nodes_count > 0)};
+    bool is_managed = false;
+
+    checks.is_unmanaged =
+        managed && (mu_text_parse_bool(managed, &is_managed) || !is_managed);
+    if (item->kind == MU_RESOURCE_PRIMITIVE &&
+        item->locked_to != MU_CONFIG_NONE) {
+        checks.locked_to = mu_pcmk_look_node(look, item->locked_to);
+    }
+    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
+        if (look->node == MU_CONFIG_NONE || look->node == i) {
+            checks.is_unhealthy &= is_unhealthy(look, i);
+        }
+    }
+    return checks;
+}
+
+static const char *
+checks_xml(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+           unsigned depth)
+{
+    const struct checks checks = checks_make(look, item);
+
+    return mu_pcmk_xml_wrap(
+        look->arena, depth, "check",
+        (const char *[]){"id", mu_pcmk_look_top(item)->name, "remain_stopped",
+                         checks.remains_stopped ? "true" : NULL, "promotable",
+                         checks.is_unpromotable ? "false" : NULL, "unmanaged",
+                         checks.is_unmanaged ? "true" : NULL, "locked-to",
+                         checks.locked_to, "unhealthy",
+                         checks.is_unhealthy ? "true" : NULL, NULL},
+        NULL);
+}
+
+static void
+checks_print(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+             unsigned depth)
+{
+    const struct checks checks = checks_make(look, item);
+    const char *id = mu_pcmk_look_top(item)->name;
+    struct mu_arena *arena = look->arena;
+    struct mu_pcmk_list list = {
+        .title = "Resource Checks", .label = "check", .depth = depth};
+
+    if (checks.remains_stopped) {
+        *mu_vec_add(arena, &list.items) = mu_text_make(
+            arena, "Configuration specifies '%s' should remain stopped", id);
+    }
+    if (checks.is_unpromotable) {
+        *mu_vec_add(arena, &list.items) = mu_text_make(
+            arena, "Configuration specifies '%s' should not be promoted", id);
+    }
+    if (checks.is_unmanaged) {
+        *mu_vec_add(arena, &list.items) =
+            mu_text_make(arena,
+                         "Configuration prevents cluster from stopping or "
+                         "starting unmanaged '%s'",
+                         id);
+    }
+    if (checks.locked_to) {
+        *mu_vec_add(arena, &list.items) =
+            mu_text_make(arena, "'%s' is locked to node %s due to shutdown", id,
+                         checks.locked_to);
+    }
+    if (checks.is_unhealthy) {
+        *mu_vec_add(arena, &list.items) =
+            mu_text_make(arena,
+                         "'%s' cannot run on unhealthy nodes due to "
+                         "node-health-strategy='%s'",
+                         id, look->config->options.node_health_strategy);
+    }
+    if (list.items.count > 0) {
+        mu_pcmk_list_print(look->tool, &list);
+    }
+}
+
+void
+mu_pcmk_why_check(struct mu_pcmk_look *look, const struct mu_tree_item *item)
+{
+    if (look->is_xml) {
+        mu_outlet_xml(checks_xml(look, item, 1));
+    } else {
+        checks_print(look, item, 0);
+    }
+}
+
+/* With a node and no resource, the question is about what runs there. */
+static bool
+is_asked(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+{
+    return look->item ? item == look->item
+           : look->node == MU_CONFIG_NONE
+               ? !item->parent
+               : item->kind == MU_RESOURCE_PRIMITIVE &&
+                     mu_pcmk_look_is_on(item, look->node);
+}
+
+static void
+reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
+{
+    const struct mu_tree *tree = &look->classic.tree;
+    struct mu_text_buffer items;
+
+    if (look->item) {
+        bool is_on = mu_pcmk_look_is_on(look->item, look->node);
+        const char *running = is_on ? "true" : "false";
+
+        mu_outlet_xml(mu_pcmk_xml_wrap(
+            look->arena, 1, "reason",
+            (const char *[]){"running", node ? NULL : running, "running_on",
+                             is_on ? node : NULL, NULL},
+            checks_xml(look, look->item, 2)));
+        return;
+    }
+    mu_text_buffer_init(&items, look->arena);
+    for (size_t i = 0; i < tree->rows.count; i++) {
+        const struct mu_tree_item *one = tree->rows.items[i];
+        const char *running =
+            mu_pcmk_look_is_on(one, look->node) ? "true" : "false";
+
+        if (is_asked(look, one)) {
+            mu_text_buffer_add(
+                &items, "%s",
+                mu_pcmk_xml_wrap(look->arena, 3, "resource",
+                                 (const char *[]){"id", one->name, "running",
+                                                  running, "host", node, NULL},
+                                 checks_xml(look, one, 4)));
+        }
+    }
+    mu_outlet_xml(mu_pcmk_xml_wrap(
+        look->arena, 1, "reason", NULL,
+        mu_pcmk_xml_wrap(look->arena, 2, "resources", NULL, items.data)));
+}
+
+int
+mu_pcmk_why_run(struct mu_pcmk_look *look)
+{
+    const struct mu_tree *tree = &look->classic.tree;
+    const char *node =
+        look->call->node ? mu_pcmk_look_node(look, look->node) : NULL;
+
+    if (look->is_xml) {
+        reasons_print_xml(look, node);
+        return MU_PCMK_OK;
+    }
+    mu_pcmk_list_print(look->tool,
+                       &(struct mu_pcmk_list){.title = "Resource Reasons"});
+    for (size_t i = 0; i < tree->rows.count; i++) {
+        const struct mu_tree_item *one = tree->rows.items[i];
+        struct mu_pcmk_list list = {.label = "reason"};
+
+        if (is_asked(look, one)) {
+            *mu_vec_add(look->arena, &list.items) = mu_text_make(
+                look->arena, "Resource %s is %srunning%s%s", one->name,
+                mu_pcmk_look_is_on(one, look->node) ? "" : "not ",
+                node ? " on host " : "", node ? node : "");
+            mu_pcmk_list_print(look->tool, &list);
+            checks_print(look, one, 1);
+        }
+    }
+    return MU_PCMK_OK;
+}
