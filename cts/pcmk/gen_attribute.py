@@ -128,7 +128,7 @@ def crmadmin(rng: random.Random) -> Call:
 
 def without_daemon(rng: random.Random) -> Call:
     if rng.random() < 0.5:
-        return Call(["crm_node", *option(rng, "-n --name"), *rng.choice([[], ["-Q"]]),
+        return Call(["crm_node", *option(rng, "-n --name"), *(["-Q"] if rng.random() < 0.5 else []),
                      *common_options(rng, has_formats=False)], env={ON_NODE: "east"})
     nameless = rng.choice([["-U", "1"], ["-B", "1", "-d", "5"], ["-Y"], ["-Q", "-A"], ["-D", "-N", "east"],
                            ["-U", "1", "-p", "-s", "mine", "-l", "reboot"]])

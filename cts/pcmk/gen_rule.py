@@ -99,7 +99,8 @@ def rules_cib(rng: random.Random) -> str:
         '<resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy">'
         f'<meta_attributes id="meta">{rule("r0")}</meta_attributes></primitive></resources>')).replace(
         "<constraints/>", "<constraints>" + "".join(
-            f'<rsc_location id="l{i}" rsc="web">{rule(f"r{i}")}</rsc_location>' for i in range(1, 5)) + "</constraints>")
+            f'<rsc_location id="l{i}" rsc="web">{rule(f"r{i}")}</rsc_location>'
+            for i in range(1, 5)) + "</constraints>")
 
 
 def crm_rule(rng: random.Random) -> Call:

@@ -13,7 +13,8 @@ def option(rng: random.Random, names: str, value: str | None = None) -> list[str
 
 
 def common_options(rng: random.Random, has_formats: bool = True) -> list[str]:
-    choices = [[]] * 60 + [["-V"], ["--verbose"], ["--nonsense"]]
+    plain: list[list[str]] = [[]]
+    choices = plain * 60 + [["-V"], ["--verbose"], ["--nonsense"]]
     if has_formats:
         choices += [["--output-as=xml"]] * 14 + [
             ["--output-as", "xml"], ["--output-as=text"], ["--output-as=none"], ["--output-as=yaml"], ["--text-fancy"],

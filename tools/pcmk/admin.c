@@ -9,12 +9,13 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_file.h"
+#include "tools/lib/cib_edit.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/machines.h"
 #include "tools/lib/outlet.h"
 #include "tools/pcmk/classic.h"
+#include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
@@ -104,45 +105,17 @@ print_daemon(struct mu_tool *tool, const struct call *call)
     return code;
 }
 
-static bool
-has(const struct mu_doc_element *element, const char *name, const char *value)
-{
-    return mu_text_equal_or_null(mu_doc_get(element, name), value);
-}
-
-/* Returns the name of the node of this 'type' that 'element' defines, or null.
- */
-static const char *
-node_name_of(const struct mu_doc_element *element, const char *type)
-{
-    if (strcmp(type, "cluster") == 0) {
-        return mu_doc_is(element, "node") && !has(element, "type", "remote") &&
-                       !has(element, "type", "ping")
-                   ? mu_doc_get(element, "uname")
-                   : NULL;
-    }
-    if (strcmp(type, "guest") == 0) {
-        return mu_doc_is(element, "nvpair") &&
-                       has(element, "name", "remote-node")
-                   ? mu_doc_get(element, "value")
-                   : NULL;
-    }
-    return mu_doc_is(element, "primitive") && has(element, "type", "remote") &&
-                   has(element, "provider", "pacemaker")
-               ? mu_doc_get(element, "id")
-               : NULL;
-}
-
 static void
 nodes_add(struct mu_text_buffer *text, const struct call *call,
           const struct mu_doc_element *top, const char *type)
 {
     for (const struct mu_doc_element *one = top; one;
          one = mu_doc_walk(one, top)) {
-        const char *name = node_name_of(one, type);
+        const char *own_type;
+        const char *name = mu_pcmk_pairs_node_name(one, &own_type);
         const char *id = mu_doc_is(one, "node") ? mu_doc_get(one, "id") : NULL;
 
-        if (!name) {
+        if (!name || !mu_text_equal_or_null(own_type, type)) {
             continue;
         }
         id = id ? id : name;
@@ -168,19 +141,10 @@ print_nodes(struct mu_tool *tool, const struct call *call)
     const char *wanted = call->argument ? call->argument : "all";
     struct mu_text_buffer text;
     struct mu_cib_edit edit;
-    int code = mu_cib_edit_open(tool, false, &edit);
+    int code = mu_pcmk_query(tool, "error: Command failed", &edit);
 
-    if (code == MU_CIB_FILE_MISSING) {
-        mu_pcmk_result_complain(
-            tool, "error: Command failed: Input file not available");
-        return MU_PCMK_NO_INPUT;
-    }
     if (code) {
-        if (mu_cib_file_text(code)) {
-            mu_pcmk_result_complain(tool, "error: Command failed: %s",
-                                    mu_cib_file_text(code));
-        }
-        return mu_pcmk_exit_of(code);
+        return code;
     }
     mu_text_buffer_init(&text, &tool->arena);
     for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {

@@ -246,6 +246,16 @@ period_parse(struct mu_arena *arena, const char *text,
     return first && mu_pcmk_date_parse(arena, last, ret_end);
 }
 
+/* Sums saturate at the end of the calendar. */
+static bool
+is_in_calendar(struct mu_pcmk_date date)
+{
+    int64_t wall_s = date.at_s + date.offset_s;
+
+    return wall_s >= mu_rule_date_day(1, 1, 1) &&
+           wall_s < mu_rule_date_day(MU_RULE_DATE_YEAR_MAX, 12, 31);
+}
+
 static int
 invalid(struct mu_tool *tool, const char *what, const char *text)
 {
@@ -279,7 +289,9 @@ call_run(struct mu_tool *tool, const struct call *call)
         struct mu_pcmk_date start;
         struct mu_pcmk_date end;
 
-        if (!period_parse(arena, call->period, &start, &end)) {
+        if (!period_parse(arena, call->period, &start, &end) ||
+            (strchr(call->period, 'P') &&
+             !(is_in_calendar(start) && is_in_calendar(end)))) {
             return invalid(tool, "interval", call->period);
         }
         (void)printf("Period: %s to %s\n",
@@ -288,6 +300,9 @@ call_run(struct mu_tool *tool, const struct call *call)
     }
     if (call->date && call->duration) {
         date = mu_pcmk_date_add(date, &duration);
+        if (!is_in_calendar(date)) {
+            return invalid(tool, "duration", call->duration);
+        }
         (void)printf("Duration ends at: %s\n",
                      date_format(arena, date, call->form | LOCAL));
     }

@@ -60,26 +60,31 @@ has(const struct mu_doc_element *element, const char *name, const char *value)
     return mu_text_equal_or_null(mu_doc_get(element, name), value);
 }
 
-/* Returns the name of the node that 'element' defines, or null. */
-static const char *
-node_name_of(const struct mu_doc_element *element)
+const char *
+mu_pcmk_pairs_node_name(const struct mu_doc_element *element,
+                        const char **ret_type)
 {
+    *ret_type = NULL;
     if (mu_doc_is(element, "node")) {
+        if (!has(element, "type", "remote") && !has(element, "type", "ping")) {
+            *ret_type = "cluster";
+        }
         return mu_doc_get(element, "uname");
     }
-    if (mu_doc_is(element, "nvpair")) {
-        return has(element, "name", "remote-node") &&
-                       mu_doc_is(mu_doc_parent(element), "meta_attributes")
-                   ? mu_doc_get(element, "value")
-                   : NULL;
+    if (mu_doc_is(element, "nvpair") && has(element, "name", "remote-node") &&
+        mu_doc_is(mu_doc_parent(element), "meta_attributes")) {
+        *ret_type = "guest";
+        return mu_doc_get(element, "value");
     }
-    if ((mu_doc_is(element, "primitive") && has(element, "type", "remote") &&
-         has(element, "provider", "pacemaker")) ||
-        (mu_doc_is(element, "node_state") &&
-         has(element, "remote_node", "true"))) {
+    if (mu_doc_is(element, "primitive") && has(element, "type", "remote") &&
+        has(element, "provider", "pacemaker")) {
+        *ret_type = "remote";
         return mu_doc_get(element, "id");
     }
-    return NULL;
+    return mu_doc_is(element, "node_state") &&
+                   has(element, "remote_node", "true")
+               ? mu_doc_get(element, "id")
+               : NULL;
 }
 
 bool
@@ -88,11 +93,12 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
 {
     const struct mu_doc_element *top = mu_doc_root(doc);
     const struct mu_doc_element *found = NULL;
+    const char *type;
 
     /* Of names that differ only in case, the exact one wins. */
     for (const struct mu_doc_element *one = top; one;
          one = mu_doc_walk(one, top)) {
-        const char *own = node_name_of(one);
+        const char *own = mu_pcmk_pairs_node_name(one, &type);
 
         if (own && strcmp(own, name) == 0) {
             found = one;
@@ -107,8 +113,8 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
     }
     pairs->is_remote =
         !mu_doc_is(found, "node") || has(found, "type", "remote");
-    pairs->node_id =
-        pairs->is_remote ? node_name_of(found) : mu_doc_get(found, "id");
+    pairs->node_id = pairs->is_remote ? mu_pcmk_pairs_node_name(found, &type)
+                                      : mu_doc_get(found, "id");
     return pairs->node_id != NULL;
 }
 

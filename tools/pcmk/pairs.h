@@ -35,6 +35,12 @@ struct mu_pcmk_pairs {
 enum mu_pcmk_section mu_pcmk_pairs_section(const char *type);
 const char *mu_pcmk_pairs_section_name(enum mu_pcmk_section section);
 
+/* Returns the name of the node that 'element' stands for, or null. '*ret_type'
+ * is "cluster", "guest" or "remote" if the element defines the node, else null.
+ */
+const char *mu_pcmk_pairs_node_name(const struct mu_doc_element *element,
+                                    const char **ret_type);
+
 /* Sets 'node_id' and 'is_remote' for the node 'name', in any case. */
 bool mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs,
                                const struct mu_doc *doc, const char *name);

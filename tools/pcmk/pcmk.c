@@ -8,6 +8,7 @@
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/snapshot.h"
+#include "tools/pcmk/result.h"
 
 int
 mu_pcmk_exit_of(int code)
@@ -19,6 +20,20 @@ mu_pcmk_exit_of(int code)
            : code == MU_TOOL_NO_DAEMON ? MU_PCMK_NOT_CONNECTED
            : code == MU_TOOL_USAGE     ? MU_PCMK_USAGE
                                        : MU_PCMK_ERROR;
+}
+
+int
+mu_pcmk_query(struct mu_tool *tool, const char *prefix,
+              struct mu_cib_edit *ret_edit)
+{
+    int code = mu_cib_edit_open(tool, false, ret_edit);
+
+    if (!mu_cib_file_text(code)) {
+        return mu_pcmk_exit_of(code);
+    }
+    mu_pcmk_result_complain(tool, "%s: %s", prefix,
+                            mu_pcmk_exit_words(MU_PCMK_NO_INPUT));
+    return MU_PCMK_NO_INPUT;
 }
 
 int

@@ -116,6 +116,12 @@ int mu_pcmk_cibadmin_print_ids(struct mu_tool *tool, const char *xpath);
  * exit code. */
 int mu_pcmk_strike(struct mu_tool *tool, const struct mu_doc_element *top);
 
+/* Reads the CIB for a command that only queries it. Reports "PREFIX: REASON" if
+ * a file cannot be read. Returns an exit code. */
+struct mu_cib_edit;
+MU_NODISCARD int mu_pcmk_query(struct mu_tool *tool, const char *prefix,
+                               struct mu_cib_edit *ret_edit);
+
 /* Turns an exit code of muster's functions into one of these. */
 int mu_pcmk_exit_of(int code);
 

@@ -2,7 +2,6 @@
 /* crm_rule: is a rule of the configuration in effect at a point in time? */
 
 #include <string.h>
-#include <unistd.h>
 
 #include "base/text.h"
 #include "tools/lib/cib_edit.h"
@@ -190,13 +189,8 @@ input_open(struct mu_tool *tool, const char *xml, struct mu_cib_edit *ret_edit)
     size_t size = xml ? strlen(xml) : 0;
     char *piped = NULL;
 
-    if (!xml && tool->file && access(tool->file, F_OK) < 0) {
-        mu_pcmk_result_complain(tool,
-                                "CIB query failed: Input file not available");
-        return MU_PCMK_NO_INPUT;
-    }
     if (!xml) {
-        return mu_pcmk_exit_of(mu_cib_edit_open(tool, false, ret_edit));
+        return mu_pcmk_query(tool, "CIB query failed", ret_edit);
     }
     *ret_edit = (struct mu_cib_edit){.tool = tool};
     if (is_stdin && mu_tool_read_text(tool, "-", &piped, &size)) {
