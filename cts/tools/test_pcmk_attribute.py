@@ -60,7 +60,8 @@ class OnFile(unittest.TestCase):
         self.assertEqual(self.call("crm_standby -N east -G -q"), "off\n")
 
     def test_shells_get_the_cluster_options(self):
-        self.assertIn("--list-options", self.call("crm_attribute --help-all"))
+        for option in ("--help-all", "-h"):
+            self.assertIn("--list-options", self.call(f"crm_attribute {option}"))
         for line in ("--list-options cluster --output-as xml", "--list-options=cluster --all --output-as=xml"):
             agent = ET.fromstring(self.call(f"crm_attribute {line}")).find("resource-agent")
             options = {one.get("name"): one for one in agent.iter("parameter")}
@@ -85,6 +86,7 @@ class OnFile(unittest.TestCase):
                            ("iso8601 -d 2020-03-01 -D P1Y", "Duration ends at: 2021-03-01 00:00:00Z"),
                            ("iso8601 -d 2020-03-01T10:00:00+02:00", "Date: 2020-03-01 08:00:00Z")):
             self.assertEqual(self.call(line).splitlines()[-1], last, line)
+        self.call("iso8601 -d 2020-03-01 -D P9000Y", code=2)
 
 
 if __name__ == "__main__":

@@ -141,6 +141,29 @@ help(const char *program, const struct option *options)
     return MU_PCMK_OK;
 }
 
+/* With --output-as or --output-to, the command's own parser answers. */
+static bool
+asks_version(int argc, char **argv)
+{
+    return argc > 1 && mu_names_is_among(argv[1], "--version -$ -!") &&
+           !(argc > 2 && strstr(argv[2], "--output-"));
+}
+
+/* -h is for help unless the command has another use for it. */
+static bool
+asks_help(const char *argument, const struct option *options)
+{
+    if (!options) {
+        return false;
+    }
+    while (options->name && options->val != 'h') {
+        options++;
+    }
+    return strncmp(argument, "--help", strlen("--help")) == 0 ||
+           strcmp(argument, "-?") == 0 ||
+           (strcmp(argument, "-h") == 0 && !options->name);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -168,13 +191,9 @@ main(int argc, char **argv)
     tool.line = mu_record_line(&tool.arena, tool.program, argc - 1, argv + 1);
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
         if (strcmp(commands[i].name, tool.program) == 0) {
-            if (argc > 1 && !(argc > 2 && strstr(argv[2], "--output-")) &&
-                (strcmp(argv[1], "--version") == 0 ||
-                 strcmp(argv[1], "-$") == 0 || strcmp(argv[1], "-!") == 0)) {
+            if (asks_version(argc, argv)) {
                 code = mu_pcmk_version(&tool, argc, argv);
-            } else if (argc > 1 && commands[i].options &&
-                       (strncmp(argv[1], "--help", 6) == 0 ||
-                        strcmp(argv[1], "-?") == 0)) {
+            } else if (argc > 1 && asks_help(argv[1], commands[i].options)) {
                 code = help(tool.program, commands[i].options);
             } else {
                 code = mu_pcmk_result_finish(
