@@ -244,6 +244,13 @@ START_TEST(root_access_is_found)
 }
 END_TEST
 
+START_TEST(write_access_to_missing_elements_is_shown)
+{
+    ck_assert_str_eq(mu_acl_tell(&arena, read_doc(WRITER("//rsc_location"))).items[0].text,
+                     "sees nothing; changes nothing; may create //rsc_location");
+}
+END_TEST
+
 static const char *const mask_cases[][2] = {
     {"http://localhost:80/server-status?auto", NULL},
     {"ops@example.org rc=1 password=***", NULL},
@@ -282,6 +289,7 @@ main(void)
     tcase_add_test(tcase, who_may_write_a_thing_writes_that_alone);
     tcase_add_test(tcase, people_read_who_may_do_what);
     tcase_add_test(tcase, a_password_is_for_those_who_may_change_it);
+    tcase_add_test(tcase, write_access_to_missing_elements_is_shown);
     tcase_add_loop_test(tcase, root_access_is_found, 0,
                         sizeof(root_cases) / sizeof(root_cases[0]));
     tcase_add_loop_test(tcase, secrets_in_text_are_masked, 0,

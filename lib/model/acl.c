@@ -36,6 +36,7 @@ struct mu_acl {
     struct mu_map places; /* Rows, counted from 1. */
     struct row *rows;     /* In the order of the document. */
     uint32_t rows_count;
+    const char *unmatched; /* See mu_acl_unmatched(). */
 };
 
 static const struct mu_doc_element *
@@ -142,6 +143,11 @@ permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
     if (xpath && mu_doc_path_find(acl->doc, xpath, acl->arena, &found, &err) < 0 &&
         mark == MARK_DENY) {
         mark_set(acl, mu_doc_root(acl->doc), mark, rule);
+    }
+    if (xpath && mark == MARK_WRITE && found.count == 0) {
+        acl->unmatched = acl->unmatched
+                             ? mu_text_make(acl->arena, "%s, %s", acl->unmatched, xpath)
+                             : mu_arena_strdup(acl->arena, xpath);
     }
     for (size_t i = 0; i < found.count; i++) {
         mark_set(acl, found.items[i], mark, rule);
@@ -313,6 +319,12 @@ mu_acl_get(const struct mu_acl *acl, const struct mu_doc_element *element,
         *ret_rule = place > 0 ? acl->rows[place - 1].rule : NULL;
     }
     return place > 0 ? access_of(&acl->rows[place - 1]) : MU_ACL_HIDDEN;
+}
+
+const char *
+mu_acl_unmatched(const struct mu_acl *acl)
+{
+    return acl->unmatched;
 }
 
 bool

@@ -57,6 +57,10 @@ enum mu_acl_access mu_acl_get(const struct mu_acl *acl,
                               const struct mu_doc_element *element,
                               const char **ret_rule);
 
+/* Returns the XPaths of the user's write permissions that match no element yet, separated
+ * by commas; null if there are none. The user may create such elements. */
+const char *mu_acl_unmatched(const struct mu_acl *acl);
+
 /* Tells whether the user may see all of it. */
 bool mu_acl_is_open(const struct mu_acl *acl);
 

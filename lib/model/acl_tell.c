@@ -63,6 +63,7 @@ user_tell(struct mu_arena *arena, const struct mu_doc *cib,
     const struct mu_acl *acl = mu_acl_make(arena, cib, cib, user);
     const struct mu_doc_element *root = mu_doc_root(cib);
     enum mu_acl_access whole = mu_acl_get(acl, root, NULL);
+    const char *unmatched = mu_acl_unmatched(acl);
     struct names seen;
     struct names unseen;
     struct names changed;
@@ -84,9 +85,10 @@ user_tell(struct mu_arena *arena, const struct mu_doc *cib,
             names_add(access == MU_ACL_WRITE ? &changed : &unchanged, one);
         }
     }
-    return mu_text_make(arena, "sees %s; changes %s",
+    return mu_text_make(arena, "sees %s; changes %s%s%s",
                         extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
-                        extent(arena, whole == MU_ACL_WRITE, &changed, &unchanged));
+                        extent(arena, whole == MU_ACL_WRITE, &changed, &unchanged),
+                        unmatched ? "; may create " : "", unmatched ? unmatched : "");
 }
 
 /* The status is there as soon as the cluster runs, and permissions speak of it. */

@@ -10,7 +10,7 @@
 #include "model/names.h"
 #include "show/acl_view.h"
 
-/* Finds the element of 'current' with the same id, or with the same name and parent. */
+/* Finds the element of 'current' with the same name, and the same id or parent. */
 static const struct mu_doc_element *
 original_find(const struct mu_doc *current, const struct mu_doc_element *element)
 {
@@ -18,7 +18,9 @@ original_find(const struct mu_doc *current, const struct mu_doc_element *element
     const char *id = mu_doc_get(element, "id");
 
     if (id) {
-        return mu_doc_find(mu_doc_root(current), id);
+        const struct mu_doc_element *found = mu_doc_find(mu_doc_root(current), id);
+
+        return mu_doc_is(found, mu_doc_name(element)) ? found : NULL;
     }
     id = parent ? mu_doc_get(parent, "id") : NULL;
     parent = id ? mu_doc_find(mu_doc_root(current), id) : NULL;
