@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster of real Pacemaker nodes becomes one of Muster and goes back, as
 muster-setup(7) says, while clients ask its web server and write into its database all
-the time."""
+the time.
 
+Muster is installed from the packages in MUSTER_PACKAGES, if that is set."""
+
+import glob
 import os
 import shutil
 import signal
@@ -28,7 +31,7 @@ http { server { listen 80; location / { return 200 "here\\n"; } } }
 """
 ADDRESS = "192.0.2.100"
 CONFIGURATION = f"""
-property stonith-enabled=false no-quorum-policy=stop
+property no-quorum-policy=stop enable-acl=true maintenance-mode=false
 primitive address ocf:heartbeat:IPaddr2 params ip={ADDRESS} cidr_netmask=24 \
  op monitor interval=10s
 primitive nginx ocf:heartbeat:nginx params configfile=/etc/nginx/test.conf \
@@ -41,21 +44,46 @@ primitive job ocf:heartbeat:anything params binfile=/bin/sleep cmdline_options=5
  op monitor interval=10s
 location job-here job 100: beta
 primitive db ocf:heartbeat:pgsql params pgctl={PROGRAMS}/pg_ctl pgdata={DATA} \
- op start timeout=120s op stop timeout=120s op monitor interval=10s timeout=60s
-location db-here db inf: gamma
+ rep_mode=sync node_list="beta gamma" master_ip=192.0.2.3 xlog_check_count=1 \
+ socketdir=/run/postgresql logfile=/var/lib/pgsql/log \
+ op start timeout=120s op stop timeout=120s op promote timeout=120s op notify timeout=90s \
+ op monitor interval=4s timeout=60s role=Master op monitor interval=3s timeout=60s role=Slave
+ms databases db meta notify=true clone-max=2
+location db-not-here databases -inf: alpha
+location primary-here databases rule $role=Master -inf: #uname ne gamma
 rsc_ticket job-needs paper: job loss-policy=stop
+primitive power stonith:fence_recorder params pcmk_host_list="alpha beta gamma" \
+ op monitor interval=60s
+role reader read xpath:"/cib"
+acl_target watcher reader
+alert record "/usr/bin/alert_recorder" to "/var/tmp/alerts"
 """
-MAKE_DATABASE = f"""set -e; cd /
+FENCE_AGENT = """#!/bin/sh
+case $(sed -n 's/^action=//p')$* in
+*metadata*) echo '<resource-agent name="fence_recorder"><parameters/><actions>
+    <action name="off"/><action name="reboot"/><action name="monitor"/>
+    </actions></resource-agent>' ;;
+off | reboot) touch /run/fenced; exit 1 ;;
+esac
+"""
+ALERT_AGENT = """#!/bin/sh
+echo "$CRM_alert_rsc $CRM_alert_task" >>"$CRM_alert_recipient"
+"""
+AS_POSTGRES = f"""set -e; cd /
 as() {{ runuser -u postgres -- "$@"; }}
 install -d -o postgres -m 700 /var/lib/pgsql
 install -d -o postgres -m 2775 /run/postgresql
-as {PROGRAMS}/initdb -D {DATA} -A trust --locale=C.UTF-8 >/dev/null
-echo "listen_addresses = '*'" >>{DATA}/postgresql.conf
-echo 'host all all 192.0.2.0/24 trust' >>{DATA}/pg_hba.conf
+"""
+MAKE_DATABASE = AS_POSTGRES + f"""\
+as {PROGRAMS}/initdb -N -D {DATA} -A trust --locale=C.UTF-8 >/dev/null
+printf '%s\\n' "listen_addresses = '*'" "fsync = off" >>{DATA}/postgresql.conf
+echo 'host all,replication all 192.0.2.0/24 trust' >>{DATA}/pg_hba.conf
 as {PROGRAMS}/pg_ctl -D {DATA} -l /dev/null -w start >/dev/null
 as psql -qc 'create table written (number int primary key)'
-as {PROGRAMS}/pg_ctl -D {DATA} -w stop >/dev/null
 """
+COPY_DATABASE = AS_POSTGRES + f"as {PROGRAMS}/pg_basebackup -N -h 192.0.2.3 -D {DATA} -c fast"
+STOP_DATABASE = AS_POSTGRES + f"as {PROGRAMS}/pg_ctl -D {DATA} -w stop"
+BROKEN_UNIT = "etc/systemd/system/musterd.service.d/broken.conf"
 # One connection, and one row after the other until the file is there; then how many
 # were sent and how many are there.
 WRITER = f"""number=0
@@ -93,7 +121,8 @@ class Adopt(unittest.TestCase):
         machine = test_systemd.Machine()
         self.addCleanup(machine.end)
         machine.make()
-        if not test_systemd.Systemd.install_into(machine):
+        packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/muster_*.deb")
+        if not packages and not test_systemd.Systemd.install_into(machine):
             self.skipTest("musterd is not built")
         conf = test_systemd.COROSYNC
         start, end = conf.index(" node {"), conf.index("}\nquorum")
@@ -101,11 +130,20 @@ class Adopt(unittest.TestCase):
             NODE.format(*each) for each in enumerate(NAMES, 1)) + conf[end:])
         machine.write("etc/hostname", f"{name}\n")
         machine.write("etc/nginx/test.conf", WEB)
+        for path, text in (("usr/sbin/fence_recorder", FENCE_AGENT),
+                           ("usr/bin/alert_recorder", ALERT_AGENT),
+                           ("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")):
+            machine.write(path, text)
+            os.chmod(machine.path(path), 0o755)
         shutil.rmtree(machine.path("var/lib/pacemaker/cib"), ignore_errors=True)
         if not machine.boot():
             self.skipTest(machine.excuse())
         self.network.plug(machine, number)
-        machine.run("systemctl start corosync && systemctl enable --now pacemaker")
+        machine.run("systemctl start corosync && systemctl enable --now pacemaker"
+                    " && useradd -G haclient watcher")
+        if packages:
+            shutil.copy(packages[0], machine.path("muster.deb"))
+            machine.run("dpkg -i /muster.deb", timeout=600)
         return machine
 
     def clients(self):
@@ -134,7 +172,8 @@ class Adopt(unittest.TestCase):
         """What runs where, as which processes."""
         return [each.run("pgrep -fx '/bin/sleep 54321|nginx: master.*|"
                          f"{PROGRAMS}/postgres .*'; ip -o -4 address show dev eth0;"
-                         " cat /run/Stateful-state.state", check=False)
+                         " cat /run/Stateful-state.state; ls /run/fenced"
+                         f" {DATA}/standby.signal", check=False)
                 for each in self.machines]
 
     def change(self, command):
@@ -145,13 +184,42 @@ class Adopt(unittest.TestCase):
         self.assertIn("no service was touched", self.machines[-1].run(f"{command} --yes"))
         self.assertIn("manages this", self.machines[0].run(command))
 
+    def assert_undone(self, configuration):
+        first = self.machines[0]
+        self.assertEqual(first.run("crm configure show"), configuration)
+        for verb, expected in (("is-active", ["active", "inactive"]),
+                               ("is-enabled", ["enabled", "disabled"])):
+            self.assertEqual(first.run(f"systemctl {verb} pacemaker musterd", check=False)
+                             .replace("failed", "inactive").split(), expected)
+
+    def fail_and_cancel(self):
+        """A failure is undone at once, and half a change by the opposite command."""
+        first = self.machines[0]
+        configuration = first.run("crm configure show")
+        first.write(BROKEN_UNIT, "[Service]\nExecStartPre=/bin/false\nRestart=no\n")
+        first.run("systemctl daemon-reload")
+        self.assertIn("Pacemaker manages this cluster as before",
+                      first.run("! muster cluster adopt --yes 2>&1"))
+        self.assert_undone(configuration)
+        os.unlink(first.path(BROKEN_UNIT))
+        first.run("systemctl daemon-reload && muster cluster adopt --yes")
+        self.assertIn("no service was touched", first.run("muster cluster adopt --back --yes"))
+        self.assert_undone(configuration)
+
+    def assert_access(self, programs):
+        as_watcher = f"runuser -u watcher -- {programs}"
+        self.assertIn('id="power"', self.machines[0].run(f"{as_watcher}/cibadmin -Q"))
+        self.machines[0].run(f"! {as_watcher}/crm_attribute -n batch-limit -v 7")
+
     def test_there_and_back(self):
         first = self.machines[0]
         first.wait("crm_mon -1 | grep -F 'Online: [ alpha beta gamma ]'", "Pacemaker runs")
         self.machines[2].run(MAKE_DATABASE)
+        self.machines[1].run(COPY_DATABASE)
+        self.machines[2].run(STOP_DATABASE)
         first.write("root/web.crm", CONFIGURATION)
         first.run("crm_ticket -t paper -g --force && crm configure load update /root/web.crm")
-        first.wait("crm_resource --wait && crm_mon -1 | grep Promoted:", "services run")
+        first.wait("crm_mon -1A | grep HS:sync && crm_resource --wait", "services run")
         first.run("crm resource move job gamma && crm_resource --wait && crm resource clear job"
                   " && crm_resource --wait")
         before = self.processes()
@@ -159,15 +227,21 @@ class Adopt(unittest.TestCase):
 
         self.assertIn("disable --now pacemaker", first.run("muster cluster adopt --dry-run"))
         first.run("systemctl is-active pacemaker")
+        self.fail_and_cancel()
+        self.assertEqual(self.processes(), before)
         self.change("muster cluster adopt")
         self.assertEqual(self.processes(), before)
         first.run("muster wait --timeout 60")
-        self.assertNotIn("maintenance-mode", first.run("muster configure show"))
+        self.assertNotIn("maintenance-mode=true", first.run("muster configure show"))
+        self.assertIn("running on", first.run("muster resource locate power"))
+        self.assert_access("/usr/libexec/muster/pcmk")
         self.assertIn("paper: granted", first.run("muster site ticket show paper"))
 
         first.run("muster configure primitive later ocf:heartbeat:Dummy")
         first.run("muster wait --timeout 60")
+        first.wait("muster alert test record", "the alert agent runs")
         self.change("muster cluster adopt --back")
+        self.assert_access("/usr/sbin")
         self.assertEqual(self.processes(), before)
         self.assertIn("later", first.run("crm configure show"))
         first.run("crm_resource --wait")

@@ -1,61 +1,62 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Adopt: a running cluster changes its manager, and no service notices.
+/* Adopt: changes the manager of a running cluster, one node at a time, without
+ * an effect on any service.
  *
- * It is said on each node. Meanwhile the cluster is in maintenance, by a property
- * with an id of ours: whoever comes later sees by it that this has begun, and the
- * last one that nobody else wanted it. What is known of nodes for as long as they
- * run stands in the configuration then, for it would go with them. The last node
- * brings it all to the new manager, which may know nothing before a majority has
- * come. Said again it goes on where it was, whatever stopped it. */
+ * The first node begins the handover (handover.h). Each node saves the CIB and
+ * switches its units. The last node gives the CIB to the new manager, which
+ * might not accept one before it has a majority.
+ *
+ * Invariant: a failure on a node restores that node, and the cluster if no
+ * other node has changed. From every other state, the same command continues
+ * and the command for the opposite direction returns. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "tools/lib/outlet.h"
+#include "tools/setup/handover.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
 #include "tools/setup/setup.h"
+#include "tools/setup/state.h"
 
-#define MARK_ID "muster-adopt"
-#define KEPT_FOLDER "/var/lib/muster-adopt"
+enum { START_MS = 180000, REJOIN_MS = 45000, PAUSE_US = 300000 };
 
-static const char kept_cib[] = KEPT_FOLDER "/cib.xml"; /* As it was when it left. */
-static const char judged_cib[] = KEPT_FOLDER "/judged.xml"; /* To ask for a plan. */
-static const char kept_configuration[] = KEPT_FOLDER "/configuration.xml";
-static const char mark_xml[] =
-    "<cluster_property_set id=\"" MARK_ID "\"><nvpair id=\"" MARK_ID
-    "-on\" name=\"maintenance-mode\" value=\"true\"/></cluster_property_set>";
-static const char mark_end_xml[] = "<cluster_property_set id=\"" MARK_ID "\"/>";
-
-enum { START_MS = 180000, PAUSE_US = 300000 };
+/* A manager as the destination of a change. */
+struct side {
+    struct mu_setup_manager manager;
+    const char *command;   /* The command that changes a node to it. */
+    const char *saved_cib; /* The file with the CIB that is meant for it. */
+};
 
 struct adopt {
     struct mu_tool *tool;
     struct mu_setup_machine machine;
-    struct mu_ringconf conf;
-    struct mu_setup_manager from;
-    struct mu_setup_manager to;
-    const char *again; /* The command, as it is said on the next node. */
+    struct side from;
+    struct side to;
+    const char *retired; /* Where the earlier state of 'to' is; or null. */
+    bool is_first;       /* This run has begun the handover. */
+    bool is_retired;     /* This run has retired the earlier state of 'to'. */
+    bool is_switching;   /* This run has touched the units. */
+    bool is_ending;      /* The maintenance might be over. */
 };
 
-/* By which a cluster shows that this has begun. */
-static const struct mu_doc_element *
-mark_find(const struct mu_doc *cib)
-{
-    return mu_doc_find(mu_doc_root(cib), MARK_ID);
-}
+enum progress {
+    PROGRESS_UNKNOWN,  /* The manager does not answer. */
+    PROGRESS_WAITING,  /* The manager does not run on all nodes. */
+    PROGRESS_COMPLETE, /* It runs on all nodes; the handover is not finished. */
+    PROGRESS_DONE,
+};
 
 /* Newer versions write since when instead of yes. */
 static bool
 is_yes(const char *value)
 {
-    return value && (strcmp(value, "true") == 0 ||
-                     strcmp(value, "online") == 0 ||
-                     (*value > '0' && *value <= '9'));
+    return value &&
+           (strcmp(value, "true") == 0 || strcmp(value, "online") == 0 ||
+            (*value > '0' && *value <= '9'));
 }
 
 static const struct mu_doc_element *
@@ -82,32 +83,18 @@ others_find(const struct adopt *adopt, const struct mu_doc *cib, bool are_there)
 
     mu_text_buffer_init(&text, &adopt->tool->arena);
     mu_text_buffer_add(&text, "%s", "");
-    for (uint32_t i = 0; i < adopt->conf.nodes_count; i++) {
-        const char *name = adopt->conf.nodes[i].name;
+    for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
+        const char *name = adopt->machine.conf.nodes[i].name;
         const struct mu_doc_element *state = state_find(cib, name);
         bool is_there = state && is_yes(mu_doc_get(state, "in_ccm")) &&
                         is_yes(mu_doc_get(state, "crmd"));
 
         if (is_there == are_there && strcmp(name, adopt->machine.name) != 0) {
-            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "", name);
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
+                               name);
         }
     }
     return text.data;
-}
-
-static int
-keep(const struct adopt *adopt, const struct mu_doc *cib, const char *path)
-{
-    struct mu_text_buffer text;
-    int error;
-
-    mu_text_buffer_init(&text, &adopt->tool->arena);
-    mu_doc_write_file(cib, &text);
-    (void)mkdir(KEPT_FOLDER, 0700);
-    error = mu_tool_write_file(path, text.data, text.length);
-    return error ? mu_tool_fail(adopt->tool, "%s: cannot be written: %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
 }
 
 /* Whether both name the same nodes, and all of them can change. */
@@ -130,9 +117,10 @@ nodes_check(const struct adopt *adopt, const struct mu_doc *cib)
                                 "first",
                                 name);
         }
-        if (!mu_ringconf_find(&adopt->conf, name)) {
+        if (!mu_ringconf_find(&adopt->machine.conf, name)) {
             return mu_tool_fail(adopt->tool,
-                                "%s: no node in " MU_SETUP_CONF " has this name; "
+                                "%s: no node in " MU_SETUP_CONF
+                                " has this name; "
                                 "write \"name: %s\" there on all nodes, and "
                                 "say: corosync-cfgtool -R",
                                 name, name);
@@ -141,559 +129,496 @@ nodes_check(const struct adopt *adopt, const struct mu_doc *cib)
     return MU_TOOL_OK;
 }
 
-static void
-plan_show(const char *plan)
-{
-    if (plan) {
-        mu_outlet_write(stderr, plan);
-        (void)fputc('\n', stderr);
-    }
-}
-
-/* Says what speaks against going, before anything is touched. */
-static int
-first_check(const struct adopt *adopt, const struct mu_doc *cib)
-{
-    struct mu_tool *tool = adopt->tool;
-    const char *absent = others_find(adopt, cib, false);
-    const char *plan;
-    int code;
-
-    if (*absent) {
-        return mu_tool_fail(tool, "%s: not there; all nodes must be, or be "
-                                  "taken out of the cluster first",
-                            absent);
-    }
-    code = keep(adopt, cib, judged_cib);
-    if (code) {
-        return code;
-    }
-    code = mu_setup_machine_run(
-        (const char *[]){"muster", "--file", judged_cib, "verify", NULL}, false);
-    if (code != MU_TOOL_OK && code != MU_TOOL_WARNED) {
-        return mu_tool_fail(tool, "the configuration cannot be taken over as it "
-                                  "is; mend what is said above");
-    }
-    plan = mu_setup_manager_plan(tool, &adopt->to, judged_cib);
-    if (!plan || *plan) {
-        plan_show(plan);
-        return tool->is_forced && plan
-                   ? MU_TOOL_OK
-                   : mu_tool_fail(tool,
-                                  "%s would not leave everything as it is; "
-                                  "wait until the cluster is idle, change what "
-                                  "is said above, or say --force",
-                                  adopt->to.name);
-    }
-    return MU_TOOL_OK;
-}
-
 static int
 check(const struct adopt *adopt, const struct mu_doc *cib)
 {
     struct mu_tool *tool = adopt->tool;
+    const char *absent = others_find(adopt, cib, false);
     int code = nodes_check(adopt, cib);
 
     if (code) {
         return code;
     }
-    if (!mu_setup_manager_is_installed(tool, &adopt->to)) {
-        return mu_tool_fail(tool, "%s is not installed here; install its "
-                                  "package, without starting it",
-                            adopt->to.name);
+    if (!mu_setup_manager_is_installed(tool, &adopt->to.manager)) {
+        return mu_tool_fail(tool,
+                            "%s is not installed here; install its package, "
+                            "without starting it",
+                            adopt->to.manager.name);
     }
     if (mu_setup_machine_run(
             (const char *[]){"systemctl", "-q", "is-active", "sbd", NULL},
             true) == 0) {
-        return mu_tool_fail(tool, "sbd watches %s here, and would reset this "
-                                  "machine; see muster-setup(7), STORAGE",
-                            adopt->from.name);
+        return mu_tool_fail(tool,
+                            "sbd watches %s here, and would reset this "
+                            "machine; see muster-setup(7), STORAGE",
+                            adopt->from.manager.name);
     }
-    return mark_find(cib) ? MU_TOOL_OK
-                                          : first_check(adopt, cib);
-}
-
-static bool
-is_carried(const char *name)
-{
-    return name && *name != '#' && strcmp(name, "shutdown") != 0 &&
-           strcmp(name, "probe_complete") != 0;
-}
-
-/* Writes what is known of a node for as long as it runs as a set of the node. */
-static void
-attributes_write(const struct mu_doc_element *state, struct mu_text_buffer *text)
-{
-    const struct mu_doc_element *one = state;
-    const char *id = mu_doc_get(state, "id");
-    unsigned count = 0;
-
-    mu_text_buffer_add(text,
-                       "<node id=\"%s\"><instance_attributes id=\"" MARK_ID
-                       "-%s\">",
-                       id, id);
-    for (; one; one = mu_doc_walk(one, state)) {
-        if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
-            is_carried(mu_doc_get(one, "name"))) {
-            mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"",
-                               id, count++);
-            mu_doc_write_value(mu_doc_get(one, "name"), text);
-            mu_text_buffer_add(text, "\" value=\"");
-            mu_doc_write_value(mu_doc_get(one, "value"), text);
-            mu_text_buffer_add(text, "\"/>");
-        }
-    }
-    mu_text_buffer_add(text, "</instance_attributes></node>");
-}
-
-static int
-attributes_save(const struct adopt *adopt, const struct mu_doc *cib,
-                const char **ret_text)
-{
-    const struct mu_doc_element *status =
-        mu_doc_first_named(mu_doc_root(cib), "status");
-    const struct mu_doc_element *state =
-        status ? mu_doc_first_named(status, "node_state") : NULL;
-    struct mu_text_buffer nodes;
-
-    mu_text_buffer_init(&nodes, &adopt->tool->arena);
-    mu_text_buffer_add(&nodes, "<nodes>");
-    for (; state; state = mu_doc_next_named(state, "node_state")) {
-        if (mu_doc_get(state, "id")) {
-            attributes_write(state, &nodes);
-        }
-    }
-    mu_text_buffer_add(&nodes, "</nodes>");
-    return mu_setup_manager_run(adopt->tool, &adopt->from,
-                                (const char *[]){"cibadmin", "--modify", "-o",
-                                                 "nodes", "-X", nodes.data, NULL},
-                                ret_text);
-}
-
-/* From here on nobody touches a service. */
-static int
-maintenance_begin(const struct adopt *adopt, const struct mu_doc *cib)
-{
-    struct mu_tool *tool = adopt->tool;
-    const char *text = "";
-
-    if (mark_find(cib)) {
+    if (mu_handover_is_marked(cib)) {
         return MU_TOOL_OK;
     }
-    /* It would count more than ours. One that says yes stays, afterwards too. */
-    if (mu_setup_manager_run(tool, &adopt->from,
-                             (const char *[]){"crm_attribute", "-n",
-                                              "maintenance-mode", "-G", "-q",
-                                              NULL},
-                             &text) == 0 &&
-        strncmp(text, "true", 4) != 0) {
-        (void)mu_setup_manager_run(tool, &adopt->from,
-                                   (const char *[]){"crm_attribute", "-n",
-                                                    "maintenance-mode", "-D",
-                                                    NULL},
-                                   NULL);
-    }
-    if (attributes_save(adopt, cib, &text) ||
-        mu_setup_manager_run(
-            tool, &adopt->from,
-            (const char *[]){"cibadmin", "--modify", "--allow-create", "-o",
-                             "crm_config", "-X",
-                             mark_xml,
-                             NULL},
-            &text) ||
-        mu_setup_manager_run(
-            tool, &adopt->from,
-            (const char *[]){"crm_resource", "--wait", "--timeout=120", NULL},
-            &text)) {
-        return mu_tool_fail(tool, "%s does not come to rest in maintenance: %s",
-                            adopt->from.name, text);
-    }
-    return MU_TOOL_OK;
+    return *absent ? mu_tool_fail(tool,
+                                  "%s does not run on %s; start it there, or "
+                                  "remove these nodes from the cluster first",
+                                  adopt->from.manager.name, absent)
+                   : mu_handover_check(tool, &adopt->to.manager, cib);
 }
 
-/* What the new manager knows from an earlier life must not count now. */
-static int
-state_set_aside(const struct adopt *adopt)
-{
-    const char *aside =
-        mu_text_make(&adopt->tool->arena, KEPT_FOLDER "/%s-%lld",
-                     adopt->to.service, (long long)time(NULL));
+/* ---- Units --------------------------------------------------------------- */
 
-    (void)mkdir(KEPT_FOLDER, 0700);
-    return rename(adopt->to.state, aside) < 0 && errno != ENOENT
-               ? mu_tool_fail(adopt->tool, "%s: cannot be moved to %s: %s; move "
-                                           "what is in it away",
-                              adopt->to.state, aside, strerror(errno))
-               : MU_TOOL_OK;
+static int
+unit_change(const struct adopt *adopt, const struct side *side,
+            const char *verb)
+{
+    const char *unit = side->manager.service;
+    bool is_lasting = strstr(verb, "able") != NULL;
+    int rc = mu_setup_machine_run(
+        (const char *[]){"systemctl", "-q", verb, unit,
+                         is_lasting ? "--now" : NULL, NULL},
+        false);
+
+    if (mu_setup_machine_is_interrupted()) {
+        return mu_tool_fail(adopt->tool, "interrupted");
+    }
+    return rc ? mu_tool_fail(adopt->tool,
+                             "cannot %s the unit %s; see \"journalctl -u %s\"",
+                             verb, unit, unit)
+              : MU_TOOL_OK;
+}
+
+/* Returns the file that exists if the unit was enabled before the change. */
+static const char *
+enabled_path(const struct adopt *adopt, const struct side *side)
+{
+    return mu_text_make(&adopt->tool->arena,
+                        MU_HANDOVER_DIRECTORY "/%s.enabled",
+                        side->manager.service);
 }
 
 static int
-service_switch(const struct adopt *adopt, const struct mu_setup_manager *manager,
-               const char *verb)
+enabled_save(const struct adopt *adopt, const struct side *side)
 {
-    return mu_setup_machine_run((const char *[]){"systemctl", "-q", verb,
-                                                 "--now", manager->service,
-                                                 NULL},
-                                false)
-               ? mu_tool_fail(adopt->tool, "systemctl %s --now %s failed; see: "
-                                           "journalctl -u %s. Then say this "
-                                           "again",
-                              verb, manager->service, manager->service)
-               : MU_TOOL_OK;
+    const char *path = enabled_path(adopt, side);
+    int error = 0;
+
+    if (mu_setup_machine_run((const char *[]){"systemctl", "-q", "is-enabled",
+                                              side->manager.service, NULL},
+                             true) == 0) {
+        error = mu_tool_write_file(path, "", 0);
+    } else {
+        (void)unlink(path);
+    }
+    return error ? mu_tool_fail(adopt->tool, "cannot write %s: %s", path,
+                                strerror(-error))
+                 : MU_TOOL_OK;
 }
 
+/* Starts or stops a unit, and enables it only if it was enabled before. */
 static int
-leave(const struct adopt *adopt, const struct mu_doc *cib)
+unit_restore(const struct adopt *adopt, const struct side *side, bool is_active)
 {
-    struct mu_doc *now = NULL;
-    int code = maintenance_begin(adopt, cib);
+    bool was_enabled = access(enabled_path(adopt, side), F_OK) == 0;
 
-    if (!code) {
-        code = mu_setup_manager_cib(adopt->tool, &adopt->from, &now);
-    }
-    if (!code) {
-        code = keep(adopt, now, kept_cib);
-    }
-    mu_doc_free(now);
-    if (!code) {
-        code = state_set_aside(adopt);
-    }
-    return code ? code : service_switch(adopt, &adopt->from, "disable");
+    return unit_change(adopt, side,
+                       is_active ? (was_enabled ? "enable" : "start")
+                                 : (was_enabled ? "stop" : "disable"));
 }
 
-/* What was known of nodes for as long as they run. */
-static int
-attributes_carry(const struct adopt *adopt, const struct mu_doc *kept)
-{
-    const struct mu_doc_element *top = mu_doc_root(kept);
-
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
-        const struct mu_doc_element *set = mu_doc_parent(one);
-        const char *id = set ? mu_doc_get(set, "id") : NULL;
-        const char *text = "";
-
-        if (mu_doc_is(one, "nvpair") && id &&
-            strncmp(id, MARK_ID "-", sizeof(MARK_ID)) == 0 &&
-            mu_setup_manager_run(
-                adopt->tool, &adopt->to,
-                (const char *[]){"crm_attribute", "-l", "reboot", "-N",
-                                 mu_doc_get(mu_doc_parent(set), "uname"), "-n",
-                                 mu_doc_get(one, "name"), "-v",
-                                 mu_doc_get(one, "value"), NULL},
-                &text)) {
-            return mu_tool_fail(adopt->tool,
-                                "%s does not take the attribute %s: %s",
-                                adopt->to.name, mu_doc_get(one, "name"), text);
-        }
-    }
-    return MU_TOOL_OK;
-}
-
-/* The words that make a ticket what 'state' says. */
-static const char *const *
-ticket_words(const struct adopt *adopt, const struct mu_doc_element *state)
-{
-    unsigned count = mu_doc_attributes_count(state);
-    const char **words = mu_arena_new(&adopt->tool->arena, const char *,
-                                      4 * (size_t)count + 8);
-    size_t at = 0;
-
-    words[at++] = "crm_ticket";
-    words[at++] = "--force";
-    words[at++] = "-t";
-    words[at++] = mu_doc_get(state, "id");
-    for (unsigned i = 0; i < count; i++) {
-        const char *name = mu_doc_attribute_name(state, i);
-
-        if (strcmp(name, "id") != 0 && strcmp(name, "last-granted") != 0) {
-            words[at++] = "-S";
-            words[at++] = name;
-            words[at++] = "-v";
-            words[at++] = mu_doc_attribute_value(state, i);
-        }
-    }
-    return words;
-}
-
-static int
-tickets_carry(const struct adopt *adopt, const struct mu_doc *kept)
-{
-    const struct mu_doc_element *top = mu_doc_root(kept);
-
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
-        const char *text;
-
-        if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "id") &&
-            mu_setup_manager_run(adopt->tool, &adopt->to,
-                                 ticket_words(adopt, one), &text)) {
-            return mu_tool_fail(adopt->tool, "%s does not take the ticket %s: %s",
-                                adopt->to.name, mu_doc_get(one, "id"), text);
-        }
-    }
-    return MU_TOOL_OK;
-}
-
-/* The newest configuration, the tickets first: what depends on one would stop
- * without it. */
-static int
-configuration_carry(const struct adopt *adopt, const struct mu_doc *kept)
-{
-    const char *text = "";
-    int code = tickets_carry(adopt, kept);
-
-    if (!code &&
-        mu_setup_manager_run(adopt->tool, &adopt->to,
-                             (const char *[]){"cibadmin", "--replace", "--force",
-                                              "-o", "configuration", "-x",
-                                              kept_configuration,
-                                              NULL},
-                             &text)) {
-        code = mu_tool_fail(adopt->tool,
-                            "%s does not take the configuration: %s", adopt->to.name,
-                            text);
-    }
-    return code;
-}
-
-/* Removes what stood in the configuration for the way only. */
-static void
-attributes_strip(struct mu_doc *cib)
-{
-    const struct mu_doc_element *next = mu_doc_root(cib);
-
-    while (next) {
-        const struct mu_doc_element *one = next;
-        const char *id = mu_doc_get(one, "id");
-
-        next = mu_doc_walk(one, mu_doc_root(cib));
-        if (mu_doc_is(one, "instance_attributes") && id &&
-            strncmp(id, MARK_ID "-", sizeof(MARK_ID)) == 0) {
-            while (next && mu_doc_parent(next) == one) {
-                next = mu_doc_walk(next, mu_doc_root(cib));
-            }
-            mu_doc_remove(mu_doc_edit(cib, one));
-        }
-    }
-}
-
-static int
-kept_read(const struct adopt *adopt, struct mu_doc **ret_kept)
-{
-    struct mu_text_buffer part;
-    struct mu_errbuf err = {0};
-    struct mu_doc *bare;
-    char *text = NULL;
-    size_t size = 0;
-    int error = mu_tool_read_file(adopt->tool, kept_cib, &text, &size);
-
-    if (error ||
-        mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
-                     ret_kept, &err)) {
-        return mu_tool_fail(adopt->tool, "%s: cannot be read: %s; load the "
-                                         "configuration by hand, see "
-                                         "muster-setup(7)",
-                            kept_cib, error ? strerror(-error) : err.text);
-    }
-    mu_text_buffer_init(&part, &adopt->tool->arena);
-    bare = mu_doc_copy(*ret_kept);
-    attributes_strip(bare);
-    mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"), 0,
-                        &part);
-    mu_doc_free(bare);
-    error = mu_tool_write_file(kept_configuration, part.data,
-                               part.length);
-    if (error) {
-        mu_doc_free(*ret_kept);
-        return mu_tool_fail(adopt->tool, KEPT_FOLDER ": cannot be written: %s",
-                            strerror(-error));
-    }
-    return MU_TOOL_OK;
-}
-
-/* Ends the maintenance that this began, if nothing would happen then. */
-static int
-maintenance_end(const struct adopt *adopt)
-{
-    struct mu_tool *tool = adopt->tool;
-    const struct mu_doc_element *mark;
-    struct mu_doc *cib = NULL;
-    const char *text = "";
-    const char *plan;
-    int code;
-
-    (void)mu_setup_manager_run(
-        tool, &adopt->to,
-        (const char *[]){"crm_resource", "--wait", "--timeout=120", NULL}, NULL);
-    code = mu_setup_manager_cib(tool, &adopt->to, &cib);
-    mark = code ? NULL : mark_find(cib);
-    if (!mark) {
-        mu_doc_free(cib);
-        return code;
-    }
-    mu_doc_remove(mu_doc_edit(cib, mark));
-    code = keep(adopt, cib, judged_cib);
-    mu_doc_free(cib);
-    plan = code ? "" : mu_setup_manager_plan(tool, &adopt->to, judged_cib);
-    if (!code && (!plan || *plan) && !tool->is_forced) {
-        plan_show(plan);
-        return mu_tool_fail(tool, "%s would do this when the maintenance ends, "
-                                  "so it goes on; say this again later, or with "
-                                  "--force",
-                            adopt->to.name);
-    }
-    if (!code && mu_setup_manager_run(
-                     tool, &adopt->to,
-                     (const char *[]){"cibadmin", "--delete", "-o", "crm_config",
-                                      "-X",
-                                      mark_end_xml,
-                                      NULL},
-                     &text)) {
-        code = mu_tool_fail(tool, "%s does not end the maintenance: %s",
-                            adopt->to.name, text);
-    }
-    return code;
-}
-
-enum progress {
-    PROGRESS_UNKNOWN, /* It does not say anything yet. */
-    PROGRESS_WAITING, /* For '*ret_absent'. */
-    PROGRESS_COMPLETE, /* All are there, and the configuration is not. */
-    PROGRESS_DONE,
-};
+/* ---- The new manager ----------------------------------------------------- */
 
 static enum progress
-progress_of(const struct adopt *adopt, const char **ret_absent)
+progress_get(const struct adopt *adopt, const char **ret_absent)
 {
-    const struct mu_doc_element *resources;
+    struct mu_doc *cib =
+        mu_setup_manager_try_cib(adopt->tool, &adopt->to.manager);
+    const struct mu_doc_element *local;
     enum progress progress;
-    struct mu_doc *cib;
 
-    if (mu_setup_manager_run(adopt->tool, &adopt->to,
-                             (const char *[]){"cibadmin", "-Q", NULL}, NULL) ||
-        mu_setup_manager_cib(adopt->tool, &adopt->to, &cib)) {
+    if (!cib) {
         return PROGRESS_UNKNOWN;
     }
-    resources = mu_doc_first_named(
-        mu_doc_first_named(mu_doc_root(cib), "configuration"), "resources");
+    local = state_find(cib, adopt->machine.name);
     *ret_absent = others_find(adopt, cib, false);
-    progress = resources && mu_doc_first(resources) && !mark_find(cib)
-                   ? PROGRESS_DONE
-               : **ret_absent ? PROGRESS_WAITING
-                              : PROGRESS_COMPLETE;
+    if (!mu_handover_is_blank(cib) && !mu_handover_is_marked(cib)) {
+        progress = PROGRESS_DONE;
+    } else if (**ret_absent || !local || !is_yes(mu_doc_get(local, "crmd"))) {
+        progress = PROGRESS_WAITING;
+    } else {
+        progress = PROGRESS_COMPLETE;
+    }
     mu_doc_free(cib);
     return progress;
 }
 
+/* Waits until the new manager runs on all nodes, or for 'wait_ms'. Returns an
+ * exit code. */
 static int
-say_done(const struct adopt *adopt)
+progress_wait(const struct adopt *adopt, int64_t wait_ms,
+              enum progress *ret_progress, const char **ret_absent)
 {
-    (void)unlink(kept_cib);
-    mu_outlet_format("%s manages this cluster.\n", adopt->to.name);
+    const struct mu_setup_manager *to = &adopt->to.manager;
+    int64_t end_ms = mu_tool_now_ms() + wait_ms;
+
+    do {
+        (void)usleep(PAUSE_US);
+        *ret_progress = progress_get(adopt, ret_absent);
+        if (mu_setup_machine_is_interrupted()) {
+            return mu_tool_fail(adopt->tool, "interrupted");
+        }
+        if (!mu_setup_manager_is_active(to)) {
+            return mu_tool_fail(adopt->tool,
+                                "%s has exited; see \"journalctl -u %s\"",
+                                to->name, to->service);
+        }
+    } while (*ret_progress < PROGRESS_COMPLETE && mu_tool_now_ms() < end_ms);
     return MU_TOOL_OK;
 }
 
-/* The last node brings what all need. */
+/* '*ret_cib' stays null if there is no such file. */
 static int
-finish(const struct adopt *adopt, const struct mu_doc *kept)
+saved_read(const struct adopt *adopt, struct mu_doc **ret_cib)
 {
-    int64_t end_ms = mu_tool_now_ms() + START_MS;
-    enum progress progress = PROGRESS_UNKNOWN;
-    const char *absent = "";
-    int code;
+    const char *path = adopt->to.saved_cib;
+    struct mu_errbuf err = {0};
+    char *text = NULL;
+    size_t size = 0;
+    int error = mu_tool_read_file(adopt->tool, path, &text, &size);
 
-    while ((progress = progress_of(adopt, &absent)) < PROGRESS_COMPLETE &&
-           mu_tool_now_ms() < end_ms && !mu_setup_machine_is_interrupted()) {
-        (void)usleep(PAUSE_US);
+    if (error == -ENOENT) {
+        return MU_TOOL_OK;
     }
-    if (progress < PROGRESS_COMPLETE) {
-        return mu_tool_fail(adopt->tool,
-                            "%s does not run on all nodes yet%s%s; see there: "
-                            "journalctl -u %s. Then say this again",
-                            adopt->to.name, *absent ? ": missing: " : "", absent,
-                            adopt->to.service);
-    }
-    if (progress == PROGRESS_DONE) {
-        return say_done(adopt);
-    }
-    code = attributes_carry(adopt, kept);
+    return error || mu_doc_parse(
+                        (struct mu_span){(const unsigned char *)text, size},
+                        ret_cib, &err)
+               ? mu_tool_fail(adopt->tool, "cannot read %s: %s", path,
+                              error ? strerror(-error) : err.text)
+               : MU_TOOL_OK;
+}
+
+/* Finishes the handover to a manager that runs on all nodes. */
+static int
+finish(struct adopt *adopt, bool checks_plan)
+{
+    const struct mu_setup_manager *to = &adopt->to.manager;
+    struct mu_doc *saved = NULL;
+    int code = saved_read(adopt, &saved);
+
     if (!code) {
-        code = configuration_carry(adopt, kept);
+        code = mu_handover_carry(adopt->tool, to, saved);
+    }
+    mu_doc_free(saved);
+    if (!code && checks_plan) {
+        code = mu_handover_check_end(adopt->tool, to);
     }
     if (!code) {
-        code = maintenance_end(adopt);
+        adopt->is_ending = true;
+        mu_setup_machine_ignore_signals();
+        code = mu_handover_end(adopt->tool, to);
     }
     if (!code) {
-        (void)unlink(kept_cib);
-        mu_outlet_format("%s manages this cluster now; no service was touched.\n",
-                         adopt->to.name);
+        (void)unlink(adopt->to.saved_cib);
     }
     return code;
 }
 
-static int
-arrive(const struct adopt *adopt)
+static int64_t
+start_timeout_ms(const struct adopt *adopt)
 {
-    struct mu_doc *kept = NULL;
+    return adopt->tool->timeout_ms >= 0 ? adopt->tool->timeout_ms : START_MS;
+}
+
+static int
+timeout_fail(const struct adopt *adopt, const char *absent)
+{
+    return mu_tool_fail(adopt->tool,
+                        "timed out waiting for %s on %s; see \"journalctl -u "
+                        "%s\" there",
+                        adopt->to.manager.name,
+                        *absent ? absent : adopt->machine.name,
+                        adopt->to.manager.service);
+}
+
+/* Continues once the new manager is started here. 'left' has the nodes that
+ * still run the old one; null if that is unknown. */
+static int
+arrive(struct adopt *adopt, const char *left)
+{
+    const char *name = adopt->to.manager.name;
     const char *absent = "";
-    const char *left;
-    int code = kept_read(adopt, &kept);
+    enum progress progress;
+    int code = progress_wait(adopt,
+                             !left   ? REJOIN_MS
+                             : *left ? 0
+                                     : start_timeout_ms(adopt),
+                             &progress, &absent);
 
     if (code) {
         return code;
     }
-    left = others_find(adopt, kept, true);
-    if (!*left) {
-        code = finish(adopt, kept);
-    } else if (progress_of(adopt, &absent) == PROGRESS_DONE) {
-        code = say_done(adopt);
+    if (progress == PROGRESS_DONE) {
+        (void)unlink(adopt->to.saved_cib);
+        mu_outlet_format("%s manages this cluster.\n", name);
+    } else if (progress == PROGRESS_COMPLETE && !(left && *left)) {
+        code = finish(adopt, true);
+        if (!code) {
+            mu_outlet_format("%s manages this cluster now; %s.\n", name,
+                             adopt->tool->is_forced ? "the maintenance is over"
+                                                    : "no service was touched");
+        }
+    } else if (left && !*left) {
+        code = timeout_fail(adopt, absent);
     } else {
         mu_outlet_format("%s runs here, services run on, and the cluster is in "
-                         "maintenance until all have changed.\n"
-                         "Now say on %s:\n  %s\n",
-                         adopt->to.name, *absent ? absent : left, adopt->again);
+                         "maintenance until all nodes have changed.\n"
+                         "Now run on %s:\n  %s\n",
+                         name,
+                         left      ? left
+                         : *absent ? absent
+                                   : "the others",
+                         adopt->to.command);
     }
-    mu_doc_free(kept);
     return code;
+}
+
+/* ---- Failures ------------------------------------------------------------ */
+
+/* The result of a run that cannot restore the cluster by itself. */
+static int
+remedy_print(const struct adopt *adopt)
+{
+    mu_tool_warn(adopt->tool,
+                 "the cluster is still in maintenance, so no service is "
+                 "recovered; to change to %s, run \"%s\" here again, then on "
+                 "the nodes that it names; to return to %s, run \"%s\" in the "
+                 "same way",
+                 adopt->to.manager.name, adopt->to.command,
+                 adopt->from.manager.name, adopt->from.command);
+    return MU_TOOL_FAILED;
+}
+
+static struct adopt
+reversed(const struct adopt *adopt)
+{
+    return (struct adopt){.tool = adopt->tool,
+                          .machine = adopt->machine,
+                          .from = adopt->to,
+                          .to = adopt->from};
+}
+
+/* Ends the handover that this run has begun, in the old manager. */
+static int
+cluster_restore(const struct adopt *adopt)
+{
+    struct adopt back = reversed(adopt);
+    enum progress progress = PROGRESS_COMPLETE;
+    const char *absent = "";
+    int code = MU_TOOL_OK;
+
+    /* A manager that was restarted on all nodes has lost its tickets. */
+    (void)rename(adopt->to.saved_cib, adopt->from.saved_cib);
+    if (adopt->is_switching) {
+        code = progress_wait(&back, START_MS, &progress, &absent);
+    }
+    if (!code && progress < PROGRESS_COMPLETE) {
+        code = timeout_fail(&back, absent);
+    }
+    return code ? code : finish(&back, adopt->is_switching);
+}
+
+static int
+undo(const struct adopt *adopt)
+{
+    int code = MU_TOOL_OK;
+
+    mu_setup_machine_ignore_signals();
+    if (adopt->is_switching) {
+        code = unit_restore(adopt, &adopt->to, false);
+    }
+    if (!code && adopt->is_retired) {
+        mu_setup_state_reinstate_in(adopt->tool, adopt->to.manager.state,
+                                    adopt->retired);
+    }
+    if (!code && adopt->is_switching) {
+        code = unit_restore(adopt, &adopt->from, true);
+    }
+    if (!code && adopt->is_first) {
+        code = cluster_restore(adopt);
+    }
+    if (code) {
+        return remedy_print(adopt);
+    }
+    (void)unlink(adopt->to.saved_cib);
+    mu_outlet_format("%s manages this %s as before.\n",
+                     adopt->from.manager.name,
+                     adopt->is_first ? "cluster" : "node");
+    return adopt->is_first ? MU_TOOL_FAILED : remedy_print(adopt);
+}
+
+/* ---- The ways ------------------------------------------------------------ */
+
+static int
+node_switch(struct adopt *adopt, const struct mu_doc *before,
+            const char **ret_left)
+{
+    struct mu_tool *tool = adopt->tool;
+    struct mu_doc *cib = NULL;
+    int code = mu_handover_begin(tool, &adopt->from.manager, before);
+
+    if (!code) {
+        code = mu_setup_manager_cib(tool, &adopt->from.manager, &cib);
+    }
+    if (!code) {
+        *ret_left = others_find(adopt, cib, true);
+        (void)unlink(adopt->from.saved_cib);
+        code = mu_handover_save(tool, cib, adopt->to.saved_cib);
+    }
+    mu_doc_free(cib);
+    if (code || enabled_save(adopt, &adopt->from) ||
+        enabled_save(adopt, &adopt->to) ||
+        mu_setup_state_retire_in(tool, adopt->to.manager.state,
+                                 &adopt->retired)) {
+        return MU_TOOL_FAILED;
+    }
+    adopt->is_retired = true;
+    adopt->is_switching = true;
+    code = unit_change(adopt, &adopt->from, "disable");
+    return code ? code : unit_change(adopt, &adopt->to, "enable");
 }
 
 static void
-say_plan(const struct adopt *adopt, bool is_begun)
+plan_print(const struct adopt *adopt)
 {
-    mu_outlet_format("%s takes over from %s on this node:\n", adopt->to.name,
-                     adopt->from.name);
-    if (!is_begun) {
+    mu_outlet_format("%s takes over from %s on this node:\n",
+                     adopt->to.manager.name, adopt->from.manager.name);
+    if (adopt->is_first) {
         mu_outlet_line("  the cluster goes into maintenance: services run on, "
-                       "and nobody watches them until all nodes have changed");
+                       "but are not monitored until all nodes have changed");
     }
     mu_outlet_format("  systemctl disable --now %s\n"
                      "  systemctl enable --now %s\n"
-                     "  on the last node: the configuration is handed over, and "
-                     "the maintenance ends if nothing would happen then\n",
-                     adopt->from.service, adopt->to.service);
+                     "  on the last node: the configuration is handed over, "
+                     "and the maintenance ends if no service would be "
+                     "affected\n",
+                     adopt->from.manager.service, adopt->to.manager.service);
 }
 
-/* The first half, on a node where the old manager runs. */
+/* Changes a node on which the old manager runs, with the CIB 'cib'. */
 static int
-go(const struct adopt *adopt, bool *ret_is_enough)
+change(struct adopt *adopt, const struct mu_doc *cib)
 {
-    struct mu_doc *cib = NULL;
-    int code = mu_setup_manager_cib(adopt->tool, &adopt->from, &cib);
+    const char *left = "";
+    int code = check(adopt, cib);
 
     if (code) {
         return code;
     }
-    code = check(adopt, cib);
-    if (!code) {
-        say_plan(adopt, mark_find(cib));
-        *ret_is_enough = adopt->tool->is_dry_run;
-        if (!*ret_is_enough) {
-            code = mu_setup_confirm(adopt->tool, "Continue?");
-        }
+    adopt->is_first = !mu_handover_is_marked(cib);
+    plan_print(adopt);
+    if (adopt->is_first && adopt->to.manager.is_ours) {
+        mu_outlet_line("Members of the group haclient keep their access; see "
+                       "muster-security(7).");
     }
-    if (!code && !*ret_is_enough) {
-        code = leave(adopt, cib);
+    if (adopt->tool->is_dry_run) {
+        return MU_TOOL_OK;
+    }
+    code = mu_setup_confirm(adopt->tool, "Continue?");
+    if (code) {
+        return code;
+    }
+    if (node_switch(adopt, cib, &left)) {
+        return undo(adopt);
+    }
+    if (!arrive(adopt, left)) {
+        return MU_TOOL_OK;
+    }
+    /* The last of several nodes would gain nothing by returning alone. */
+    return !adopt->is_ending &&
+                   (adopt->is_first || *left ||
+                    !mu_setup_manager_is_active(&adopt->to.manager))
+               ? undo(adopt)
+               : remedy_print(adopt);
+}
+
+/* Returns a node that has changed to a manager without a configuration. The
+ * other manager still has its state. 'cib' is null if there is no answer. */
+static int
+cancel(struct adopt *adopt, const struct mu_doc *cib)
+{
+    const char *left = cib ? others_find(adopt, cib, true) : NULL;
+    int code;
+
+    mu_outlet_format("The change to %s is not finished; this node returns to "
+                     "%s.\n",
+                     adopt->from.manager.name, adopt->to.manager.name);
+    if (adopt->tool->is_dry_run) {
+        return MU_TOOL_OK;
+    }
+    code = mu_setup_confirm(adopt->tool, "Continue?");
+    if (code) {
+        return code;
+    }
+    if (unit_restore(adopt, &adopt->from, false) ||
+        unit_restore(adopt, &adopt->to, true)) {
+        return remedy_print(adopt);
+    }
+    (void)rename(adopt->from.saved_cib, adopt->to.saved_cib);
+    return arrive(adopt, left && *left ? left : NULL) ? remedy_print(adopt)
+                                                      : MU_TOOL_OK;
+}
+
+/* Continues on a node where the old manager has stopped. */
+static int
+resume(struct adopt *adopt)
+{
+    const struct mu_setup_manager *to = &adopt->to.manager;
+    bool is_active = mu_setup_manager_is_active(to);
+    bool is_saved = access(adopt->to.saved_cib, F_OK) == 0;
+    struct mu_doc *cib =
+        is_active ? mu_setup_manager_try_cib(adopt->tool, to) : NULL;
+    bool is_marked = cib && mu_handover_is_marked(cib);
+    const char *absent = cib ? others_find(adopt, cib, false) : "";
+
+    mu_doc_free(cib);
+    if (!is_saved && !is_active) {
+        return mu_tool_fail(adopt->tool,
+                            "%s does not run here, so there is nothing to take "
+                            "over; run \"systemctl start %s\" first",
+                            adopt->from.manager.name,
+                            adopt->from.manager.service);
+    }
+    if (!is_saved && !is_marked) {
+        mu_outlet_format("%s manages this node already.\n", to->name);
+        return MU_TOOL_OK;
+    }
+    if (adopt->tool->is_dry_run) {
+        mu_outlet_format("The change to %s would continue.\n", to->name);
+        return MU_TOOL_OK;
+    }
+    return (!is_active && unit_change(adopt, &adopt->to, "enable")) ||
+                   arrive(adopt, *absent ? absent : NULL)
+               ? remedy_print(adopt)
+               : MU_TOOL_OK;
+}
+
+static int
+run(struct adopt *adopt)
+{
+    const struct mu_setup_manager *from = &adopt->from.manager;
+    bool is_active = mu_setup_manager_is_active(from);
+    struct mu_doc *cib =
+        is_active ? mu_setup_manager_try_cib(adopt->tool, from) : NULL;
+    int code = MU_TOOL_OK;
+
+    if (access(adopt->from.saved_cib, F_OK) == 0 &&
+        (cib ? mu_handover_is_blank(cib)
+             : !mu_setup_manager_has_config(adopt->tool, from))) {
+        code = cancel(adopt, cib);
+    } else if (!is_active) {
+        code = resume(adopt);
+    } else {
+        if (!cib) {
+            code = mu_setup_manager_cib(adopt->tool, from, &cib);
+        }
+        code = code ? code : change(adopt, cib);
     }
     mu_doc_free(cib);
     return code;
@@ -703,47 +628,29 @@ int
 mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
 {
     bool is_back = mu_tool_take_option(&argc, argv, "--back", NULL);
-    struct adopt adopt = {
-        .tool = tool,
-        .from = mu_setup_manager_get(tool, is_back),
-        .to = mu_setup_manager_get(tool, !is_back),
-        .again = is_back ? "muster cluster adopt --back" : "muster cluster adopt",
-    };
-    bool is_enough = false;
+    const struct side muster = {mu_setup_manager_get(tool, true),
+                                "muster cluster adopt",
+                                MU_HANDOVER_DIRECTORY "/cib.xml"};
+    const struct side pacemaker = {mu_setup_manager_get(tool, false),
+                                   "muster cluster adopt --back",
+                                   MU_HANDOVER_DIRECTORY "/cib-back.xml"};
+    struct adopt adopt = {.tool = tool,
+                          .from = is_back ? muster : pacemaker,
+                          .to = is_back ? pacemaker : muster};
     int code;
 
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is not expected", argv[0]);
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     code = mu_setup_machine_begin(tool, &adopt.machine);
     if (code) {
         return code;
     }
     if (!mu_setup_machine_conf(&adopt.machine)) {
-        return mu_tool_fail(tool, "there is no " MU_SETUP_CONF ", so there is no "
-                                  "cluster here; for a new one say: muster "
-                                  "cluster init");
+        return mu_tool_fail(tool, "there is no " MU_SETUP_CONF ", so there is "
+                                  "no cluster here; to create one, run "
+                                  "\"muster cluster init\"");
     }
-    mu_ringconf_read(&tool->arena, mu_setup_machine_conf(&adopt.machine),
-                     &adopt.conf);
-    code = mu_setup_machine_check_ours(&adopt.machine, &adopt.conf);
-    if (code) {
-        return code;
-    }
-    if (mu_setup_manager_is_active(&adopt.from)) {
-        code = go(&adopt, &is_enough);
-    } else if (access(kept_cib, F_OK) < 0) {
-        if (mu_setup_manager_is_active(&adopt.to)) {
-            mu_outlet_format("%s manages this node already.\n", adopt.to.name);
-            return MU_TOOL_OK;
-        }
-        code = mu_tool_fail(tool, "%s does not run here, so there is nothing to "
-                                  "take over; start it first: systemctl start %s",
-                            adopt.from.name, adopt.from.service);
-    }
-    if (code || is_enough) {
-        return code;
-    }
-    code = service_switch(&adopt, &adopt.to, "enable");
-    return code ? code : arrive(&adopt);
+    code = mu_setup_machine_check_ours(&adopt.machine, &adopt.machine.conf);
+    return code ? code : run(&adopt);
 }

@@ -112,6 +112,10 @@ void mu_setup_machine_undo(struct mu_setup_machine *machine);
 /* Whether somebody wants this to end: after a signal everything is undone. */
 bool mu_setup_machine_is_interrupted(void);
 
+/* Discards an earlier signal and ignores further ones, for steps that must be
+ * completed. */
+void mu_setup_machine_ignore_signals(void);
+
 /* Runs a program, its output thrown away if 'is_quiet'. Returns its exit status,
  * or -1. */
 int mu_setup_machine_run(const char *const *argv, bool is_quiet);

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/setup/manager.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "tools/lib/capture.h"
+#include "tools/lib/outlet.h"
 #include "tools/setup/machine.h"
+#include "tools/setup/state.h"
 
 enum { PROGRAM_MS = 300000, PATH_SIZE = 1024 };
 #define OUTPUT_SIZE_MAX ((size_t)64 << 20)
@@ -19,7 +22,7 @@ mu_setup_manager_get(struct mu_tool *tool, bool is_ours)
 
     if (!is_ours) {
         return (struct mu_setup_manager){"Pacemaker", "pacemaker", "/usr/sbin",
-                                         "/var/lib/pacemaker/cib"};
+                                         "/var/lib/pacemaker/cib", false};
     }
     /* Ours are beside this program. */
     length = readlink("/proc/self/exe", folder, sizeof(folder) - 1);
@@ -27,14 +30,27 @@ mu_setup_manager_get(struct mu_tool *tool, bool is_ours)
     folder[strrchr(folder, '/') ? strrchr(folder, '/') - folder : 0] = '\0';
     return (struct mu_setup_manager){
         "Muster", "musterd", mu_text_make(&tool->arena, "%s/pcmk", folder),
-        "/var/lib/muster"};
+        mu_setup_state_directory(tool), true};
+}
+
+/* With muster-pacemaker-compat, Pacemaker's programs and unit are Muster's. */
+static bool
+is_alias(const struct mu_setup_manager *manager)
+{
+    char *target =
+        manager->is_ours ? NULL : realpath("/usr/sbin/cibadmin", NULL);
+    bool is_ours = target && strstr(target, "/pcmk/");
+
+    free(target);
+    return is_ours;
 }
 
 bool
 mu_setup_manager_is_installed(struct mu_tool *tool,
                               const struct mu_setup_manager *manager)
 {
-    return access(mu_text_make(&tool->arena, "%s/cibadmin", manager->programs),
+    return !is_alias(manager) &&
+           access(mu_text_make(&tool->arena, "%s/cibadmin", manager->programs),
                   X_OK) == 0 &&
            mu_setup_machine_run((const char *[]){"systemctl", "cat",
                                                  manager->service, NULL},
@@ -44,7 +60,8 @@ mu_setup_manager_is_installed(struct mu_tool *tool,
 bool
 mu_setup_manager_is_active(const struct mu_setup_manager *manager)
 {
-    return mu_setup_machine_run((const char *[]){"systemctl", "-q", "is-active",
+    return !is_alias(manager) &&
+           mu_setup_machine_run((const char *[]){"systemctl", "-q", "is-active",
                                                  manager->service, NULL},
                                 true) == 0;
 }
@@ -86,25 +103,73 @@ mu_setup_manager_run(struct mu_tool *tool,
     return run(tool, manager, words, true, ret_text);
 }
 
+struct mu_doc *
+mu_setup_manager_try_cib(struct mu_tool *tool,
+                         const struct mu_setup_manager *manager)
+{
+    struct mu_errbuf err = {0};
+    struct mu_doc *cib = NULL;
+    const char *text;
+
+    /* The XML starts after any warning. */
+    if (run(tool, manager, (const char *[]){"cibadmin", "-Q", NULL}, true,
+            &text) ||
+        !(text = strstr(text, "<cib")) ||
+        mu_doc_parse((struct mu_span){(const unsigned char *)text, strlen(text)},
+                     &cib, &err)) {
+        return NULL;
+    }
+    return cib;
+}
+
 int
 mu_setup_manager_cib(struct mu_tool *tool,
                      const struct mu_setup_manager *manager,
                      struct mu_doc **ret_cib)
 {
-    struct mu_errbuf err = {0};
-    const char *text;
+    *ret_cib = mu_setup_manager_try_cib(tool, manager);
+    return *ret_cib ? MU_TOOL_OK
+                    : mu_tool_fail(tool,
+                                   "cannot read the CIB of %s; run \"%s/cibadmin "
+                                   "-Q\" and \"systemctl status %s\"",
+                                   manager->name, manager->programs,
+                                   manager->service);
+}
 
-    if (run(tool, manager, (const char *[]){"cibadmin", "-Q", NULL}, false,
-            &text)) {
-        return mu_tool_fail(tool, "%s does not tell its configuration; see: "
-                                  "systemctl status %s",
-                            manager->name, manager->service);
+bool
+mu_setup_manager_has_config(struct mu_tool *tool,
+                            const struct mu_setup_manager *manager)
+{
+    return manager->is_ours ? mu_setup_state_has_config(tool)
+                            : access(mu_text_make(&tool->arena, "%s/cib.xml",
+                                                  manager->state),
+                                     F_OK) == 0;
+}
+
+int
+mu_setup_manager_verify(struct mu_tool *tool,
+                        const struct mu_setup_manager *manager,
+                        const char *path)
+{
+    const char *text;
+    int rc;
+
+    if (manager->is_ours) {
+        rc = mu_setup_machine_run(
+            (const char *[]){"muster", "--file", path, "verify", NULL}, false);
+        return rc == MU_TOOL_OK || rc == MU_TOOL_WARNED ? MU_TOOL_OK
+                                                        : MU_TOOL_FAILED;
     }
-    return mu_doc_parse((struct mu_span){(const unsigned char *)text,
-                                         strlen(text)},
-                        ret_cib, &err)
-               ? mu_tool_fail_errbuf(tool, manager->name, &err)
-               : MU_TOOL_OK;
+    /* crm_verify also fails for what Pacemaker accepts; a plan needs no more
+     * than a CIB that conforms to the schema. */
+    if (mu_setup_manager_plan(tool, manager, path)) {
+        return MU_TOOL_OK;
+    }
+    (void)run(tool, manager,
+              (const char *[]){"crm_verify", "-V", "-x", path, NULL}, true,
+              &text);
+    mu_outlet_write(stderr, text);
+    return MU_TOOL_FAILED;
 }
 
 const char *

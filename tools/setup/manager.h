@@ -20,6 +20,7 @@ struct mu_setup_manager {
     const char *service;  /* Its unit. */
     const char *programs; /* Folder with its cibadmin and the others. */
     const char *state;    /* Folder with the configuration that it keeps. */
+    bool is_ours;         /* It is Muster. */
 };
 
 /* Pacemaker, or Muster if 'is_ours'. */
@@ -43,6 +44,20 @@ int mu_setup_manager_run(struct mu_tool *tool,
 MU_NODISCARD int mu_setup_manager_cib(struct mu_tool *tool,
                                       const struct mu_setup_manager *manager,
                                       struct mu_doc **ret_cib);
+
+/* The same without a message: null if it does not answer. */
+struct mu_doc *mu_setup_manager_try_cib(struct mu_tool *tool,
+                                        const struct mu_setup_manager *manager);
+
+/* Returns whether it has stored a configuration on this node. */
+bool mu_setup_manager_has_config(struct mu_tool *tool,
+                                 const struct mu_setup_manager *manager);
+
+/* Validates the CIB in 'path' and prints the findings. Returns an exit code;
+ * warnings are no failure. */
+MU_NODISCARD int mu_setup_manager_verify(struct mu_tool *tool,
+                                         const struct mu_setup_manager *manager,
+                                         const char *path);
 
 /* What it would do with services if 'path' were its configuration and status: a
  * line each, "" for nothing, null when it cannot say. */

@@ -128,9 +128,9 @@ entries_move_back(const char *path, int directory)
 }
 
 static int
-exchange(struct mu_tool *tool, const char *back, const char **ret_path)
+exchange(struct mu_tool *tool, const char *directory, const char *back,
+         const char **ret_path)
 {
-    const char *directory = mu_setup_state_directory(tool);
     int fd = lock_take(directory);
     char *path = mu_arena_new(&tool->arena, char, PATH_MAX);
     struct mu_errbuf err;
@@ -159,13 +159,27 @@ exchange(struct mu_tool *tool, const char *back, const char **ret_path)
 int
 mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
 {
-    return exchange(tool, NULL, ret_path);
+    return exchange(tool, mu_setup_state_directory(tool), NULL, ret_path);
+}
+
+int
+mu_setup_state_retire_in(struct mu_tool *tool, const char *directory,
+                         const char **ret_path)
+{
+    return exchange(tool, directory, NULL, ret_path);
 }
 
 void
 mu_setup_state_reinstate(struct mu_tool *tool, const char *path)
 {
+    mu_setup_state_reinstate_in(tool, mu_setup_state_directory(tool), path);
+}
+
+void
+mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory,
+                            const char *path)
+{
     const char *ignored;
 
-    (void)exchange(tool, path, &ignored);
+    (void)exchange(tool, directory, path, &ignored);
 }

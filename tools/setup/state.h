@@ -30,4 +30,11 @@ MU_NODISCARD int mu_setup_state_retire(struct mu_tool *tool,
 /* Retires the present state, and puts back that in 'path' (may be null). */
 void mu_setup_state_reinstate(struct mu_tool *tool, const char *path);
 
+/* The same two for the state in 'directory', which can be Pacemaker's. */
+MU_NODISCARD int mu_setup_state_retire_in(struct mu_tool *tool,
+                                          const char *directory,
+                                          const char **ret_path);
+void mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory,
+                                 const char *path);
+
 #endif /* MU_TOOLS_SETUP_STATE_H */

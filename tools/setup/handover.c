@@ -1,0 +1,530 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/setup/handover.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "tools/lib/outlet.h"
+#include "tools/setup/machine.h"
+
+#define MARK_ID "muster-adopt"
+/* The id of the mark's property, if it has replaced maintenance-mode=false. */
+#define REPLACING_ID MARK_ID "-for-false"
+
+static const char scratch_file[] = MU_HANDOVER_DIRECTORY "/scratch.xml";
+
+typedef bool element_filter(const struct mu_doc_element *element);
+
+static bool
+has_value(const struct mu_doc_element *element, const char *name,
+          const char *value)
+{
+    const char *found = element ? mu_doc_get(element, name) : NULL;
+
+    return found && strcmp(found, value) == 0;
+}
+
+static const struct mu_doc_element *
+section_find(const struct mu_doc *cib, const char *name)
+{
+    const struct mu_doc_element *configuration =
+        mu_doc_first_named(mu_doc_root(cib), "configuration");
+
+    return configuration ? mu_doc_first_named(configuration, name) : NULL;
+}
+
+/* Returns the first element from 'one' on, within 'top', that matches. */
+static const struct mu_doc_element *
+match_find(const struct mu_doc_element *one, const struct mu_doc_element *top,
+           element_filter *matches)
+{
+    while (one && !matches(one)) {
+        one = mu_doc_walk(one, top);
+    }
+    return one;
+}
+
+static void
+matches_remove(struct mu_doc *cib, element_filter *matches)
+{
+    const struct mu_doc_element *top = mu_doc_root(cib);
+    const struct mu_doc_element *one = top;
+
+    while ((one = match_find(one, top, matches))) {
+        const struct mu_doc_element *parent = mu_doc_parent(one);
+
+        mu_doc_remove(mu_doc_edit(cib, one));
+        one = parent;
+    }
+}
+
+static bool
+is_mark(const struct mu_doc_element *element)
+{
+    return mu_doc_is(element, "cluster_property_set") &&
+           has_value(element, "id", MARK_ID);
+}
+
+static bool
+is_saved_set(const struct mu_doc_element *element)
+{
+    const char *id = mu_doc_get(element, "id");
+
+    return mu_doc_is(element, "instance_attributes") && id &&
+           strncmp(id, MARK_ID "-", sizeof(MARK_ID)) == 0;
+}
+
+static bool
+is_maintenance_off(const struct mu_doc_element *element)
+{
+    const char *value = mu_doc_get(element, "value");
+    bool is_on = false;
+
+    return has_value(element, "name", "maintenance-mode") &&
+           (!value || mu_text_parse_bool(value, &is_on) < 0 || !is_on);
+}
+
+static bool
+is_user_property(const struct mu_doc_element *element)
+{
+    return mu_doc_is(element, "nvpair") &&
+           !has_value(element, "name", "dc-version") &&
+           !has_value(element, "name", "cluster-infrastructure") &&
+           !has_value(element, "name", "cluster-name") &&
+           !has_value(element, "name", "have-watchdog");
+}
+
+bool
+mu_handover_is_marked(const struct mu_doc *cib)
+{
+    const struct mu_doc_element *properties = section_find(cib, "crm_config");
+
+    return match_find(properties, properties, is_mark);
+}
+
+bool
+mu_handover_is_blank(const struct mu_doc *cib)
+{
+    const struct mu_doc_element *properties = section_find(cib, "crm_config");
+    const struct mu_doc_element *resources = section_find(cib, "resources");
+
+    return !(resources && mu_doc_first(resources)) &&
+           !match_find(properties, properties, is_user_property);
+}
+
+static int
+file_save(struct mu_tool *tool, const struct mu_text_buffer *text,
+          const char *path)
+{
+    int error;
+
+    (void)mkdir(MU_HANDOVER_DIRECTORY, 0700);
+    error = mu_tool_write_file(path, text->data, text->length);
+    return error ? mu_tool_fail(tool, "cannot write %s: %s", path,
+                                strerror(-error))
+                 : MU_TOOL_OK;
+}
+
+int
+mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib,
+                 const char *path)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_doc_write_file(cib, &text);
+    return file_save(tool, &text, path);
+}
+
+/* Runs a program of 'manager'; 'purpose' completes "cannot ...". */
+static int
+step_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
+         const char *purpose, const char *const *arguments)
+{
+    const char *text = "";
+    size_t length;
+
+    if (mu_setup_machine_is_interrupted()) {
+        return mu_tool_fail(tool, "interrupted");
+    }
+    if (mu_setup_manager_run(tool, manager, arguments, &text) == 0) {
+        return MU_TOOL_OK;
+    }
+    length = strlen(text);
+    length -= length > 0 && text[length - 1] == '\n';
+    return mu_tool_fail(tool, "cannot %s in %s: %s failed: %.*s", purpose,
+                        manager->name, arguments[0], (int)length, text);
+}
+
+static const char *const wait_arguments[] = {"crm_resource", "--wait",
+                                             "--timeout=120", NULL};
+
+/* ---- Plans --------------------------------------------------------------- */
+
+static bool
+is_fence_device(const struct mu_doc *cib, const char *id)
+{
+    const struct mu_doc_element *resources = section_find(cib, "resources");
+    const struct mu_doc_element *one =
+        resources ? mu_doc_find(resources, id) : NULL;
+
+    if (one && mu_doc_get(one, "template")) {
+        one = mu_doc_find(resources, mu_doc_get(one, "template"));
+    }
+    return has_value(one, "class", "stonith");
+}
+
+/* 'line' is like "  * Start  power:0  ( node1 )". A started fence device is
+ * only a registration with its manager, which every new manager must repeat. */
+static bool
+is_harmless(struct mu_arena *arena, const struct mu_doc *cib, const char *line)
+{
+    const char *verb = line + strspn(line, " *");
+    const char *id = verb + strcspn(verb, " ");
+
+    id += strspn(id, " ");
+    return !*verb || strstr(line, "(blocked)") ||
+           (strncmp(verb, "Fence ", strlen("Fence ")) != 0 &&
+            is_fence_device(cib,
+                            mu_arena_strndup(arena, id, strcspn(id, ": "))));
+}
+
+/* Prints what 'manager' would do to services, given 'cib', which is in the
+ * scratch file. Returns an exit code. */
+static int
+plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
+           const struct mu_doc *cib)
+{
+    const char *plan = mu_setup_manager_plan(tool, manager, scratch_file);
+    char *rest = plan ? mu_arena_strdup(&tool->arena, plan) : NULL;
+    unsigned count = 0;
+
+    if (!plan) {
+        return mu_tool_fail(tool,
+                            "cannot predict the actions of %s; for the cause, "
+                            "run \"%s/crm_simulate -S -x %s\"",
+                            manager->name, manager->programs, scratch_file);
+    }
+    while (rest) {
+        const char *line = strsep(&rest, "\n");
+
+        if (!is_harmless(&tool->arena, cib, line)) {
+            mu_outlet_write(stderr, mu_text_make(&tool->arena, "%s\n", line));
+            count++;
+        }
+    }
+    (void)unlink(scratch_file);
+    return count == 0 || tool->is_forced
+               ? MU_TOOL_OK
+               : mu_tool_fail(tool,
+                              "%s would take the actions above; wait until the "
+                              "cluster is idle, remove their cause, or accept "
+                              "them with --force",
+                              manager->name);
+}
+
+static bool
+is_carried(const char *name)
+{
+    return name && *name != '#' && strcmp(name, "shutdown") != 0 &&
+           strcmp(name, "probe_complete") != 0;
+}
+
+/* The status that a new manager neither receives nor finds by probing. */
+static bool
+is_lost_status(const struct mu_doc_element *element)
+{
+    if (mu_doc_is(element, "nvpair")) {
+        const struct mu_doc_element *owner =
+            mu_doc_parent(mu_doc_parent(element));
+
+        return owner && mu_doc_is(owner, "transient_attributes") &&
+               !is_carried(mu_doc_get(element, "name"));
+    }
+    return mu_doc_is(element, "lrm_resource") &&
+           has_value(element, "class", "stonith");
+}
+
+int
+mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
+                  const struct mu_doc *cib)
+{
+    struct mu_doc *expected = mu_doc_copy(cib);
+    int code;
+
+    matches_remove(expected, is_lost_status);
+    code = mu_handover_save(tool, expected, scratch_file);
+    mu_doc_free(expected);
+    if (code) {
+        return code;
+    }
+    if (mu_setup_manager_verify(tool, to, scratch_file)) {
+        (void)unlink(scratch_file);
+        return mu_tool_fail(tool,
+                            "%s does not accept the configuration; correct the "
+                            "errors above",
+                            to->name);
+    }
+    return plan_check(tool, to, cib);
+}
+
+int
+mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to)
+{
+    struct mu_doc *cib = NULL;
+    int code = step_run(tool, to, "wait for the probes", wait_arguments);
+
+    if (!code) {
+        code = mu_setup_manager_cib(tool, to, &cib);
+    }
+    if (!code) {
+        matches_remove(cib, is_mark);
+        code = mu_handover_save(tool, cib, scratch_file);
+    }
+    if (!code) {
+        code = plan_check(tool, to, cib);
+    }
+    mu_doc_free(cib);
+    return code;
+}
+
+/* ---- Maintenance --------------------------------------------------------- */
+
+/* Writes what is known of a node for as long as it runs as a set of the node.
+ */
+static void
+attributes_write(const struct mu_doc_element *state,
+                 struct mu_text_buffer *text)
+{
+    const struct mu_doc_element *one = state;
+    const char *id = mu_doc_get(state, "id");
+    unsigned count = 0;
+
+    mu_text_buffer_add(
+        text, "<node id=\"%s\"><instance_attributes id=\"" MARK_ID "-%s\">", id,
+        id);
+    for (; one; one = mu_doc_walk(one, state)) {
+        if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
+            is_carried(mu_doc_get(one, "name"))) {
+            mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"",
+                               id, count++);
+            mu_doc_write_value(mu_doc_get(one, "name"), text);
+            mu_text_buffer_add(text, "\" value=\"");
+            mu_doc_write_value(mu_doc_get(one, "value"), text);
+            mu_text_buffer_add(text, "\"/>");
+        }
+    }
+    mu_text_buffer_add(text, "</instance_attributes></node>");
+}
+
+static int
+attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from,
+                const struct mu_doc *cib)
+{
+    const struct mu_doc_element *status =
+        mu_doc_first_named(mu_doc_root(cib), "status");
+    const struct mu_doc_element *state =
+        status ? mu_doc_first_named(status, "node_state") : NULL;
+    struct mu_text_buffer nodes;
+
+    mu_text_buffer_init(&nodes, &tool->arena);
+    mu_text_buffer_add(&nodes, "<nodes>");
+    for (; state; state = mu_doc_next_named(state, "node_state")) {
+        if (mu_doc_get(state, "id")) {
+            attributes_write(state, &nodes);
+        }
+    }
+    mu_text_buffer_add(&nodes, "</nodes>");
+    return file_save(tool, &nodes, scratch_file)
+               ? MU_TOOL_FAILED
+               : step_run(tool, from, "save the transient attributes",
+                          (const char *[]){"cibadmin", "--modify", "-o",
+                                           "nodes", "-x", scratch_file, NULL});
+}
+
+static int
+property_delete(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                const char *element, const char *id)
+{
+    return step_run(
+        tool, manager, "change maintenance-mode",
+        (const char *[]){
+            "cibadmin", "--delete", "-o", "crm_config", "-X",
+            mu_text_make(&tool->arena, "<%s id=\"%s\"/>", element, id), NULL});
+}
+
+int
+mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
+                  const struct mu_doc *cib)
+{
+    const struct mu_doc_element *top = section_find(cib, "crm_config");
+    const struct mu_doc_element *off = match_find(top, top, is_maintenance_off);
+    const char *mark = mu_text_make(
+        &tool->arena,
+        "<cluster_property_set id=\"" MARK_ID "\"><nvpair id=\"%s\" "
+        "name=\"maintenance-mode\" value=\"true\"/></cluster_property_set>",
+        off ? REPLACING_ID : MARK_ID "-on");
+    int code = MU_TOOL_OK;
+
+    if (!mu_handover_is_marked(cib)) {
+        code =
+            step_run(tool, from, "start the maintenance",
+                     (const char *[]){"cibadmin", "--modify", "--allow-create",
+                                      "-o", "crm_config", "-X", mark, NULL});
+    }
+    /* These could take precedence over the mark. */
+    for (; off && !code;
+         off = match_find(mu_doc_walk(off, top), top, is_maintenance_off)) {
+        code = property_delete(tool, from, "nvpair", mu_doc_get(off, "id"));
+    }
+    top = section_find(cib, "nodes");
+    if (!code && !match_find(top, top, is_saved_set)) {
+        code = attributes_save(tool, from, cib);
+    }
+    return code ? code
+                : step_run(tool, from, "wait for running operations",
+                           wait_arguments);
+}
+
+int
+mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
+{
+    struct mu_doc *cib = NULL;
+    int code = mu_setup_manager_cib(tool, to, &cib);
+
+    if (!code && mu_handover_is_marked(cib)) {
+        code = property_delete(tool, to, "cluster_property_set", MARK_ID);
+        /* The rest has no bearing on the result: false is the default. */
+        if (!code && mu_doc_find(mu_doc_root(cib), REPLACING_ID)) {
+            (void)mu_setup_manager_run(tool, to,
+                                       (const char *[]){"crm_attribute", "-n",
+                                                        "maintenance-mode",
+                                                        "-v", "false", NULL},
+                                       NULL);
+        }
+        if (!code) {
+            (void)mu_setup_manager_run(tool, to, wait_arguments, NULL);
+        }
+    }
+    mu_doc_free(cib);
+    (void)unlink(scratch_file);
+    return code;
+}
+
+/* ---- Carrying ------------------------------------------------------------ */
+
+static int
+attributes_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+                 const struct mu_doc *cib)
+{
+    const struct mu_doc_element *top = section_find(cib, "nodes");
+    int code = MU_TOOL_OK;
+
+    for (const struct mu_doc_element *one = top; one && !code;
+         one = mu_doc_walk(one, top)) {
+        const struct mu_doc_element *set = mu_doc_parent(one);
+
+        if (mu_doc_is(one, "nvpair") && is_saved_set(set)) {
+            code = step_run(
+                tool, to, "set a transient attribute",
+                (const char *[]){"crm_attribute", "-l", "reboot", "-N",
+                                 mu_doc_get(mu_doc_parent(set), "uname"), "-n",
+                                 mu_doc_get(one, "name"), "-v",
+                                 mu_doc_get(one, "value"), NULL});
+        }
+    }
+    return code;
+}
+
+/* The words that make a ticket what 'state' says. */
+static const char *const *
+ticket_words(struct mu_tool *tool, const struct mu_doc_element *state)
+{
+    unsigned count = mu_doc_attributes_count(state);
+    const char **words =
+        mu_arena_new(&tool->arena, const char *, 4 * (size_t)count + 8);
+    size_t at = 0;
+
+    words[at++] = "crm_ticket";
+    words[at++] = "--force";
+    words[at++] = "-t";
+    words[at++] = mu_doc_get(state, "id");
+    for (unsigned i = 0; i < count; i++) {
+        const char *name = mu_doc_attribute_name(state, i);
+
+        if (strcmp(name, "id") != 0 && strcmp(name, "last-granted") != 0) {
+            words[at++] = "-S";
+            words[at++] = name;
+            words[at++] = "-v";
+            words[at++] = mu_doc_attribute_value(state, i);
+        }
+    }
+    return words;
+}
+
+static int
+tickets_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+              const struct mu_doc *cib)
+{
+    const struct mu_doc_element *top = mu_doc_root(cib);
+    int code = MU_TOOL_OK;
+
+    for (const struct mu_doc_element *one = top; one && !code;
+         one = mu_doc_walk(one, top)) {
+        if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "id")) {
+            code = step_run(tool, to, "set a ticket", ticket_words(tool, one));
+        }
+    }
+    return code;
+}
+
+static int
+configuration_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+                    const struct mu_doc *cib)
+{
+    struct mu_doc *bare = mu_doc_copy(cib);
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    matches_remove(bare, is_saved_set);
+    mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"),
+                        0, &text);
+    mu_doc_free(bare);
+    return file_save(tool, &text, scratch_file)
+               ? MU_TOOL_FAILED
+               : step_run(tool, to, "load the configuration",
+                          (const char *[]){"cibadmin", "--replace", "--force",
+                                           "-o", "configuration", "-x",
+                                           scratch_file, NULL});
+}
+
+int
+mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+                  const struct mu_doc *saved)
+{
+    const struct mu_doc_element *nodes;
+    const struct mu_doc *source;
+    struct mu_doc *live = NULL;
+    int code = mu_setup_manager_cib(tool, to, &live);
+
+    if (code) {
+        return code;
+    }
+    /* A configuration with the mark is at least as new as the saved one. */
+    source = saved && !mu_handover_is_marked(live) ? saved : live;
+    nodes = section_find(source, "nodes");
+    if (source == saved || match_find(nodes, nodes, is_saved_set)) {
+        code = attributes_carry(tool, to, source);
+        if (!code && saved) {
+            code = tickets_carry(tool, to, saved);
+        }
+        if (!code) {
+            code = configuration_carry(tool, to, source);
+        }
+    }
+    mu_doc_free(live);
+    return code;
+}

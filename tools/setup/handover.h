@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_SETUP_HANDOVER_H
+#define MU_TOOLS_SETUP_HANDOVER_H
+
+/* Handover: passes a configuration from one cluster manager to another.
+ *
+ * The cluster is in maintenance meanwhile, by a property set with an id of
+ * ours, the mark. Transient attributes would be lost with the old manager, so
+ * they are saved in the configuration. Every step can be repeated.
+ *
+ * Invariant: a manager that has the mark, or no configuration, can be stopped
+ * and started without an effect on any service. */
+
+#include <stdbool.h>
+
+#include "base/attr.h"
+#include "doc/doc.h"
+#include "tools/lib/tool.h"
+#include "tools/setup/manager.h"
+
+#define MU_HANDOVER_DIRECTORY "/var/lib/muster-adopt"
+
+/* Returns whether a handover has begun in 'cib'. */
+bool mu_handover_is_marked(const struct mu_doc *cib);
+
+/* Returns whether 'cib' has only what a manager writes by itself. */
+bool mu_handover_is_blank(const struct mu_doc *cib);
+
+/* Writes 'cib' to 'path' in MU_HANDOVER_DIRECTORY. Returns an exit code. */
+MU_NODISCARD int mu_handover_save(struct mu_tool *tool,
+                                  const struct mu_doc *cib, const char *path);
+
+/* Checks that 'to' would accept 'cib' and, unless --force is given, leave all
+ * services alone. Changes nothing. Returns an exit code. */
+MU_NODISCARD int mu_handover_check(struct mu_tool *tool,
+                                   const struct mu_setup_manager *to,
+                                   const struct mu_doc *cib);
+
+/* Puts 'from', whose CIB is 'cib', into maintenance. Returns an exit code. */
+MU_NODISCARD int mu_handover_begin(struct mu_tool *tool,
+                                   const struct mu_setup_manager *from,
+                                   const struct mu_doc *cib);
+
+/* Gives 'to' what it lacks of 'saved' (null: nothing was saved): transient
+ * attributes, tickets and the configuration. Returns an exit code. */
+MU_NODISCARD int mu_handover_carry(struct mu_tool *tool,
+                                   const struct mu_setup_manager *to,
+                                   const struct mu_doc *saved);
+
+/* Checks that 'to' would leave all services alone after the maintenance.
+ * Returns an exit code. */
+MU_NODISCARD int mu_handover_check_end(struct mu_tool *tool,
+                                       const struct mu_setup_manager *to);
+
+/* Removes the mark, which ends the maintenance. Returns an exit code. */
+MU_NODISCARD int mu_handover_end(struct mu_tool *tool,
+                                 const struct mu_setup_manager *to);
+
+#endif /* MU_TOOLS_SETUP_HANDOVER_H */
