@@ -30,6 +30,7 @@
 #include "daemon/nodelist.h"
 #include "daemon/notify.h"
 #include "daemon/outlook.h"
+#include "daemon/pcmk_files.h"
 #include "daemon/readings.h"
 #include "daemon/request_queue.h"
 #include "daemon/retire.h"
@@ -67,6 +68,7 @@ struct mu_driver {
     struct mu_api *api;
     struct mu_journal *journal;
     struct mu_outlook *outlook;
+    struct mu_pcmk_files *pcmk_files;
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
     struct mu_notify notify;
@@ -359,9 +361,11 @@ driver_step(struct mu_driver *driver, struct mu_event *event)
     }
     for (uint32_t i = 0; i < effects.count; i++) {
         effect_perform(driver, &effects.items[i]);
+        mu_pcmk_files_note(driver->pcmk_files, &effects.items[i]);
     }
     driver->is_stepping = false;
     mu_ring_flush(driver->ring);
+    mu_pcmk_files_update(driver->pcmk_files);
     mu_loop_timer_arm(&driver->deadline, mu_core_deadline(driver->core));
     arm_once(&driver->trim, TRIM_DELAY_MS);
 }
@@ -1158,6 +1162,7 @@ mu_driver_new(const struct mu_driver_config *config,
     }
     driver->config = *config;
     driver->core = mu_core_new();
+    driver->pcmk_files = mu_pcmk_files_new(config->loop, driver->core);
     driver->next_request = 1;
     driver->watchdog.fd = -1;
     mu_loop_timer_init(&driver->deadline, config->loop, on_deadline, driver);
@@ -1258,6 +1263,7 @@ mu_driver_free(struct mu_driver *driver)
         mu_store_close(driver->store);
     }
     mu_watchdog_done(&driver->watchdog);
+    mu_pcmk_files_free(driver->pcmk_files);
     mu_notify_done(&driver->notify);
     mu_loop_timer_disarm(&driver->deadline);
     mu_loop_timer_disarm(&driver->changed);

@@ -83,6 +83,9 @@ as psql -qc 'create table written (number int primary key)'
 """
 COPY_DATABASE = AS_POSTGRES + f"as {PROGRAMS}/pg_basebackup -N -h 192.0.2.3 -D {DATA} -c fast"
 STOP_DATABASE = AS_POSTGRES + f"as {PROGRAMS}/pg_ctl -D {DATA} -w stop"
+# Pacemaker 2.1.5 misreads "crm_attribute -p -v -INFINITY", which the agent pgsql runs.
+FIX_PROMOTION = ("sed -i 's/crm_attribute -p /crm_attribute --promotion=$OCF_RESOURCE_INSTANCE /'"
+                 " /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs")
 BROKEN_UNIT = "etc/systemd/system/musterd.service.d/broken.conf"
 # One connection, and one row after the other until the file is there; then how many
 # were sent and how many are there.
@@ -141,6 +144,7 @@ class Adopt(unittest.TestCase):
         self.network.plug(machine, number)
         machine.run("systemctl start corosync && systemctl enable --now pacemaker"
                     " && useradd -G haclient watcher")
+        machine.run(FIX_PROMOTION)
         if packages:
             shutil.copy(packages[0], machine.path("muster.deb"))
             machine.run("dpkg -i /muster.deb", timeout=600)

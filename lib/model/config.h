@@ -338,6 +338,7 @@ struct mu_config_options {
     bool shutdown_lock;
     int64_t shutdown_lock_limit_ms;
     int64_t cluster_delay_ms;
+    int32_t inputs_max; /* pe-input-series-max */
     int64_t node_pending_timeout_ms;
     const char *cluster_name;    /* Null when not set. */
     int64_t recheck_interval_ms; /* cluster-recheck-interval */

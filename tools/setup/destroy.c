@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "daemon/nodelist.h"
+#include "daemon/pcmk_disk.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
 #include "tools/lib/outlet.h"
@@ -162,6 +163,9 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     }
     if (!code) {
         code = mu_setup_state_retire(tool, &retired);
+    }
+    if (!code) {
+        mu_pcmk_disk_remove_cibs(MU_PCMK_DISK_TOP);
     }
     if (retired) {
         mu_outlet_format("Moved the state to %s\n", retired);
