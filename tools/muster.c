@@ -11,6 +11,7 @@
 #include "tools/commands/command_find.h"
 #include "tools/commands/command_table.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/commands/refused.h"
 #include "tools/commands/shadow.h"
 #include "tools/lib/outlet.h"
@@ -107,6 +108,8 @@ take_option(struct mu_tool *tool, const char *word, const char *next,
             return -1;
         }
         *(const char **)(void *)((char *)tool + one->value) = value;
+        /* At once, for the errors in the options that follow. */
+        tool->is_json = tool->output && strcmp(tool->output, "json") == 0;
         return equals ? 1 : 2;
     }
     if (strcmp(word, "--version") == 0) {
@@ -269,6 +272,27 @@ resolve(struct mu_tool *tool, int count, char **words, struct named *ret_named)
     return MU_TOOL_OK;
 }
 
+/* Prints the rows of the command table whose name starts with 'prefix'. */
+static int
+help_json(const struct mu_tool *tool, const char *prefix, bool is_exact)
+{
+    json_t *commands = json_array();
+
+    for (size_t i = 0; i < mu_command_table_count; i++) {
+        const struct mu_tool_command *one = &mu_command_table_items[i];
+
+        if (strncmp(one->name, prefix, strlen(prefix) + is_exact) == 0) {
+            (void)json_array_append_new(
+                commands,
+                json_pack("{s:s, s:s?, s:s, s:s, s:s?}", "name", one->name,
+                          "aliases", one->aliases, "usage", one->usage,
+                          "summary", one->summary, "details", one->details));
+        }
+    }
+    (void)mu_tool_answer(tool, json_pack("{s:o}", "commands", commands));
+    return MU_TOOL_OK;
+}
+
 /* Lists the commands of a level; without one those of the top, and the
  * levels. Returns OK. */
 static int
@@ -384,6 +408,25 @@ has_option(const struct mu_tool_command *command, const char *word)
     return false;
 }
 
+/* Returns whether the command prints a sequence of JSON documents. */
+static bool
+is_stream(const struct mu_tool *tool, const struct mu_tool_command *command)
+{
+    return command->run == mu_muster_events_run ||
+           (tool->is_following && has_option(command, "--follow")) ||
+           (tool->is_watching && command->run == mu_muster_look_status);
+}
+
+static int
+run_command(struct mu_tool *tool, const struct mu_tool_command *command,
+            int count, char **words)
+{
+    tool->datum = command->datum;
+    return tool->is_json && !is_stream(tool, command)
+               ? mu_json_result_ensure(tool, command->run, count, words)
+               : command->run(tool, count, words);
+}
+
 static int
 dispatch(struct mu_tool *tool, int count, char **words)
 {
@@ -398,6 +441,14 @@ dispatch(struct mu_tool *tool, int count, char **words)
     code = resolve(tool, count, words, &named);
     if (code) {
         return code;
+    }
+    if (tool->has_help && tool->is_json) {
+        return named.command ? help_json(tool, named.command->name, true)
+               : named.level
+                   ? help_json(tool,
+                               mu_text_make(&tool->arena, "%s ", named.level),
+                               false)
+                   : help_json(tool, "", false);
     }
     if (!named.command && tool->has_help) {
         return help(tool, named.level);
@@ -437,8 +488,7 @@ dispatch(struct mu_tool *tool, int count, char **words)
         words[0] =
             mu_arena_strdup(&tool->arena, mu_command_find_word(named.command));
     }
-    tool->datum = named.command->datum;
-    return named.command->run(tool, count, words);
+    return run_command(tool, named.command, count, words);
 }
 
 /* Runs one command line; 'start' holds what a shell sets for all of its lines.

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/commands/shadow.h"
 #include "tools/lib/draft.h"
 #include "tools/lib/outlet.h"
@@ -180,7 +181,6 @@ mu_muster_cib_commit(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_cib_diff(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_text_buffer text;
     struct mu_cib_edit edit;
     struct mu_draft draft;
     const char *name;
@@ -197,13 +197,9 @@ mu_muster_cib_diff(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    code = mu_preview_diff(tool, span_of(edit.before, edit.before_size),
-                           span_of(draft.now, draft.now_size), &text);
+    code = mu_json_result_diff(tool, span_of(edit.before, edit.before_size),
+                               span_of(draft.now, draft.now_size));
     mu_cib_edit_close(&edit);
-    if (!code && text.data) {
-        mu_outlet_print(text.data);
-    }
     return code;
 }
 

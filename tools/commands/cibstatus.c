@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/commands/shadow.h"
 #include "tools/lib/outlet.h"
 #include "tools/shell/session.h"
@@ -103,9 +104,8 @@ mu_muster_cibstatus_origin(struct mu_tool *tool, int argc, char **argv)
 {
     const char *source = source_of(tool);
 
-    mu_outlet_format("%s\n", source       ? source
-                             : tool->file ? tool->file
-                                          : "live");
+    source = source ? source : tool->file;
+    mu_json_result_value(tool, NULL, "origin", source ? source : "live");
     return MU_TOOL_OK;
 }
 
@@ -117,8 +117,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0 && strcmp(argv[0], "changed") == 0) {
-        mu_outlet_print(events ? events : "");
-        return MU_TOOL_OK;
+        return mu_json_result_text(tool, "events", events);
     }
     if (argc > 0) {
         return mu_tool_usage(tool, "%s: is no word of this command", argv[0]);
@@ -136,7 +135,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
         if (status) {
             mu_doc_write_pretty(status, 0, &text);
         }
-        mu_outlet_xml(text.data);
+        code = mu_json_result_text(tool, "xml", text.data);
         mu_outlet_print(events ? "and then:\n" : NULL);
         mu_outlet_print(events);
         mu_cib_edit_close(&edit);

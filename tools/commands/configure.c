@@ -14,6 +14,7 @@
 #include "crm/crm.h"
 #include "crm/lexer.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/commands/xml_merge.h"
 #include "tools/lib/agents.h"
 #include "tools/lib/begin.h"
@@ -282,8 +283,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (strcmp(argv[argc - 1], "-") == 0) {
-        mu_outlet_xml(text.data);
-        return MU_TOOL_OK;
+        return mu_json_result_text(tool, is_xml ? "xml" : "crm", text.data);
     }
     error = mu_tool_write_file(argv[argc - 1], text.data ? text.data : "",
                                text.length);

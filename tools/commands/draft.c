@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "crm/merge.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/lib/draft.h"
 #include "tools/lib/field.h"
 #include "tools/lib/outlet.h"
@@ -154,21 +155,18 @@ read_draft(struct mu_tool *tool, struct mu_draft *ret_draft, bool *ret_is_open)
 int
 mu_muster_draft_diff(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_text_buffer text;
     struct mu_draft draft;
     bool is_open = false;
     int code = tool->draft ? read_draft(tool, &draft, &is_open) : MU_TOOL_OK;
 
-    if (code || !is_open) {
-        return code;
+    if (!code && !is_open) {
+        (void)mu_tool_answer(tool, json_pack("{s:[]}", "objects"));
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    code = mu_preview_diff(tool, span_of(draft.before, draft.before_size),
-                           span_of(draft.now, draft.now_size), &text);
-    if (!code && text.data) {
-        mu_outlet_print(text.data);
-    }
-    return code;
+    return code || !is_open
+               ? code
+               : mu_json_result_diff(tool,
+                                     span_of(draft.before, draft.before_size),
+                                     span_of(draft.now, draft.now_size));
 }
 
 /* Returns the objects that are new or differ, ended by null. */

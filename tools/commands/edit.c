@@ -81,10 +81,17 @@ write_objects(struct mu_tool *tool, const struct editing *editing, char *path)
 static int
 run_program(struct mu_tool *tool, const char *command)
 {
+    const char *redirection = "";
+    const char *line;
     int status;
 
     (void)fflush(stdout);
-    status = system(command); /* NOLINT: it is what people ask for. */
+    /* With JSON the output is collected, but an editor needs the terminal. */
+    if (tool->is_json && isatty(STDIN_FILENO)) {
+        redirection = "exec >&0 2>&0; ";
+    }
+    line = mu_text_make(&tool->arena, "%s%s", redirection, command);
+    status = system(line); /* NOLINT: it is what people ask for. */
     if (status != 0) {
         return mu_tool_fail(tool,
                             "%.*s: ended with an error; nothing has changed",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/lib/outlet.h"
 
 /* Returns 'word' as it stands between quotes: what users wrote must end neither
@@ -178,8 +179,7 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
     write_graph(edit.doc, &text);
     mu_cib_edit_close(&edit);
     if (argc < 2 || strcmp(argv[1], "-") == 0) {
-        mu_outlet_print(text.data);
-        return MU_TOOL_OK;
+        return mu_json_result_text(tool, "dot", text.data);
     }
     error = mu_tool_write_file(argv[1], text.data, text.length);
     return error ? mu_tool_fail(tool, "%s: cannot be written: %s", argv[1],

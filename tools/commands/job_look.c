@@ -2,6 +2,7 @@
 #include "tools/commands/job_look.h"
 
 #include <stdlib.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -587,19 +588,28 @@ digit(char one)
 
 /* As it is into files and pipes; a terminal is not steered by it. Returns how many bytes
  * there were. */
-static size_t
-write_bytes(const char *digits, bool is_terminal)
+static void
+write_bytes(const struct mu_tool *tool, const char *digits, bool is_terminal)
 {
     size_t size = digits ? strlen(digits) / 2 : 0;
     struct mu_arena arena;
     char *bytes;
 
-    mu_arena_init(&arena, (size_t)1 << 20);
+    mu_arena_init(&arena, ((size_t)1 << 20) + 2 * size);
     bytes = mu_arena_new(&arena, char, size + 1);
     for (size_t i = 0; i < size; i++) {
         bytes[i] = (char)(digit(digits[2 * i]) << 4 | digit(digits[2 * i + 1]));
     }
-    if (is_terminal) {
+    if (tool->is_json) {
+        json_t *text = memchr(bytes, '\0', size) ? NULL : json_stringn(bytes, size);
+        json_t *answer = text ? json_pack("{s:o}", "output", text)
+                              : json_pack("{s:n, s:s}", "output", "hex", digits);
+        char *line = json_dumps(answer, JSON_COMPACT);
+
+        mu_outlet_line(line);
+        free(line);
+        json_decref(answer);
+    } else if (is_terminal) {
         for (size_t at = 0; at < size; at += strlen(bytes + at) + 1) {
             mu_outlet_print(bytes + at);
         }
@@ -608,7 +618,6 @@ write_bytes(const char *digits, bool is_terminal)
     }
     (void)fflush(stdout);
     mu_arena_done(&arena);
-    return size;
 }
 
 static bool
@@ -628,6 +637,8 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
 {
     bool is_terminal = isatty(STDOUT_FILENO) == 1;
     bool is_over = !tool->is_following;
+    bool is_collected = tool->is_json && !tool->is_following;
+    struct mu_text_buffer all;
     uint64_t offset = 0;
     uint64_t id;
     uint32_t part;
@@ -636,9 +647,11 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     if (argc != 1 || !mu_job_look_id(argv[0], &id, &part)) {
         return mu_tool_usage(tool, "say of which job, or of which part: 4711 or 4711.17");
     }
+    mu_text_buffer_init(&all, &tool->arena);
     while (!code) {
         json_t *answer = NULL;
         const json_t *facts;
+        const char *digits;
         size_t size;
 
         code = mu_client_ask(tool,
@@ -655,7 +668,13 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
                                       "seven days, and with --output it is in that file",
                                 argv[0], mu_field_text(answer, "node"));
         }
-        size = write_bytes(mu_field_text(facts, "data"), is_terminal);
+        digits = mu_field_text(facts, "data");
+        size = digits ? strlen(digits) / 2 : 0;
+        if (size > 0 && is_collected) {
+            mu_text_buffer_append(&all, digits, 2 * size);
+        } else if (size > 0) {
+            write_bytes(tool, digits, is_terminal);
+        }
         json_decref(answer);
         offset += size;
         if (size == 0 && is_over) {
@@ -665,6 +684,9 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
             is_over = has_ended(tool, id);
             pause_ms(is_over ? 0 : LOOK_LAST_MS);
         }
+    }
+    if (!code && is_collected) {
+        write_bytes(tool, all.data, is_terminal);
     }
     return code;
 }

@@ -7,6 +7,7 @@
 
 #include "crm/edit.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
@@ -365,7 +366,7 @@ show_attribute(struct mu_tool *tool, const char *node, const char *name,
     }
     value = mu_edit_get(edit.doc, node, set, name);
     if (value) {
-        mu_outlet_format("scope=nodes  name=%s value=%s\n", name, value);
+        mu_json_result_value(tool, "nodes", name, value);
     } else {
         code = mu_tool_fail(tool,
                             "%s: node %s has no such attribute; see: "
@@ -408,7 +409,7 @@ show_transient(struct mu_tool *tool, const char *node, const char *name)
     value = mu_field_text(
         json_object_get(mu_live_node(status, node), "attributes"), name);
     if (value) {
-        mu_outlet_format("scope=status  name=%s value=%s\n", name, value);
+        mu_json_result_value(tool, "status", name, value);
     } else if (!code) {
         code = mu_tool_fail(tool,
                             "%s: node %s has no such attribute; see: "

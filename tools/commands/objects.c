@@ -9,6 +9,7 @@
 #include "crm/operation.h"
 #include "model/option.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/lib/agent_rules.h"
 #include "tools/lib/agents.h"
 #include "tools/lib/outlet.h"
@@ -167,7 +168,8 @@ mu_muster_objects_schema(struct mu_tool *tool, int argc, char **argv)
     code = mu_cib_edit_open(tool, false, &edit);
     if (!code) {
         name = mu_doc_get(mu_doc_root(edit.doc), "validate-with");
-        mu_outlet_format("%s\n", name ? name : SCHEMA_NEWEST);
+        mu_json_result_value(tool, NULL, "validate-with",
+                             name ? name : SCHEMA_NEWEST);
         mu_cib_edit_close(&edit);
     }
     return code;
@@ -211,7 +213,7 @@ property_get(const struct mu_doc *cib, const char *name)
 
 static int
 print_property(struct mu_tool *tool, const struct mu_doc *cib, const char *name,
-               bool is_set_only)
+               bool is_set_only, json_t *values)
 {
     const struct mu_option *option = mu_option_find(MU_SCOPE_CLUSTER, name);
     const char *value = property_get(cib, name);
@@ -223,7 +225,10 @@ print_property(struct mu_tool *tool, const struct mu_doc *cib, const char *name,
         return mu_tool_fail(tool, "%s: is not set%s", name,
                             option ? "" : ", and there is no such property");
     }
-    mu_outlet_format("%s\n", value);
+    (void)json_object_set_new(values, name, json_string(value));
+    if (!tool->is_json) {
+        mu_outlet_line(value);
+    }
     return MU_TOOL_OK;
 }
 
@@ -233,12 +238,17 @@ mu_muster_objects_get_property(struct mu_tool *tool, int argc, char **argv)
     const struct mu_option *option = NULL;
     bool is_set_only = argc > 0 && strcmp(argv[0], "-t") == 0;
     struct mu_cib_edit edit;
+    json_t *values;
     int code = mu_cib_edit_open(tool, false, &edit);
 
+    if (code) {
+        return code;
+    }
+    values = json_object();
     argc -= is_set_only ? 1 : 0;
     argv += is_set_only ? 1 : 0;
     for (int i = 0; !code && i < argc; i++) {
-        code = print_property(tool, edit.doc, argv[i], is_set_only);
+        code = print_property(tool, edit.doc, argv[i], is_set_only, values);
     }
     while (!code && argc == 0 &&
            (option = mu_option_next(MU_SCOPE_CLUSTER, option))) {
@@ -248,11 +258,14 @@ mu_muster_objects_get_property(struct mu_tool *tool, int argc, char **argv)
             const char *value = property_get(edit.doc, names[i]);
 
             value = value || is_set_only ? value : option->default_value;
-            if (value) {
+            if (value && tool->is_json) {
+                (void)json_object_set_new(values, names[i], json_string(value));
+            } else if (value) {
                 mu_outlet_format("%s=%s\n", names[i], value);
             }
         }
     }
+    (void)mu_tool_answer(tool, json_pack("{s:o}", "properties", values));
     mu_cib_edit_close(&edit);
     return code;
 }

@@ -5,16 +5,41 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "crm/operation.h"
 #include "tools/commands/commands.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/tell.h"
+
+static json_t *
+number_build(const struct mu_doc_element *element, const char *name)
+{
+    const char *text = mu_doc_get(element, name);
+    int64_t number;
+
+    return text && mu_text_parse_int64(text, &number) == 0
+               ? json_integer(number)
+               : json_null();
+}
+
+static json_t *
+operation_build(const struct mu_doc_element *op,
+                const struct mu_doc_element *node)
+{
+    return json_pack("{s:s?, s:s?, s:s?, s:o, s:o}", "resource",
+                     mu_doc_get(mu_doc_parent(op), "id"), "node",
+                     node ? mu_doc_get(node, "uname") : NULL, "operation",
+                     mu_doc_get(op, "operation"), "interval_ms",
+                     number_build(op, "interval"), "rc",
+                     number_build(op, "rc-code"));
+}
 
 int
 mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_doc_element *root;
     struct mu_cib_edit edit;
+    json_t *operations;
     size_t count = 0;
     int code;
 
@@ -22,6 +47,7 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    operations = json_array();
     root = mu_doc_root(edit.doc);
     for (const struct mu_doc_element *one = root; one;
          one = mu_doc_walk(one, root)) {
@@ -40,6 +66,10 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
             continue;
         }
         count++;
+        if (tool->is_json) {
+            (void)json_array_append_new(operations, operation_build(one, node));
+            continue;
+        }
         mu_outlet_format(
             "%-16s %-12s %-12s %8s ms  result %s\n", mu_doc_get(resource, "id"),
             node && mu_doc_get(node, "uname") ? mu_doc_get(node, "uname") : "?",
@@ -49,9 +79,11 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     }
     mu_cib_edit_close(&edit);
     if (count == 0 && argc > 0) {
+        json_decref(operations);
         return mu_tool_fail(tool, "%s: nothing has been done with it yet",
                             argv[0]);
     }
+    (void)mu_tool_answer(tool, json_pack("{s:o}", "operations", operations));
     return MU_TOOL_OK;
 }
 

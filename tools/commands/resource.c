@@ -8,6 +8,7 @@
 #include "crm/edit.h"
 #include "model/failcount.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/json_result.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/live.h"
@@ -192,52 +193,85 @@ mu_muster_resource_fail(struct mu_tool *tool, int argc, char **argv)
     return code ? code : mu_client_settle(tool);
 }
 
+/* Returns where the primitives in 'id' run, or null if it is unknown. */
+static json_t *
+locations_build(const json_t *status, const char *id)
+{
+    json_t *locations = NULL;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const json_t *node;
+        size_t k;
+
+        if (!mu_live_is_below(status, one, id)) {
+            continue;
+        }
+        locations = locations ? locations : json_array();
+        if (!mu_field_is(one, "kind", "primitive")) {
+            continue; /* The members tell it. */
+        }
+        json_array_foreach(json_object_get(one, "nodes"), k, node)
+        {
+            (void)json_array_append_new(
+                locations, json_pack("{s:s?, s:s?, s:s?}", "node",
+                                     json_string_value(node), "instance",
+                                     mu_field_text(one, "id"), "role",
+                                     mu_field_text(one, "role")));
+        }
+    }
+    return locations;
+}
+
+static void
+locations_print(const char *id, const json_t *locations)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(locations, i, one)
+    {
+        mu_outlet_format("resource %s is running on: %s%s\n", id,
+                         mu_field_text(one, "node"),
+                         mu_field_is(one, "role", "Promoted") ? " Promoted"
+                                                              : "");
+    }
+    if (json_array_size(locations) == 0) {
+        mu_outlet_format("resource %s is NOT running\n", id);
+    }
+}
+
 int
 mu_muster_resource_locate(struct mu_tool *tool, int argc, char **argv)
 {
+    json_t *resources;
     json_t *status;
-    int code;
+    int code = mu_live_status(tool, &status);
 
-    code = mu_live_status(tool, &status);
     if (code) {
         return code;
     }
+    resources = json_array();
     for (int i = 0; i < argc; i++) {
-        bool is_known = false;
-        bool is_active = false;
-        const json_t *one;
-        size_t j;
+        json_t *locations = locations_build(status, argv[i]);
 
-        json_array_foreach(json_object_get(status, "resources"), j, one)
-        {
-            const json_t *node;
-            size_t k;
-
-            if (!mu_live_is_below(status, one, argv[i])) {
-                continue;
-            }
-            is_known = true;
-            if (!mu_field_is(one, "kind", "primitive")) {
-                continue; /* The members tell it. */
-            }
-            json_array_foreach(json_object_get(one, "nodes"), k, node)
-            {
-                is_active = true;
-                mu_outlet_format(
-                    "resource %s is running on: %s%s\n", argv[i],
-                    json_string_value(node),
-                    mu_field_is(one, "role", "Promoted") ? " Promoted" : "");
-            }
-        }
-        if (!is_known) {
+        if (!locations) {
             code = mu_tool_fail(tool,
                                 "%s: there is no such resource; list "
                                 "them with: muster resource status",
                                 argv[i]);
-        } else if (!is_active) {
-            mu_outlet_format("resource %s is NOT running\n", argv[i]);
+            continue;
         }
+        if (!tool->is_json) {
+            locations_print(argv[i], locations);
+        }
+        (void)json_array_append_new(
+            resources,
+            json_pack("{s:s, s:o}", "id", argv[i], "locations", locations));
     }
+    (void)mu_tool_answer(tool, json_pack("{s:o}", "resources", resources));
     json_decref(status);
     return code;
 }
@@ -336,7 +370,7 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
     }
     value = mu_edit_get(edit.doc, argv[0], set, argv[2]);
     if (value) {
-        mu_outlet_line(value);
+        mu_json_result_value(tool, NULL, argv[2], value);
     } else {
         code = mu_tool_fail(tool,
                             "%s: %s does not set it; see: muster "
@@ -396,8 +430,10 @@ fail_count_show(struct mu_tool *tool, const struct fail_count *count)
         }
     }
     json_decref(status);
-    mu_outlet_format("scope=status  name=fail-count-%s value=%lld\n",
-                     count->resource, (long long)sum);
+    mu_json_result_value(
+        tool, "status",
+        mu_text_make(&tool->arena, "fail-count-%s", count->resource),
+        mu_text_make(&tool->arena, "%lld", (long long)sum));
     return MU_TOOL_OK;
 }
 
