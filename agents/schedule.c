@@ -216,7 +216,7 @@ schedule_read(struct schedule *schedule)
     if (!schedule->command[0]) {
         return refuse(OCF_ERR_CONFIGURED, "command: is missing");
     }
-    if (limit && mu_text_parse_duration(limit, &schedule->limit_ms) < 0) {
+    if (limit && mu_text_parse_user_duration(limit, &schedule->limit_ms) < 0) {
         return refuse(OCF_ERR_CONFIGURED, "limit=%s: is no span of time such as 90 or 2h",
                       limit);
     }

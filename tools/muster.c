@@ -171,7 +171,7 @@ finish_options(struct mu_tool *tool, const char *timeout)
         return mu_tool_usage(tool, "--format %s: is neither text nor json",
                              tool->output);
     }
-    if (timeout && mu_text_parse_duration(timeout, &tool->timeout_ms)) {
+    if (timeout && mu_text_parse_user_duration(timeout, &tool->timeout_ms)) {
         return mu_tool_usage(tool,
                              "--timeout %s: is no span of time such as "
                              "30 or 2min",

@@ -314,37 +314,48 @@ iso_duration_parse(const char *text, int64_t *ret_ms)
     return 0;
 }
 
-int
-mu_text_parse_duration(const char *text, int64_t *ret_ms)
+/* Reads a number and its unit, and moves '*text' behind them. */
+static int
+term_parse(const char **text, bool is_for_cib, int64_t *ret_ms)
 {
     static const struct {
-        const char *unit;
-        int64_t multiply; /* To milliseconds, */
-        int64_t divide;   /* rounding down. */
+        const char *names; /* Each between spaces. */
+        int64_t multiply;  /* To milliseconds, */
+        int64_t divide;    /* rounding down. */
+        bool is_for_cib;   /* Pacemaker and older versions read it. */
     } units[] = {
-        {"", 1000, 1},     {"s", 1000, 1},     {"sec", 1000, 1},
-        {"ms", 1, 1},      {"msec", 1, 1},     {"us", 1, 1000},
-        {"usec", 1, 1000}, {"m", 60000, 1},    {"min", 60000, 1},
-        {"h", 3600000, 1}, {"hr", 3600000, 1},
+        {" s sec ", 1000, 1, true},
+        {" ms msec ", 1, 1, true},
+        {" us usec ", 1, 1000, true},
+        {" m min ", 60000, 1, true},
+        {" h hr ", 3600000, 1, true},
+        {" second seconds ", 1000, 1, false},
+        {" minute minutes ", 60000, 1, false},
+        {" hour hours ", 3600000, 1, false},
+        {" d day days ", 86400000, 1, false},
+        {" w week weeks ", 604800000, 1, false},
     };
+    char unit[16] = " ";
+    size_t length = 1;
     int64_t value;
-    int r;
+    int r = digits_parse(text, &value);
 
-    while (*text == ' ') {
-        text++;
-    }
-    if (*text == 'P' || *text == 'p') {
-        return iso_duration_parse(text + 1, ret_ms);
-    }
-    r = digits_parse(&text, &value);
     if (r < 0) {
         return r;
     }
-    while (*text == ' ') {
-        text++;
+    *text += strspn(*text, " ");
+    for (; length + 2 < sizeof(unit); length++, (*text)++) {
+        char letter = (char)(**text | ('a' - 'A'));
+
+        if (letter < 'a' || letter > 'z') {
+            break;
+        }
+        unit[length] = letter;
     }
+    unit[length] = ' ';
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        if (mu_text_casecmp(text, units[i].unit) == 0) {
+        if ((units[i].is_for_cib || !is_for_cib) &&
+            (length == 1 ? !**text : strstr(units[i].names, unit) != NULL)) {
             if (__builtin_mul_overflow(value, units[i].multiply, &value)) {
                 return -ERANGE;
             }
@@ -353,6 +364,49 @@ mu_text_parse_duration(const char *text, int64_t *ret_ms)
         }
     }
     return -EBADMSG;
+}
+
+static int
+duration_parse(const char *text, bool is_for_cib, int64_t *ret_ms)
+{
+    int64_t total_ms = 0;
+
+    text += strspn(text, " ");
+    if (*text == 'P' || *text == 'p') {
+        return iso_duration_parse(text + 1, ret_ms);
+    }
+    for (;;) {
+        int64_t term_ms = 0;
+        int r = term_parse(&text, is_for_cib, &term_ms);
+
+        if (r < 0) {
+            return r;
+        }
+        if (__builtin_add_overflow(total_ms, term_ms, &total_ms)) {
+            return -ERANGE;
+        }
+        if (!*text) {
+            *ret_ms = total_ms;
+            return 0;
+        }
+        text += strspn(text, " ");
+        /* "1h30" is more likely a mistake than an hour and 30 seconds. */
+        if (is_for_cib || !text[strspn(text, "0123456789 ")]) {
+            return -EBADMSG;
+        }
+    }
+}
+
+int
+mu_text_parse_duration(const char *text, int64_t *ret_ms)
+{
+    return duration_parse(text, true, ret_ms);
+}
+
+int
+mu_text_parse_user_duration(const char *text, int64_t *ret_ms)
+{
+    return duration_parse(text, false, ret_ms);
 }
 
 static char

@@ -52,6 +52,11 @@ MU_NODISCARD int mu_text_parse_score(const char *text, int32_t *ret_score);
  * 0, -EBADMSG or -ERANGE. */
 MU_NODISCARD int mu_text_parse_duration(const char *text, int64_t *ret_ms);
 
+/* The same for what a user passes to muster: also days, weeks, units in full
+ * and sums such as 1h30m. These must not reach a CIB as they are, because
+ * Pacemaker and older versions cannot read them. */
+MU_NODISCARD int mu_text_parse_user_duration(const char *text, int64_t *ret_ms);
+
 /* Tells whether two strings are the same. Most that differ do so at once, and
  * most that are the same are one: no call for these. */
 static inline bool

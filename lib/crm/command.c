@@ -261,9 +261,11 @@ op_attribute_set(struct command *command, struct mu_doc_element *op,
     const struct mu_word *word = &command->words[1];
     struct mu_doc_element *pair = pair_find(op, name);
     bool is_key = strcmp(name, "id") == 0 || strcmp(name, "name") == 0;
+    const char *value =
+        mu_values_convert(command->workspace->arena, "op", name, word->text);
 
     if (pair) {
-        mu_doc_set(pair, "value", word->text);
+        mu_doc_set(pair, "value", value);
         return 0;
     }
     if (is_key || !mu_option_find(MU_SCOPE_OPERATION, name)) {
@@ -272,9 +274,8 @@ op_attribute_set(struct command *command, struct mu_doc_element *op,
                                "an operation has no attribute \"%.80s\" to set",
                                name);
     }
-    mu_doc_set(op, name, word->text);
-    return mu_values_check_one(report, MU_SCOPE_OPERATION, name, word->text,
-                               word);
+    mu_doc_set(op, name, value);
+    return mu_values_check_one(report, MU_SCOPE_OPERATION, name, value, word);
 }
 
 static int
@@ -290,7 +291,9 @@ op_value_set(struct command *command, struct mu_doc_element *object,
             ? NULL
             : mu_arena_strndup(arena, dot + 1, (size_t)(last - dot) - 1);
     size_t count = 0;
-    struct mu_doc_element *op = op_find(object, op_name, interval, &count);
+    struct mu_doc_element *op =
+        op_find(object, op_name,
+                mu_values_convert(arena, "op", "interval", interval), &count);
 
     if (count != 1) {
         return mu_report_error(
@@ -316,15 +319,17 @@ value_set(struct command *command, struct mu_doc_element *object,
                 ? MU_SCOPE_CLUSTER
             : mu_kinds_of(object) == MU_KIND_OP_DEFAULTS ? MU_SCOPE_OPERATION
                                                          : MU_SCOPE_RESOURCE;
+        const char *value = mu_values_convert(command->workspace->arena,
+                                              mu_doc_name(mu_doc_parent(pair)),
+                                              path, command->words[1].text);
 
-        mu_doc_set(pair, "value", command->words[1].text);
+        mu_doc_set(pair, "value", value);
         /* Parameters and utilization are the agents' business. */
         return mu_doc_is(mu_doc_parent(pair), "instance_attributes") ||
                        mu_doc_is(mu_doc_parent(pair), "utilization")
                    ? 0
                    : mu_values_check_one(command->workspace->report, scope,
-                                         path, command->words[1].text,
-                                         &command->words[1]);
+                                         path, value, &command->words[1]);
     }
     if (strchr(path, '.')) {
         return op_value_set(command, object, path);
@@ -426,11 +431,13 @@ monitor_run(struct command *command)
     if (colon) {
         mu_doc_set(op, "timeout", colon + 1);
     }
+    mu_values_convert_all(workspace->arena, op);
     if (mu_values_check_one(workspace->report, MU_SCOPE_OPERATION, "interval",
-                            interval, &command->words[1]) < 0 ||
+                            mu_doc_get(op, "interval"), &command->words[1]) < 0 ||
         (colon &&
          mu_values_check_one(workspace->report, MU_SCOPE_OPERATION, "timeout",
-                             colon + 1, &command->words[1]) < 0)) {
+                             mu_doc_get(op, "timeout"),
+                             &command->words[1]) < 0)) {
         return -EBADMSG;
     }
     return mu_workspace_identify(workspace, primitive, NULL);

@@ -198,6 +198,7 @@ entry_parse(struct loader *loader, const struct mu_statement *statement,
         r = mu_grammar_parse(&grammar, ret_entry->kind, &ret_entry->object);
     }
     if (r == 0) {
+        mu_values_convert_all(loader->arena, ret_entry->object);
         ret_entry->name = entry_name(ret_entry);
         r = mu_values_check(loader->report, ret_entry->kind, ret_entry->object);
     }

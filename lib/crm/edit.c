@@ -153,6 +153,7 @@ value_change(struct mu_edit *edit, struct mu_doc_element *object,
                                NULL, "a name or value of %s is no text",
                                mu_doc_name(object));
     }
+    value = mu_values_convert(&edit->arena, place->tag, name, value);
     if (value && strcmp(place->tag, "meta_attributes") == 0 &&
         mu_values_check_one(edit->workspace.report, MU_SCOPE_RESOURCE, name,
                             value, NULL) < 0) {

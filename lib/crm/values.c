@@ -296,3 +296,76 @@ mu_values_check(struct mu_report *report, enum mu_kind kind,
     }
     return result;
 }
+
+static bool
+is_duration(enum mu_option_scope scope, const char *name)
+{
+    const struct mu_option *option = mu_option_find(scope, name);
+
+    return option && option->type == MU_OPTION_DURATION;
+}
+
+static bool
+holds_duration(const char *tag, const char *name)
+{
+    if (strcmp(tag, "cluster_property_set") == 0) {
+        return is_duration(MU_SCOPE_CLUSTER, name);
+    }
+    if (strcmp(tag, "instance_attributes") == 0) {
+        return is_duration(MU_SCOPE_DEVICE, name);
+    }
+    return (strcmp(tag, "op") == 0 || strcmp(tag, "meta_attributes") == 0) &&
+           (is_duration(MU_SCOPE_OPERATION, name) ||
+            is_duration(MU_SCOPE_RESOURCE, name));
+}
+
+const char *
+mu_values_convert(struct mu_arena *arena, const char *tag, const char *name,
+                  const char *value)
+{
+    static const struct {
+        const char *name;
+        int64_t ms;
+    } units[] = {{"h", 3600000}, {"min", 60000}, {"s", 1000}, {"ms", 1}};
+    size_t i = 0;
+    int64_t ms;
+
+    if (!name || !value || mu_text_parse_duration(value, &ms) == 0 ||
+        mu_text_parse_user_duration(value, &ms) < 0 ||
+        !holds_duration(tag, name)) {
+        return value;
+    }
+    while (ms % units[i].ms != 0) {
+        i++;
+    }
+    return mu_text_make(arena, "%lld%s", (long long)(ms / units[i].ms),
+                        units[i].name);
+}
+
+void
+mu_values_convert_all(struct mu_arena *arena, struct mu_doc_element *object)
+{
+    for (struct mu_doc_element *element = object; element;
+         element = mu_doc_walk(element, object)) {
+        bool is_pair = element != object && mu_doc_is(element, "nvpair");
+        bool is_op = mu_doc_is(element, "op");
+
+        for (unsigned i = 0;
+             (is_pair || is_op) && i < mu_doc_attributes_count(element); i++) {
+            const char *key = mu_doc_attribute_name(element, i);
+            const char *value = mu_doc_attribute_value(element, i);
+            const char *stored = value;
+
+            if (is_op) {
+                stored = mu_values_convert(arena, "op", key, value);
+            } else if (strcmp(key, "value") == 0) {
+                stored = mu_values_convert(arena,
+                                           mu_doc_name(mu_doc_parent(element)),
+                                           mu_doc_get(element, "name"), value);
+            }
+            if (stored != value) {
+                mu_doc_set(element, key, stored);
+            }
+        }
+    }
+}

@@ -37,4 +37,13 @@ MU_NODISCARD int mu_values_check_one(struct mu_report *report,
 MU_NODISCARD int mu_values_check(struct mu_report *report, enum mu_kind kind,
                                  struct mu_doc_element *object);
 
+/* Returns the value to store for 'name' in an element 'tag' (an op, or a set of
+ * nvpairs): a duration such as 2d in units that a CIB can have, else 'value'. */
+const char *mu_values_convert(struct mu_arena *arena, const char *tag,
+                              const char *name, const char *value);
+
+/* Does that for all values in 'object'. */
+void mu_values_convert_all(struct mu_arena *arena,
+                           struct mu_doc_element *object);
+
 #endif /* MU_CRM_VALUES_H */

@@ -206,7 +206,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
 
     (void)mu_tool_take_option(&argc, argv, "--for", &span);
     if (mu_tool_take_option(&argc, argv, "--deadline", &deadline) &&
-        mu_text_parse_duration(deadline, &wait_ms)) {
+        mu_text_parse_user_duration(deadline, &wait_ms)) {
         return mu_tool_usage(tool, "--deadline %s: is no span of time such as "
                                    "30 or 5min",
                              deadline);

@@ -88,7 +88,7 @@ moment_read(const char *text, int64_t *ret_wall_ms)
     char local[64];
     int64_t next_s;
 
-    if (mu_text_parse_duration(text[0] == '+' ? text + 1 : text, ret_wall_ms) == 0) {
+    if (mu_text_parse_user_duration(text[0] == '+' ? text + 1 : text, ret_wall_ms) == 0) {
         *ret_wall_ms += now_ms;
         return 0;
     }
@@ -281,7 +281,7 @@ take_limit(struct form *form)
     if (!value || form->code) {
         return;
     }
-    if (mu_text_parse_duration(value, &limit_ms) < 0 || limit_ms < 1) {
+    if (mu_text_parse_user_duration(value, &limit_ms) < 0 || limit_ms < 1) {
         form->code = mu_tool_usage(form->tool, "--limit %s: is no span of time such as "
                                                "90 or 2h",
                                    value);

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "crm/operation.h"
+#include "crm/values.h"
 #include "tools/commands/commands.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/tell.h"
@@ -110,7 +111,8 @@ mu_muster_operation_trace(struct mu_tool *tool, int argc, char **argv)
         if (argv[i][0] == '/') {
             wanted.folder = argv[i];
         } else if (isdigit((unsigned char)argv[i][0])) {
-            wanted.interval = argv[i];
+            wanted.interval =
+                mu_values_convert(&tool->arena, "op", "interval", argv[i]);
         } else if (!wanted.name) {
             wanted.name = argv[i];
         } else {

@@ -99,7 +99,7 @@ read_words(struct report *report, int argc, char **argv)
         int64_t span_ms;
 
         if (strcmp(argv[i], "--from") == 0 && next) {
-            if (mu_text_parse_duration(next, &span_ms) == 0) {
+            if (mu_text_parse_user_duration(next, &span_ms) == 0) {
                 report->from_ms = mu_tool_now_ms() - span_ms;
             } else if (mu_time_parse(next, &report->from_ms)) {
                 return mu_tool_usage(report->tool,

@@ -457,7 +457,7 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
     count.has_op = argc > own;
     count.op = count.has_op ? argv[own] : count.op;
     if (argc > own + 1 &&
-        mu_text_parse_duration(argv[own + 1], &count.interval_ms)) {
+        mu_text_parse_user_duration(argv[own + 1], &count.interval_ms)) {
         return mu_tool_usage(tool, "%s: is no interval such as 10s",
                              argv[own + 1]);
     }

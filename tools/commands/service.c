@@ -78,7 +78,7 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
     int64_t end_ms;
     struct mu_muster_ipc *ipc;
 
-    if (argc > 1 || (argc == 1 && mu_text_parse_duration(argv[0], &wait_ms))) {
+    if (argc > 1 || (argc == 1 && mu_text_parse_user_duration(argv[0], &wait_ms))) {
         return mu_tool_usage(tool, "%s: is no span of time such as 30 or 2min",
                              argv[argc - 1]);
     }

@@ -456,7 +456,7 @@ time_happen(struct mu_simulation *simulation, char **words, int count)
     int64_t value;
 
     (void)count;
-    if (*text == '+' && mu_text_parse_duration(text + 1, &value) == 0 &&
+    if (*text == '+' && mu_text_parse_user_duration(text + 1, &value) == 0 &&
         value < INT64_MAX - snapshot->now_ms) {
         snapshot->now_ms += value;
         return MU_TOOL_OK;

@@ -18,7 +18,7 @@ mu_moment_read(struct mu_tool *tool, const char *text, const char **ret_until)
 
     if (mu_time_parse(text, &when_ms) == 0) {
         *ret_until = mu_moment_text(tool, when_ms);
-    } else if (is_span && mu_text_parse_duration(text, &span_ms) == 0) {
+    } else if (is_span && mu_text_parse_user_duration(text, &span_ms) == 0) {
         *ret_until = mu_moment_text(tool, mu_tool_now_ms() + span_ms);
     }
     return MU_TOOL_OK;

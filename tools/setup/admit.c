@@ -454,7 +454,7 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     int64_t open_ms = 0;
 
     if (mu_tool_take_option(&argc, argv, "--for", &span) &&
-        (mu_text_parse_duration(span, &open_ms) || open_ms <= 0)) {
+        (mu_text_parse_user_duration(span, &open_ms) || open_ms <= 0)) {
         return mu_tool_usage(tool, "--for %s: is no span of time such as 10min",
                              span);
     }

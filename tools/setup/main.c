@@ -47,7 +47,7 @@ main(int argc, char **argv)
     tool.is_waiting = mu_tool_take_option(&argc, argv, "--wait", NULL);
     (void)mu_tool_take_option(&argc, argv, "--message", &tool.message);
     if (mu_tool_take_option(&argc, argv, "--timeout", &timeout) &&
-        mu_text_parse_duration(timeout, &tool.timeout_ms)) {
+        mu_text_parse_user_duration(timeout, &tool.timeout_ms)) {
         argc = 0;
     }
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
