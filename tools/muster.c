@@ -413,6 +413,7 @@ static bool
 is_stream(const struct mu_tool *tool, const struct mu_tool_command *command)
 {
     return command->run == mu_muster_events_run ||
+           command->run == mu_muster_api_run ||
            (tool->is_following && has_option(command, "--follow")) ||
            (tool->is_watching && command->run == mu_muster_look_status);
 }

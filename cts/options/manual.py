@@ -26,8 +26,8 @@ HEAD = r""".\" SPDX-License-Identifier: GPL-2.0-or-later
 .Sh DESCRIPTION
 These are all options that a configuration can have, with their defaults.
 Names in parentheses mean the same.
-A duration is a number of seconds, or has a unit:
-.Cm 30s , 2min .
+For the units of a duration, see DURATIONS in
+.Xr muster 8 .
 A score is a number from -1000000 to 1000000, or
 .Cm INFINITY .
 """

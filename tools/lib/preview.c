@@ -183,29 +183,50 @@ forget_equal(struct mu_tool *tool, struct mu_doc *old, struct mu_doc *new,
     }
 }
 
-/* An object begins with a line that is not indented. */
+/* Names the object whose statement starts with 'line', of 'size' bytes. */
+static void
+head_set(struct paragraph *paragraph, const char *line, size_t size)
+{
+    static const char id_start[] = " id=\"";
+    const char *id = strncmp(line, "xml <", strlen("xml <")) == 0
+                         ? strstr(line, id_start)
+                         : NULL;
+    size_t length = strcspn(line, " \n");
+
+    if (id && id < line + size) {
+        const char *tag = line + strlen("xml <");
+
+        id += strlen(id_start);
+        mu_text_format(paragraph->head, HEAD_SIZE, "%.*s %.*s",
+                       (int)strcspn(tag, " "), tag, (int)strcspn(id, "\""), id);
+        return;
+    }
+    if (length < size) {
+        length += 1 + strcspn(line + length + 1, " \n");
+    }
+    mu_text_format(paragraph->head, HEAD_SIZE, "%.*s", (int)length, line);
+}
+
+/* An object is its comments, its statement and the continuation lines. */
 static void
 split(struct mu_tool *tool, const char *text, struct paragraphs *paragraphs)
 {
     struct paragraph *current = NULL;
+    bool is_continued = false;
 
     while (*text) {
         size_t size = strcspn(text, "\n");
         size_t whole = size + (text[size] ? 1 : 0);
 
-        if (!current || (*text != '\t' && *text != ' ')) {
-            const char *blank = strchr(text, ' ');
-            size_t head = size;
-
-            if (blank && blank < text + size) {
-                const char *end = blank + 1 + strcspn(blank + 1, " \n");
-
-                head = (size_t)(end - text);
-            }
+        if (!current || (*current->head && !is_continued && *text != '\t' &&
+                         *text != ' ')) {
             current = mu_vec_add(&tool->arena, &paragraphs->items);
-            current->text = text;
-            mu_text_format(current->head, HEAD_SIZE, "%.*s", (int)head, text);
+            *current = (struct paragraph){.text = text};
         }
+        if (!*current->head && *text != '#') {
+            head_set(current, text, size);
+        }
+        is_continued = *text != '#' && size > 0 && text[size - 1] == '\\';
         current->size += whole;
         text += whole;
     }
@@ -342,7 +363,7 @@ write_lines(const struct mu_tool *tool, const struct paragraph *from,
             size--;
         }
         is_common = other && has_line(other, at, size);
-        if (!is_common || (is_first && sign == '-')) {
+        if (!is_common || (is_first && *at != '#' && sign == '-')) {
             struct mu_text_buffer line;
 
             mu_text_buffer_init(&line, text->arena);
@@ -355,7 +376,7 @@ write_lines(const struct mu_tool *tool, const struct paragraph *from,
                            line.data, text);
             mu_text_buffer_append(text, "\n", 1);
         }
-        is_first = false;
+        is_first = is_first && *at == '#';
         at += whole + 1;
     }
 }
