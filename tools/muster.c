@@ -14,6 +14,7 @@
 #include "tools/commands/json_result.h"
 #include "tools/commands/refused.h"
 #include "tools/commands/shadow.h"
+#include "tools/lib/node_spelling.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/record.h"
 #include "tools/lib/tool.h"
@@ -423,6 +424,7 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
             int count, char **words)
 {
     tool->datum = command->datum;
+    mu_node_spelling_correct(tool, command, count, words);
     return tool->is_json && !is_stream(tool, command)
                ? mu_json_result_ensure(tool, command->run, count, words)
                : command->run(tool, count, words);

@@ -59,6 +59,17 @@ class OnFile(unittest.TestCase):
         self.call("crm_standby -N east -D")
         self.assertEqual(self.call("crm_standby -N east -G -q"), "off\n")
 
+    def test_muster_takes_a_node_in_any_case(self):
+        """The resource "west" and the value "west" are not the node West."""
+        self.call("muster node standby east")
+        self.call("muster node attribute east set twin west")
+        self.call("muster resource ban west WEST")
+        cib = ET.parse(self.cib)
+        self.assertEqual({one.get("name"): one.get("value") for one in cib.findall(".//node[@id='1']//nvpair")},
+                         {"standby": "on", "twin": "west"})
+        self.assertIsNotNone(cib.find(".//rsc_location[@rsc='west'][@node='West']"))
+        self.assertIn("EAST", self.call("muster simulate node-down east"))
+
     def test_shells_get_the_cluster_options(self):
         for option in ("--help-all", "-h"):
             self.assertIn("--list-options", self.call(f"crm_attribute {option}"))

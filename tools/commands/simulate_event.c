@@ -139,7 +139,7 @@ node_find(struct mu_simulation *simulation, const char *name,
     const char *nearest;
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
-        if (strcmp(status->nodes[i].name, name) == 0) {
+        if (mu_text_casecmp(status->nodes[i].name, name) == 0) {
             *ret_node = i;
             return MU_TOOL_OK;
         }
