@@ -44,7 +44,10 @@ struct mu_pcmk_files {
     uint32_t next_input;
     int cib_error; /* The last results, so that each is logged once. */
     int input_error;
-    bool has_plan; /* The current step has sent a plan with actions. */
+    bool has_plan;       /* The current step has sent a plan, */
+    bool has_actions;    /* and the plan has actions. */
+    uint64_t open_plan;  /* The saved plan whose end is not logged; 0: none. */
+    uint32_t open_input; /* The number of its input. */
 };
 
 /* Like Pacemaker's, cib.xml has nothing that changes between configurations. */
@@ -210,13 +213,38 @@ input_save(struct mu_pcmk_files *files)
     writer_start(files, writer);
     /* "crm history" finds transitions by this form. */
     if (!files->input_error) {
+        files->open_plan = state->plan_number + 1;
+        files->open_input = files->next_input;
         mu_log(MU_TRACE_INFO,
                "pengine: calculated transition %llu, saving inputs in "
                "%s/pengine/pe-input-%u.bz2",
-               (unsigned long long)state->plan_number + 1, MU_PCMK_DISK_TOP,
+               (unsigned long long)files->open_plan, MU_PCMK_DISK_TOP,
                files->next_input);
     }
     files->next_input++;
+}
+
+/* "crm history" finds the end of a transition by this form. */
+static void
+transition_end(struct mu_pcmk_files *files)
+{
+    const struct mu_state *state = mu_core_get_state(files->core);
+    uint32_t finished = 0;
+
+    if (state->plan_number == files->open_plan) {
+        for (uint32_t i = 0; i < state->actions_count; i++) {
+            finished += state->actions[i].run == MU_RUN_DONE ||
+                        state->actions[i].run == MU_RUN_FAILED;
+        }
+        mu_log(MU_TRACE_INFO,
+               "crmd: Transition %llu (Complete=%u, Incomplete=%u, "
+               "Source=%s/pengine/pe-input-%u.bz2): %s",
+               (unsigned long long)files->open_plan, finished,
+               state->actions_count - finished, MU_PCMK_DISK_TOP,
+               files->open_input,
+               finished == state->actions_count ? "Complete" : "Stopped");
+    }
+    files->open_plan = 0;
 }
 
 static void
@@ -263,40 +291,42 @@ mu_pcmk_files_free(struct mu_pcmk_files *files)
     free(files);
 }
 
-static bool
-is_plan_with_actions(struct mu_span bytes)
+void
+mu_pcmk_files_note(struct mu_pcmk_files *files, const struct mu_effect *effect)
 {
     struct mu_body_decide decide = {0};
     struct mu_arena arena;
     struct mu_msg msg;
 
-    if (mu_msg_decode(bytes, &msg) < 0 || msg.type != MU_MSG_DECIDE ||
-        msg.offset > 0) {
-        return false;
+    if (effect->type != MU_EFFECT_SEND || effect->send.lane != MU_LANE_DECIDE ||
+        mu_msg_decode(effect->send.bytes, &msg) < 0 ||
+        msg.type != MU_MSG_DECIDE || msg.offset > 0) {
+        return;
     }
+    files->has_plan = true;
     if (msg.total > msg.body.size) {
-        return true; /* The first part of a long one. */
+        files->has_actions = true; /* It is the first part of a long plan. */
+        return;
     }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     (void)mu_body_decode(&arena, msg.body, mu_body_decide, &decide);
     mu_arena_done(&arena);
-    return decide.actions_count > 0;
-}
-
-void
-mu_pcmk_files_note(struct mu_pcmk_files *files, const struct mu_effect *effect)
-{
-    if (effect->type == MU_EFFECT_SEND && effect->send.lane == MU_LANE_DECIDE) {
-        files->has_plan |= is_plan_with_actions(effect->send.bytes);
-    }
+    files->has_actions = decide.actions_count > 0;
 }
 
 void
 mu_pcmk_files_update(struct mu_pcmk_files *files)
 {
-    if (files->has_plan) {
-        files->has_plan = false;
+    if (files->open_plan &&
+        (files->has_plan ||
+         (mu_core_get_state(files->core)->plan_number >= files->open_plan &&
+          mu_core_is_idle(files->core)))) {
+        transition_end(files);
+    }
+    if (files->has_actions) {
         input_save(files);
     }
+    files->has_plan = false;
+    files->has_actions = false;
     cib_update(files);
 }
