@@ -241,9 +241,10 @@ class Adopt(unittest.TestCase):
         self.assert_access("/usr/libexec/muster/pcmk")
         self.assertIn("paper: granted", first.run("muster site ticket show paper"))
 
-        first.run("muster configure primitive later ocf:heartbeat:Dummy")
+        first.run("muster configure primitive later ocf:heartbeat:Dummy"
+                  " && muster configure location later-here later inf: alpha")
         first.run("muster wait --timeout 60")
-        first.wait("muster alert test record", "the alert agent runs")
+        first.wait("grep -x 'later start' /var/tmp/alerts", "the alert agent runs")
         self.change("muster cluster adopt --back")
         self.assert_access("/usr/sbin")
         self.assertEqual(self.processes(), before)

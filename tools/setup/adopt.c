@@ -501,6 +501,19 @@ plan_print(const struct adopt *adopt)
                      adopt->from.manager.service, adopt->to.manager.service);
 }
 
+/* While Pacemaker's log exists, "crm history" reads it instead of the journal.
+ */
+static void
+old_log_rotate(const struct adopt *adopt)
+{
+    static const char path[] = "/var/log/pacemaker/pacemaker.log";
+
+    if (adopt->to.manager.is_ours) {
+        (void)rename(path, mu_text_make(&adopt->tool->arena, "%s-%lld", path,
+                                        (long long)(mu_tool_now_ms() / 1000)));
+    }
+}
+
 /* Changes a node on which the old manager runs, with the CIB 'cib'. */
 static int
 change(struct adopt *adopt, const struct mu_doc *cib)
@@ -528,6 +541,7 @@ change(struct adopt *adopt, const struct mu_doc *cib)
         return undo(adopt);
     }
     if (!arrive(adopt, left)) {
+        old_log_rotate(adopt);
         return MU_TOOL_OK;
     }
     /* The last of several nodes would gain nothing by returning alone. */
