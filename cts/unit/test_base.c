@@ -161,6 +161,15 @@ START_TEST(durations_are_read_strictly)
     ck_assert_int_eq(mu_text_parse_duration("5x", &ms), -EBADMSG);
     ck_assert_int_eq(mu_text_parse_duration("P", &ms), -EBADMSG);
     ck_assert_int_eq(mu_text_parse_duration("99999999999999999h", &ms), -ERANGE);
+    ck_assert_int_eq(mu_text_parse_duration("2d", &ms), -EBADMSG);
+    ck_assert_int_eq(mu_text_parse_duration("1h30m", &ms), -EBADMSG);
+    ck_assert_int_eq(mu_text_parse_user_duration("2d", &ms), 0);
+    ck_assert_int_eq(ms, 172800000);
+    ck_assert_int_eq(mu_text_parse_user_duration("1 Week 1h30min", &ms), 0);
+    ck_assert_int_eq(ms, 610200000);
+    ck_assert_int_eq(mu_text_parse_user_duration("1h30", &ms), -EBADMSG);
+    ck_assert_int_eq(mu_text_parse_user_duration("1.5h", &ms), -EBADMSG);
+    ck_assert_int_eq(mu_text_parse_user_duration("2026-11-22", &ms), -EBADMSG);
 }
 END_TEST
 

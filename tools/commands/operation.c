@@ -106,11 +106,13 @@ mu_muster_operation_trace(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_operation_trace wanted = {.id = argv[0],
                                         .is_on = tool->datum != NULL};
+    int64_t interval_ms;
 
     for (int i = 1; i < argc; i++) {
         if (argv[i][0] == '/') {
             wanted.folder = argv[i];
-        } else if (isdigit((unsigned char)argv[i][0])) {
+        } else if (isdigit((unsigned char)argv[i][0]) ||
+                   mu_text_parse_user_duration(argv[i], &interval_ms) == 0) {
             wanted.interval =
                 mu_values_convert(&tool->arena, "op", "interval", argv[i]);
         } else if (!wanted.name) {
