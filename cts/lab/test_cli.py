@@ -388,6 +388,10 @@ class Cli(LabTest):
         self.assertIn('description="mine"',
                       call("cibadmin", "-Q", "-o", "resources"))
         call("cibadmin", "-Q", "--xpath", "//a[count(b)", code=64)
+        # Install scripts wait for these; the changes above did not store them.
+        for name in ("dc-version", "cluster-name", "cluster-infrastructure"):
+            self.assertIn(name, call("crm_attribute", "-G", "-n", name))
+            self.assertNotIn(name, self.configuration())
 
     def test_a_patch_changes_what_it_was_made_for(self):
         """How DRBD's handler keeps a node without good data from promotion."""

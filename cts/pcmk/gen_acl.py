@@ -44,6 +44,13 @@ def acls(rng: random.Random, is_old: bool) -> str:
     return f'<acls>{"".join(parts)}</acls>'
 
 
+def replacement(rng: random.Random, cib: ET.Element) -> Call:
+    """What an editor does: it replaces a part of the CIB with a changed copy."""
+    part = rng.choice([cib, cib[0], *cib[0][:4], cib[0][2], cib[0][2][0]])
+    scope: list[str] = rng.choice([[], ["-o", part.tag]]) if part.tag != "primitive" else []
+    return Call(["cibadmin", "--replace", *scope, "-X", gen_cib.text(gen_cib.mutate(rng, part))])
+
+
 def other_tool(rng: random.Random) -> Call:
     meta = ["crm_resource", "-r", rng.choice(["web", "ip"]), "--meta"]
     return Call(rng.choice([
@@ -68,8 +75,9 @@ def generate(rng: random.Random) -> Sequence:
     calls = []
     for _ in range(rng.randrange(6, 16)):
         kind, user = rng.randrange(20), rng.choice(USERS)
-        call = (gen_cib.query(rng) if kind < 4 else gen_cib.change(rng, files) if kind < 10
-                else gen_cib.whole(rng, cib, files) if kind < 13 else other_tool(rng))
+        call = (gen_cib.query(rng) if kind < 4 else gen_cib.change(rng, files) if kind < 8
+                else gen_cib.whole(rng, cib, files) if kind < 10 else replacement(rng, cib) if kind < 14
+                else other_tool(rng))
         if kind == 19:
             form = rng.choice(["", "=text", "=color", "=namespace"])
             call = Call(["cibadmin", "-Q", f"--show-access{form}", "-U", user])

@@ -67,6 +67,22 @@ ABSENT = {
     "acls": ['<acl_role id="look"><acl_permission id="see" kind="read" xpath="//*[@id=\'web\']"/></acl_role>'],
     "status": ['<node_state id="2" uname="west" in_ccm="false"/>', '<tickets><ticket_state id="t"/></tickets>'],
 }
+# What schema 3.0 removed.
+LEGACY = {
+    "crm_config": [pairs("cluster_property_set", f"old-{name}", **{name: value}) for name, value in (
+        ("default_resource_stickiness", "5"), ("default_action_timeout", "20s"), ("expected_quorum_votes", "2"),
+        ("is_managed_default", "true"), ("cluster_infrastructure", "cman"))],
+    "nodes": ['<node id="5" uname="old" type="normal"/>'],
+    "resources": [
+        f'<primitive id="aged" {DUMMY}><operations><op id="aged-start" name="start" interval="0" requires="nothing"/>'
+        '</operations></primitive>',
+        f'<primitive id="dated" {DUMMY}><operations><op id="dated-start" name="start" interval="0">'
+        f'{pairs("meta_attributes", "dated-meta", requires="quorum", timeout="9")}</op></operations></primitive>',
+        f'<primitive id="ruled" {DUMMY}><operations><op id="ruled-start" name="start" interval="0">'
+        '<instance_attributes id="ruled-set"><rule id="ruled-rule" score="1"><date_expression id="ruled-date" '
+        'operation="gt" start="2001-01-01"/></rule><nvpair id="ruled-requires" name="requires" value="nothing"/>'
+        '<nvpair id="ruled-timeout" name="timeout" value="5"/></instance_attributes></op></operations></primitive>'],
+}
 XPATHS = ["//primitive", "//primitive[@id='web']", "//nvpair[@name='target-role']", "//nvpair", "/cib", "//op/@id",
           "/cib/configuration/resources", "//node_state", "//nosuch", "//rsc_location", "//meta_attributes", "//a[",
           "//node[@uname='west']", "//transient_attributes", "//group/primitive[2]", "//constraints/*"]
@@ -137,6 +153,10 @@ def sometimes(rng: random.Random, share: float, words: list[str]) -> list[str]:
     return words if rng.random() < share else []
 
 
+def weighted(rng: random.Random, choices: list[list[str]], weights: list[int]) -> list[str]:
+    return rng.choices(choices, weights)[0]
+
+
 def with_input(rng: random.Random, argv: list[str], xml: str, files: dict[str, str]) -> Call:
     kind = rng.randrange(60)
     if kind == 0:
@@ -151,9 +171,9 @@ def with_input(rng: random.Random, argv: list[str], xml: str, files: dict[str, s
 
 
 def query(rng: random.Random) -> Call:
-    where = rng.choice([[], option(rng, "o", "scope", rng.choice([*ABSENT, "configuration", "all", "nosuch"])),
-                        option(rng, "A", "xpath", rng.choice(XPATHS))
-                        + sometimes(rng, 0.3, option(rng, "e", "node-path"))])
+    where: list[str] = rng.choice([
+        [], option(rng, "o", "scope", rng.choice([*ABSENT, "configuration", "all", "nosuch"])),
+        option(rng, "A", "xpath", rng.choice(XPATHS)) + sometimes(rng, 0.3, option(rng, "e", "node-path"))])
     return Call(["cibadmin", *option(rng, "Q", "query"), *where, *sometimes(rng, 0.2, option(rng, "n", "no-children"))])
 
 
@@ -167,14 +187,13 @@ def change(rng: random.Random, files: dict[str, str]) -> Call:
     xml = text(mutate(rng, element) if rng.random() < 0.4 else element)
     if rng.random() < 0.15:
         xml = f"<{scope}>{xml}</{scope}>"
-    where = rng.choices([option(rng, "o", "scope", scope), [], ["-o", "configuration"],
-                         option(rng, "A", "xpath", rng.choice([f"//{element.tag}", rng.choice(XPATHS)]))],
-                        [12, 4, 1, 2])[0]
+    where = weighted(
+        rng, [option(rng, "o", "scope", scope), [], ["-o", "configuration"],
+              option(rng, "A", "xpath", rng.choice([f"//{element.tag}", rng.choice(XPATHS)]))], [12, 4, 1, 2])
     if rng.random() < 0.2:
         xml, where = rng.choice(UPDATES + [f'<cib validate-with="{rng.choice(SCHEMAS)}"/>'] * 3), []
-    return with_input(rng, ["cibadmin", *option(rng, short, long), *where,
-                            *sometimes(rng, 0.4 if short == "M" else 0.03, option(rng, "c", "allow-create"))],
-                      xml, files)
+    create = sometimes(rng, 0.4 if short == "M" else 0.03, option(rng, "c", "allow-create"))
+    return with_input(rng, ["cibadmin", *option(rng, short, long), *where, *create], xml, files)
 
 
 def patch(rng: random.Random, cib: ET.Element) -> str:
@@ -242,11 +261,12 @@ def crm_diff(rng: random.Random, cib: ET.Element, files: dict[str, str]) -> Call
     new = text(variant(rng, cib))
     stem = f"diff{len(files)}"
     files.update({f"{stem}.old": old, f"{stem}.new": new, f"{stem}.patch": patch(rng, cib)})
-    first = rng.choices([option(rng, "o", "original", f"{stem}.old"), option(rng, "O", "original-string", old),
-                         ["-o", "nosuch"], []], [20, 8, 1, 1])[0]
-    second = rng.choices([option(rng, "n", "new", f"{stem}.new"), option(rng, "N", "new-string", new),
-                          option(rng, "p", "patch", f"{stem}.patch"), option(rng, "s", "stdin"), []],
-                         [15, 5, 8, 1, 1])[0]
+    first = weighted(
+        rng, [option(rng, "o", "original", f"{stem}.old"), option(rng, "O", "original-string", old),
+              ["-o", "nosuch"], []], [20, 8, 1, 1])
+    second = weighted(
+        rng, [option(rng, "n", "new", f"{stem}.new"), option(rng, "N", "new-string", new),
+              option(rng, "p", "patch", f"{stem}.patch"), option(rng, "s", "stdin"), []], [15, 5, 8, 1, 1])
     return Call(["crm_diff", *first, *second, *sometimes(rng, 0.25, option(rng, "c", "cib")),
                  *sometimes(rng, 0.25, option(rng, "u", "no-version")),
                  *sometimes(rng, 0.03, option(rng, "V", "verbose"))], stdin=new)
@@ -271,9 +291,14 @@ def generate(rng: random.Random) -> Sequence:
     is_shadow = rng.random() < 0.4
     files: dict[str, str] = {}
     calls = []
+    if rng.random() < 0.1:
+        cib.set("validate-with", rng.choice(SCHEMAS[:3]))
+        for section in cib[0]:
+            section.extend(ET.fromstring(old) for old in LEGACY.get(section.tag, []) if rng.random() < 0.4)
+        calls.append(Call(["cibadmin", "--upgrade", "--force"]))
     for _ in range(rng.randrange(6, 16)):
         kind = rng.random()
         calls.append(crm_diff(rng, cib, files) if kind < 0.12 else crm_verify(rng, cib, files) if kind < 0.24
                      else crm_shadow(rng) if kind < (0.55 if is_shadow else 0.28) else cibadmin(rng, cib, files))
-    start = text(cib) if rng.random() < 0.85 else EMPTY.replace("3.16.2", "3.16.1")
+    start = text(cib) if rng.random() < 0.85 else EMPTY
     return Sequence(start, calls, is_shadow, files)

@@ -71,6 +71,33 @@ START_TEST(a_patch_leads_from_any_state_to_any_other)
 }
 END_TEST
 
+START_TEST(an_exact_patch_keeps_comments_and_the_order_of_attributes)
+{
+    static const char *const texts[] = {
+        "<r><!--a--><p id='1' x='1' y='2'/><!--b--><p id='2'><!--c--></p></r>",
+        "<r><p id='2'/><!--b--><p y='2' x='1' id='1'/><!--a--></r>",
+        "<r><!--a--><!--a--><p id='3'/><p id='2'><!--d--><!--c--></p><p id='1'/></r>",
+        "<r><p id='1' x='1' y='2'/><p id='2'/><p id='3'/></r>",
+        "<r/>",
+    };
+    enum { COUNT = sizeof(texts) / sizeof(texts[0]) };
+
+    for (int i = 0; i < COUNT * COUNT; i++) {
+        struct mu_doc *from = parse(texts[i / COUNT]);
+        struct mu_doc *to = parse(texts[i % COUNT]);
+        struct mu_doc *patch = mu_doc_patch_make_exact(&arena, from, to, true);
+
+        if (patch) {
+            ck_assert_int_eq(mu_doc_patch_apply_exact(&arena, from, patch, NULL), 0);
+        }
+        ck_assert_str_eq(text_of(from), text_of(to));
+        mu_doc_free(patch);
+        mu_doc_free(from);
+        mu_doc_free(to);
+    }
+}
+END_TEST
+
 /* Other tools read it. */
 START_TEST(a_patch_says_what_others_expect)
 {
@@ -151,8 +178,9 @@ main(void)
     SRunner *runner = srunner_create(suite);
     int failed;
 
-    mu_arena_init(&arena, 1 << 20);
+    mu_arena_init(&arena, 1 << 24);
     tcase_add_test(tcase, a_patch_leads_from_any_state_to_any_other);
+    tcase_add_test(tcase, an_exact_patch_keeps_comments_and_the_order_of_attributes);
     tcase_add_test(tcase, a_patch_says_what_others_expect);
     tcase_add_test(tcase, what_cannot_be_done_is_refused);
     tcase_add_test(tcase, what_is_gone_is_deleted_already);

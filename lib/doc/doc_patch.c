@@ -30,8 +30,8 @@ struct row {
     size_t capacity;
 };
 
-/* Which of its namesakes an element is, from 1; of those with its id, as two of a
- * status may have the same, or of all. */
+/* Which of its namesakes an element is, from 1; of those with its id, as two of
+ * a status may have the same, or of all. */
 static unsigned
 number_of(const struct mu_doc_element *element, bool is_of_all)
 {
@@ -43,7 +43,7 @@ number_of(const struct mu_doc_element *element, bool is_of_all)
              parent ? mu_doc_first_named(parent, name) : element;
          one != element; one = mu_doc_next_named(one, name)) {
         number += is_of_all || mu_text_equal_or_null(mu_doc_get(one, "id"),
-                                        mu_doc_get(element, "id"))
+                                                     mu_doc_get(element, "id"))
                       ? 1
                       : 0;
     }
@@ -86,9 +86,8 @@ mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element)
 static struct mu_doc_element *
 change_add(struct maker *maker, const char *operation, const char *path)
 {
-    struct mu_doc_element *change =
-        mu_doc_add(mu_doc_edit(maker->patch, mu_doc_root(maker->patch)),
-                   "change");
+    struct mu_doc_element *change = mu_doc_add(
+        mu_doc_edit(maker->patch, mu_doc_root(maker->patch)), "change");
 
     mu_doc_set(change, "operation", operation);
     mu_doc_set(change, "path", path);
@@ -112,8 +111,8 @@ position_of(const struct row *row, const struct slot *slot)
 {
     size_t position = 0;
 
-    for (const struct slot *one = row->items; one != slot; one++) {
-        position += !one->is_skipped;
+    for (size_t i = 0; i < row->count && &row->items[i] != slot; i++) {
+        position += !row->items[i].is_skipped;
     }
     return position;
 }
@@ -209,13 +208,15 @@ row_make(const struct maker *maker, const struct mu_doc_element *parent)
 
 /* A comment has no name, so its twin has the same text at the same position. */
 static struct slot *
-twin_find(const struct row *after, const struct mu_doc_element *node, size_t position)
+twin_find(const struct row *after, const struct mu_doc_element *node,
+          size_t position)
 {
     const struct mu_doc_element *twin = NULL;
 
     if (mu_doc_kind(node) == MU_DOC_COMMENT) {
         return position < after->count &&
-                       mu_doc_match_trees(node, after->items[position].node, false)
+                       mu_doc_match_trees(node, after->items[position].node,
+                                          false)
                    ? &after->items[position]
                    : NULL;
     }
@@ -231,7 +232,8 @@ twin_find(const struct row *after, const struct mu_doc_element *node, size_t pos
 }
 
 static void
-position_set(const struct maker *maker, struct mu_doc_element *change, size_t position)
+position_set(const struct maker *maker, struct mu_doc_element *change,
+             size_t position)
 {
     mu_doc_set(change, "position", mu_text_make(maker->arena, "%zu", position));
 }
@@ -252,11 +254,14 @@ deletion_add(struct maker *maker, const struct mu_doc_element *node,
 }
 
 static void
-moves_note(const struct maker *maker, const struct row *before, const struct row *after)
+moves_note(const struct maker *maker, const struct row *before,
+           const struct row *after)
 {
-    const struct slot *passed = before->items; /* The last that kept its place. */
+    const struct slot *passed =
+        before->items; /* The last that kept its place. */
 
-    for (struct slot *slot = after->items; slot != after->items + after->count; slot++) {
+    for (struct slot *slot = after->items; slot != after->items + after->count;
+         slot++) {
         if (!slot->twin) {
             slot->is_skipped = true;
         } else if (maker->is_exact) {
@@ -273,7 +278,8 @@ moves_note(const struct maker *maker, const struct row *before, const struct row
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
 elements_compare(struct maker *maker, const struct mu_doc_element *from,
-                 const struct mu_doc_element *to, const char *path, bool is_deleting)
+                 const struct mu_doc_element *to, const char *path,
+                 bool is_deleting)
 {
     struct row before = row_make(maker, from);
     struct row after = row_make(maker, to);
@@ -291,7 +297,8 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
         if (is_deleting && !twin) {
             deletion_add(maker, node, path, kept);
         } else if (is_deleting && mu_doc_first_node(node)) {
-            elements_compare(maker, node, twin->node, path_of(maker->arena, path, node), true);
+            elements_compare(maker, node, twin->node,
+                             path_of(maker->arena, path, node), true);
         }
     }
     if (is_deleting) {
@@ -319,7 +326,8 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
 }
 
 static struct mu_doc *
-patch_make(struct maker maker, const struct mu_doc *from, const struct mu_doc *to)
+patch_make(struct maker maker, const struct mu_doc *from,
+           const struct mu_doc *to)
 {
     const char *path = path_of(maker.arena, "", mu_doc_root(from));
     struct mu_doc_element *root;
@@ -347,6 +355,8 @@ struct mu_doc *
 mu_doc_patch_make_exact(struct mu_arena *arena, const struct mu_doc *from,
                         const struct mu_doc *to, bool is_ordered)
 {
-    return patch_make(
-        (struct maker){.arena = arena, .is_exact = true, .is_ordered = is_ordered}, from, to);
+    return patch_make((struct maker){.arena = arena,
+                                     .is_exact = true,
+                                     .is_ordered = is_ordered},
+                      from, to);
 }

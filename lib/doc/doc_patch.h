@@ -24,8 +24,9 @@ struct mu_doc *mu_doc_patch_make(struct mu_arena *arena,
                                  const struct mu_doc *from,
                                  const struct mu_doc *to);
 
-/* Changes 'doc' as 'patch' says. -EBADMSG when it is no such patch, -ENOENT when
- * it speaks of an element that is not there; 'doc' is then half changed. */
+/* Changes 'doc' as 'patch' says. -EBADMSG when it is no such patch, -ENOENT
+ * when it speaks of an element that is not there; 'doc' is then half changed.
+ */
 MU_NODISCARD int mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc,
                                     const struct mu_doc *patch,
                                     struct mu_errbuf *err);
@@ -33,8 +34,10 @@ MU_NODISCARD int mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc,
 /* With 'is_ordered', an attribute that only moved counts as changed. */
 struct mu_doc *mu_doc_patch_make_exact(struct mu_arena *arena,
                                        const struct mu_doc *from,
-                                       const struct mu_doc *to, bool is_ordered);
-MU_NODISCARD int mu_doc_patch_apply_exact(struct mu_arena *arena, struct mu_doc *doc,
+                                       const struct mu_doc *to,
+                                       bool is_ordered);
+MU_NODISCARD int mu_doc_patch_apply_exact(struct mu_arena *arena,
+                                          struct mu_doc *doc,
                                           const struct mu_doc *patch,
                                           struct mu_errbuf *err);
 

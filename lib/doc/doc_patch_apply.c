@@ -63,7 +63,8 @@ child_at(const struct step *step, struct mu_doc_element *parent)
 }
 
 static void
-attributes_replace(struct mu_doc_element *element, const struct mu_doc_element *result)
+attributes_replace(struct mu_doc_element *element,
+                   const struct mu_doc_element *result)
 {
     while (mu_doc_attributes_count(element) > 0) {
         mu_doc_unset(element, mu_doc_attribute_name(element, 0));
@@ -86,7 +87,8 @@ attributes_apply(struct mu_doc_element *element,
         const char *name = mu_doc_get(one, "name");
         const char *value = mu_doc_get(one, "value");
 
-        if (name && value && mu_text_equal_or_null(mu_doc_get(one, "operation"), "set")) {
+        if (name && value &&
+            mu_text_equal_or_null(mu_doc_get(one, "operation"), "set")) {
             mu_doc_set(element, name, value);
         } else if (name) {
             mu_doc_unset(element, name);
@@ -101,7 +103,8 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
     const char *operation = mu_doc_get(step->change, "operation");
     const char *position = mu_doc_get(step->change, "position");
     const struct mu_doc_element *parent = mu_doc_parent(step->element);
-    const struct mu_doc_element *result = mu_doc_first_named(step->change, "change-result");
+    const struct mu_doc_element *result =
+        mu_doc_first_named(step->change, "change-result");
     const struct mu_doc_element *content = mu_doc_first_node(step->change);
 
     if (position && mu_text_parse_int64(position, &step->position) < 0) {
@@ -127,8 +130,9 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
     }
     if (mu_text_equal_or_null(operation, "create") && content) {
         step->parent = step->element;
-        step->element = mu_doc_make_copy(
-            doc, mu_doc_first(step->change) ? mu_doc_first(step->change) : content);
+        step->element = mu_doc_make_copy(doc, mu_doc_first(step->change)
+                                                  ? mu_doc_first(step->change)
+                                                  : content);
         return 0;
     }
     if (parent && mu_text_equal_or_null(operation, "move")) {

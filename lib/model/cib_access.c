@@ -58,10 +58,10 @@ permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
             id ? mu_text_make(access->arena, "[@id='%s']", id) : "",
             attribute ? mu_text_make(access->arena, "[@%s]", attribute) : "");
     }
-    *mu_vec_add(access->arena, &access->permissions) = (struct permission){
-        xpath, *kind == 'r'   ? MARK_READ
-               : *kind == 'w' ? MARK_WRITE
-                              : MARK_DENY};
+    *mu_vec_add(access->arena, &access->permissions) =
+        (struct permission){xpath, *kind == 'r'   ? MARK_READ
+                                   : *kind == 'w' ? MARK_WRITE
+                                                  : MARK_DENY};
 }
 
 static void
@@ -122,10 +122,10 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
     for (one = one ? mu_doc_first(one) : NULL; one; one = mu_doc_next(one)) {
         const char *name = either(one, "name", "id");
 
-        if (name && (mu_doc_is(one, "acl_group")
-                         ? mu_acl_is_member(user, name)
-                         : !mu_doc_is(one, "acl_role") &&
-                               strcmp(name, user->name) == 0)) {
+        if (name &&
+            (mu_doc_is(one, "acl_group") ? mu_acl_is_member(user, name)
+                                         : !mu_doc_is(one, "acl_role") &&
+                                               strcmp(name, user->name) == 0)) {
             holder_add(access, one);
         }
     }
@@ -133,8 +133,15 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
     return access;
 }
 
+bool
+mu_cib_access_has_permissions(const struct mu_cib_access *access)
+{
+    return access->permissions.count > 0;
+}
+
 static unsigned
-marks_of(const struct mu_cib_access *access, const struct mu_doc_element *element)
+marks_of(const struct mu_cib_access *access,
+         const struct mu_doc_element *element)
 {
     return mu_map_find(&access->marks, (uintptr_t)element);
 }
@@ -217,8 +224,7 @@ mu_cib_access_filter(const struct mu_cib_access *access)
 static bool
 is_writable(unsigned marks, bool is_parent_writable)
 {
-    return !(marks & MARK_DENY) &&
-           ((marks & MARK_WRITE) || is_parent_writable);
+    return !(marks & MARK_DENY) && ((marks & MARK_WRITE) || is_parent_writable);
 }
 
 /* Anybody may create an element that has only an id, except among the ACLs. */
@@ -244,11 +250,10 @@ is_allowed(const struct mu_cib_access *access,
            const struct mu_doc_element *after, struct rights outer)
 {
     unsigned marks = marks_of(access, before);
-    struct rights own = {
-        is_writable(marks, outer.before),
-        is_writable((access->is_replacement ? 0 : marks) |
-                        marks_of(access, after),
-                    outer.after)};
+    struct rights own = {is_writable(marks, outer.before),
+                         is_writable((access->is_replacement ? 0 : marks) |
+                                         marks_of(access, after),
+                                     outer.after)};
 
     if (!after) {
         return own.before;
@@ -258,7 +263,8 @@ is_allowed(const struct mu_cib_access *access,
                : !is_scaffolding(after) && !own.after) {
         return false;
     }
-    for (const struct mu_doc_element *one = before ? mu_doc_first(before) : NULL;
+    for (const struct mu_doc_element *one = before ? mu_doc_first(before)
+                                                   : NULL;
          one; one = mu_doc_next(one)) {
         if (!mu_doc_match_twin(after, one) &&
             !is_allowed(access, one, NULL, own)) {
@@ -280,7 +286,8 @@ mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after,
                      bool is_replacement)
 {
     if (access->permissions.count == 0) {
-        return mu_doc_match_trees(mu_doc_root(access->cib), mu_doc_root(after), false);
+        return mu_doc_match_trees(mu_doc_root(access->cib), mu_doc_root(after),
+                                  false);
     }
     access->is_replacement = is_replacement;
     marks_set(access, after);

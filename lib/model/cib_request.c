@@ -43,7 +43,8 @@ struct work {
 static const char *
 section_name(const char *name, bool has_members)
 {
-    for (size_t i = 0; name && i < sizeof(sections) / sizeof(sections[0]); i++) {
+    for (size_t i = 0; name && i < sizeof(sections) / sizeof(sections[0]);
+         i++) {
         if (strcmp(name, sections[i].name) == 0 ||
             (has_members && mu_names_is_among(name, sections[i].members))) {
             return sections[i].name;
@@ -102,7 +103,8 @@ section_get(const struct work *work, bool may_create)
     const struct mu_doc_element *configuration =
         mu_cib_request_section(work->doc, "configuration");
 
-    if (!found && may_create && configuration && section_name(work->scope, false)) {
+    if (!found && may_create && configuration &&
+        section_name(work->scope, false)) {
         return mu_doc_add(mu_doc_edit(work->doc, configuration), work->scope);
     }
     return mu_doc_edit(work->doc, found);
@@ -124,8 +126,10 @@ is_match(const struct mu_doc_element *element,
         (id && !mu_text_equal_or_null(id, mu_doc_get(element, "id")))) {
         return false;
     }
-    for (unsigned i = 0; by_attributes && i < mu_doc_attributes_count(pattern); i++) {
-        const char *value = mu_doc_get(element, mu_doc_attribute_name(pattern, i));
+    for (unsigned i = 0; by_attributes && i < mu_doc_attributes_count(pattern);
+         i++) {
+        const char *value =
+            mu_doc_get(element, mu_doc_attribute_name(pattern, i));
 
         if (!value ||
             mu_text_casecmp(value, mu_doc_attribute_value(pattern, i)) != 0) {
@@ -155,7 +159,8 @@ mu_cib_request_victim(const struct mu_doc_element *top,
     return match_find(top, pattern, true);
 }
 
-/* Merges the input into the first element in or below 'top' with its name and id. */
+/* Merges the input into the first element in or below 'top' with its name and
+ * id. */
 static int
 merge_below(const struct work *work, struct mu_doc_element *top)
 {
@@ -189,8 +194,8 @@ input_substitute(const struct work *work, const struct mu_doc_element *old)
 static int
 xpath_delete(const struct work *work, const struct mu_doc_path *found)
 {
-    for (size_t i = 0; i < found->count && (i == 0 || work->request->is_multiple);
-         i++) {
+    for (size_t i = 0;
+         i < found->count && (i == 0 || work->request->is_multiple); i++) {
         if (found->items[i] == mu_doc_root(work->doc)) {
             return -EINVAL;
         }
@@ -207,7 +212,9 @@ xpath_apply(const struct work *work)
     struct mu_doc_element *first;
 
     if (mu_doc_path_find(work->doc, work->scope, work->arena, &found, NULL)) {
-        return kind == MU_CIB_REQUEST_DELETE && !work->request->is_live ? 0 : -ENXIO;
+        return kind == MU_CIB_REQUEST_DELETE && !work->request->is_live
+                   ? 0
+                   : -ENXIO;
     }
     if (kind == MU_CIB_REQUEST_DELETE) {
         return xpath_delete(work, &found);
@@ -225,7 +232,8 @@ xpath_apply(const struct work *work)
         return merge_below(work, first);
     } else if (!mu_doc_parent(first)) {
         mu_doc_set_root(work->doc, mu_doc_make_copy(work->doc, work->input));
-        work->request->touched = mu_cib_request_section(work->doc, "configuration");
+        work->request->touched =
+            mu_cib_request_section(work->doc, "configuration");
     } else if (work->request->is_live) {
         input_substitute(work, first);
     } else {
@@ -282,7 +290,7 @@ create(struct work *work)
         const char *name = mu_doc_name(one);
         const char *id = mu_doc_get(one, "id");
 
-        work->request->failed = one;
+        work->request->subject = one;
         if (!section) {
             return -EINVAL;
         }
@@ -292,14 +300,14 @@ create(struct work *work)
         }
         mu_cib_update_merge(work->doc, mu_doc_add(section, name), one);
     }
-    work->request->failed = NULL;
     return 0;
 }
 
 static int
 replace_whole(struct work *work)
 {
-    struct mu_doc_element *root = mu_doc_edit(work->doc, mu_doc_root(work->doc));
+    struct mu_doc_element *root =
+        mu_doc_edit(work->doc, mu_doc_root(work->doc));
     bool is_live = work->request->is_live;
 
     if ((!is_live || mu_doc_get(work->input, "epoch")) &&
@@ -335,7 +343,8 @@ replace(struct work *work)
         work->scope = NULL;
     }
     found = match_find(section_get(work, false), work->input, false);
-    if (!found && work->request->is_live && !work->scope && section_name(name, false)) {
+    if (!found && work->request->is_live && !work->scope &&
+        section_name(name, false)) {
         work->scope = name;
         found = section_get(work, true);
     }
@@ -381,7 +390,8 @@ mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch,
         return 0;
     }
     /* In a cluster, num_updates moves with every change of the status. */
-    order = mu_cib_update_version_cmp(source, mu_doc_root(cib), is_live ? 2 : 3);
+    order =
+        mu_cib_update_version_cmp(source, mu_doc_root(cib), is_live ? 2 : 3);
     if (order > 0) {
         return -EAGAIN;
     }
@@ -395,12 +405,15 @@ static int
 patch(const struct work *work)
 {
     const struct mu_doc *input = work->request->input;
-    int rc = mu_cib_request_patch_check(work->doc, input, work->request->is_live);
+    int rc =
+        mu_cib_request_patch_check(work->doc, input, work->request->is_live);
 
-    if (rc == 0 && !mu_text_equal_or_null(mu_doc_get(work->input, "format"), "2")) {
+    if (rc == 0 &&
+        !mu_text_equal_or_null(mu_doc_get(work->input, "format"), "2")) {
         return -EBADMSG;
     }
-    if (rc == 0 && mu_doc_patch_apply_exact(work->arena, work->doc, input, NULL)) {
+    if (rc == 0 &&
+        mu_doc_patch_apply_exact(work->arena, work->doc, input, NULL)) {
         return -EBADMSG;
     }
     return rc;
@@ -409,7 +422,8 @@ patch(const struct work *work)
 static void
 counter_advance(struct mu_doc_element *root, const char *name)
 {
-    mu_cib_update_counter_set(root, name, mu_cib_update_counter(root, name, 0) + 1);
+    mu_cib_update_counter_set(root, name,
+                              mu_cib_update_counter(root, name, 0) + 1);
 }
 
 static void
@@ -443,7 +457,7 @@ mu_cib_request_apply(struct mu_arena *arena, struct mu_doc *doc,
                         request->input ? mu_doc_root(request->input) : NULL};
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
 
-    request->failed = request->touched = NULL;
+    request->subject = request->touched = NULL;
     if (work.scope && mu_doc_is(work.input, "cib")) {
         work.input = mu_cib_request_section(request->input, work.scope);
     }

@@ -2,7 +2,6 @@
 #include "model/cib_schema.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/index.h"
@@ -10,7 +9,7 @@
 #include "base/vec.h"
 #include "model/names.h"
 
-#define DIGITS "0123456789"
+#define DIGITS  "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 static const struct form {
@@ -115,6 +114,7 @@ static bool
 word_is(const struct check *check, struct slice word, const char *text)
 {
     size_t length = strlen(text);
+    int limit = 0;
 
     if (word.length < length || memcmp(word.text, text, length) != 0) {
         return false;
@@ -125,8 +125,10 @@ word_is(const struct check *check, struct slice word, const char *text)
     if (word.text[length] != '>' && word.text[length] != '<') {
         return false;
     }
-    return (check->version >= strtol(word.text + length + 1, NULL, 10)) ==
-           (word.text[length] == '>');
+    for (size_t i = length + 1; i < word.length; i++) {
+        limit = limit * 10 + (word.text[i] - '0');
+    }
+    return (check->version >= limit) == (word.text[length] == '>');
 }
 
 static bool
@@ -265,7 +267,7 @@ has_form(struct check *check, const struct mu_doc_element *element)
 }
 
 bool
-mu_cib_schema_is_removed(const struct mu_doc_element *pair)
+mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version)
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
     const char *owner = mu_doc_name(mu_doc_parent(set));
@@ -280,6 +282,18 @@ mu_cib_schema_is_removed(const struct mu_doc_element *pair)
                    ? !value || strncmp(value, "classic openais", 15) == 0 ||
                          mu_names_is_among(value, "heartbeat openais cman")
                    : mu_names_is_among(name, removed_properties);
+    }
+    if (mu_doc_is(set, "instance_attributes")) { /* Allowed again in 3.1. */
+        return version == MU_CIB_SCHEMA_SUPPORTED &&
+               (strcmp(owner, "op") == 0
+                    ? mu_names_is_among(
+                          name, "interval-origin start-delay enabled on-fail "
+                                "record-pending role timeout requires")
+                    : mu_names_is_among(owner, "primitive template") &&
+                          mu_names_is_among(
+                              name, "pcmk_arg_map pcmk_list_cmd pcmk_off_cmd "
+                                    "pcmk_monitor_cmd pcmk_on_cmd "
+                                    "pcmk_reboot_cmd pcmk_status_cmd"));
     }
     if (!mu_doc_is(set, "meta_attributes")) {
         return false;
@@ -362,7 +376,7 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
                           err);
         }
         if (version >= MU_CIB_SCHEMA_SUPPORTED && mu_doc_is(one, "nvpair") &&
-            mu_cib_schema_is_removed(one)) {
+            mu_cib_schema_is_removed(one, version)) {
             return refuse(one, "this option was removed in schema 3.0", err);
         }
     }

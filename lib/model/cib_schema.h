@@ -35,8 +35,9 @@ const char *mu_cib_schema_name(struct mu_arena *arena, int version);
 /* Returns the version after 'version', or 0 after the latest. */
 int mu_cib_schema_next(int version);
 
-/* Tells whether an nvpair of a configuration sets an option that 3.0 removed. */
-bool mu_cib_schema_is_removed(const struct mu_doc_element *pair);
+/* Tells whether an nvpair of a configuration sets an option that 'version', 3.0
+ * or later, no longer allows. */
+bool mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version);
 
 /* Checks 'doc' against 'version'. 0, or -EBADMSG with the first fault. */
 MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/cib_update.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -13,14 +12,8 @@ static int64_t
 score_of(const char *text)
 {
     int32_t score = 0;
-    int64_t number = strtoll(text, NULL, 10);
 
-    if (mu_text_parse_score(text, &score) == 0) {
-        return score;
-    }
-    return number > SCORE_MAX    ? SCORE_MAX
-           : number < -SCORE_MAX ? -SCORE_MAX
-                                 : number;
+    return mu_text_parse_score(text, &score) == 0 ? score : 0;
 }
 
 void
@@ -32,8 +25,9 @@ mu_cib_update_set(struct mu_doc_element *element, const char *name,
 
     if (old && strncmp(value, name, length) == 0 && value[length] == '+' &&
         (value[length + 1] == '+' || value[length + 1] == '=')) {
-        int64_t sum = score_of(old) +
-                      (value[length + 1] == '+' ? 1 : score_of(value + length + 2));
+        int64_t sum =
+            score_of(old) +
+            (value[length + 1] == '+' ? 1 : score_of(value + length + 2));
 
         mu_cib_update_counter_set(element, name,
                                   sum > SCORE_MAX ? SCORE_MAX : sum);

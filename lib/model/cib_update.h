@@ -2,7 +2,8 @@
 #ifndef MU_MODEL_CIB_UPDATE_H
 #define MU_MODEL_CIB_UPDATE_H
 
-/* CIB update: Pacemaker's rules for merging XML into a CIB, and for its version. */
+/* CIB update: Pacemaker's rules for merging XML into a CIB, and for its
+ * version. */
 
 #include "doc/doc.h"
 
@@ -23,8 +24,8 @@ void mu_cib_update_merge(struct mu_doc *doc, struct mu_doc_element *to,
                          const struct mu_doc_element *from);
 
 /* Returns a version counter of a <cib>, or 'fallback' if it has none. */
-int64_t mu_cib_update_counter(const struct mu_doc_element *cib, const char *name,
-                              int64_t fallback);
+int64_t mu_cib_update_counter(const struct mu_doc_element *cib,
+                              const char *name, int64_t fallback);
 void mu_cib_update_counter_set(struct mu_doc_element *cib, const char *name,
                                int64_t value);
 

@@ -57,7 +57,8 @@ permission_add(const struct upgrade *upgrade, struct mu_doc_element *role,
         attribute_copy(permission, "reference", old, "ref");
     } else if (xpath) {
         mu_doc_set(permission, "xpath",
-                   attribute ? mu_text_make(upgrade->arena, "%s[@%s]", xpath, attribute)
+                   attribute ? mu_text_make(upgrade->arena, "%s[@%s]", xpath,
+                                            attribute)
                              : xpath);
     } else {
         attribute_copy(permission, "object-type", old, "tag");
@@ -105,7 +106,8 @@ holder_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
 static void
 acls_convert(const struct upgrade *upgrade)
 {
-    struct mu_doc_element *acls = mu_doc_first_named(upgrade->configuration, "acls");
+    struct mu_doc_element *acls =
+        mu_doc_first_named(upgrade->configuration, "acls");
     struct mu_doc_element *next;
 
     for (struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
@@ -121,7 +123,8 @@ set_get(const struct upgrade *upgrade, struct mu_doc_element *owner,
         const char *stem, const char *suffix)
 {
     const char *id = mu_text_make(upgrade->arena, NEW_ID "%s%s", stem, suffix);
-    struct mu_doc_element *set = mu_doc_first_with(owner, "meta_attributes", "id", id);
+    struct mu_doc_element *set =
+        mu_doc_first_with(owner, "meta_attributes", "id", id);
 
     if (!set) {
         set = mu_doc_add(owner, "meta_attributes");
@@ -130,15 +133,44 @@ set_get(const struct upgrade *upgrade, struct mu_doc_element *owner,
     return set;
 }
 
+/* Moves 'pair' into 'set' of 'owner', or into a set of its own if a rule
+ * applies to it. A null 'set' is the one called after 'stem'. */
+static void
+pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
+          struct mu_doc_element *owner, struct mu_doc_element *set,
+          const char *stem)
+{
+    const struct mu_doc_element *rule =
+        mu_doc_first_named(mu_doc_parent(pair), "rule");
+
+    if (rule) {
+        struct mu_doc_element *copy = mu_doc_make_copy(upgrade->doc, rule);
+
+        set = set_get(upgrade, owner, mu_doc_get(pair, "id"), "");
+        for (struct mu_doc_element *one = copy; one;
+             one = mu_doc_walk(one, copy)) {
+            if (mu_doc_get(one, "id")) {
+                mu_doc_set(one, "id",
+                           mu_text_make(upgrade->arena, "%s-%s",
+                                        mu_doc_get(set, "id"),
+                                        mu_doc_get(one, "id")));
+            }
+        }
+        mu_doc_append(set, copy);
+    }
+    mu_doc_append(set ? set : set_get(upgrade, owner, stem, ""), pair);
+}
+
 static void
 default_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
              const char *kind)
 {
     const char *name = mu_text_make(upgrade->arena, "%s_defaults", kind);
-    struct mu_doc_element *section = mu_doc_first_named(upgrade->configuration, name);
+    struct mu_doc_element *section =
+        mu_doc_first_named(upgrade->configuration, name);
     struct mu_doc_element *later =
         mu_doc_first_named(upgrade->configuration, "rsc_defaults");
-    const char *id = mu_text_make(upgrade->arena, NEW_ID "-%s-defaults", kind);
+    struct mu_doc_element *set;
 
     if (!section) {
         section = mu_doc_add(upgrade->configuration, name);
@@ -147,7 +179,12 @@ default_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
             mu_doc_insert_before(later, section);
         }
     }
-    mu_doc_append(set_get(upgrade, section, id + strlen(NEW_ID), ""), pair);
+    set = mu_doc_first(section);
+    while (set && (!mu_doc_get(set, "id") || mu_doc_first_named(set, "rule"))) {
+        set = mu_doc_next(set);
+    }
+    pair_move(upgrade, pair, section, set,
+              mu_text_make(upgrade->arena, "-%s-defaults", kind));
 }
 
 static void
@@ -166,8 +203,8 @@ property_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
             continue;
         }
         if (!properties[i].name ||
-            (is_failure && !mu_text_equal_or_null(mu_doc_get(pair, "value"),
-                                                  "-INFINITY"))) {
+            (is_failure &&
+             !mu_text_equal_or_null(mu_doc_get(pair, "value"), "-INFINITY"))) {
             mu_doc_remove(pair);
             return;
         }
@@ -191,58 +228,41 @@ requirer_of(struct mu_doc_element *op)
 }
 
 static void
-op_pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
-{
-    struct mu_doc_element *set = mu_doc_parent(pair);
-    struct mu_doc_element *op = mu_doc_parent(set);
-    const char *name = mu_doc_get(pair, "name");
-
-    if (strcmp(name, "requires") == 0) {
-        mu_doc_remove(pair);
-        if (requirer_of(op)) {
-            mu_doc_append(
-                set_get(upgrade, requirer_of(op), mu_doc_get(set, "id"), ""), pair);
-        }
-    } else if (mu_doc_is(set, "instance_attributes") &&
-               mu_names_is_among(name, "interval-origin start-delay enabled on-fail "
-                                       "record-pending role timeout")) {
-        mu_doc_append(set_get(upgrade, op, mu_doc_get(op, "id"), "-meta"), pair);
-    }
-    if (!mu_doc_first(set)) {
-        mu_doc_remove(set);
-    }
-}
-
-static void
 pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
 {
-    const struct mu_doc_element *set = mu_doc_parent(pair);
+    struct mu_doc_element *set = mu_doc_parent(pair);
+    struct mu_doc_element *op =
+        mu_doc_is(mu_doc_parent(set), "op") ? mu_doc_parent(set) : NULL;
     const char *name = mu_doc_get(pair, "name");
 
-    if (mu_doc_is(mu_doc_parent(set), "op")) {
-        op_pair_convert(upgrade, pair);
-    } else if (mu_doc_is(set, "instance_attributes") &&
-               mu_names_is_among(name, "pcmk_list_cmd pcmk_monitor_cmd pcmk_off_cmd "
-                                       "pcmk_on_cmd pcmk_reboot_cmd pcmk_status_cmd")) {
+    if (mu_doc_is(set, "cluster_property_set")) {
+        property_convert(upgrade, pair);
+    } else if (op && strcmp(name, "requires") != 0) {
+        pair_move(
+            upgrade, pair, op, NULL,
+            mu_text_make(upgrade->arena, "%s-meta", mu_doc_get(op, "id")));
+    } else if (op && requirer_of(op)) {
+        pair_move(upgrade, pair, requirer_of(op), NULL, mu_doc_get(set, "id"));
+    } else if (op || strcmp(name, "pcmk_arg_map") == 0) {
+        mu_doc_remove(pair);
+    } else if (mu_doc_is(set, "instance_attributes")) {
         mu_doc_set(pair, "name",
                    mu_text_make(upgrade->arena, "%.*saction",
                                 (int)(strlen(name) - strlen("cmd")), name));
-    } else if (strcmp(name, "pcmk_arg_map") == 0) {
-        mu_doc_remove(pair);
-    } else if (mu_cib_schema_is_removed(pair)) {
-        if (mu_doc_is(set, "cluster_property_set")) {
-            property_convert(upgrade, pair);
-        } else { /* Without its isolation, the resource must not run. */
-            mu_doc_set(pair, "name", "target-role");
-            mu_doc_set(pair, "value", "Stopped");
-        }
+    } else { /* Without its isolation, the resource must not run. */
+        mu_doc_set(pair, "name", "target-role");
+        mu_doc_set(pair, "value", "Stopped");
+    }
+    if (!mu_doc_first_named(set, "nvpair")) {
+        mu_doc_remove(set);
     }
 }
 
 static void
 element_convert(const struct upgrade *upgrade, struct mu_doc_element *element)
 {
-    if (mu_doc_is(element, "nvpair") && mu_doc_get(element, "id")) {
+    if (mu_doc_is(element, "nvpair") &&
+        mu_cib_schema_is_removed(element, MU_CIB_SCHEMA_SUPPORTED)) {
         pair_convert(upgrade, element);
     } else if (mu_doc_is(element, "node") &&
                mu_text_equal_or_null(mu_doc_get(element, "type"), "normal")) {
@@ -276,6 +296,7 @@ options_convert(const struct upgrade *upgrade)
     /* Conversions move elements, so the walk is finished first. */
     for (struct mu_doc_element *one = upgrade->configuration; one;
          one = mu_doc_walk(one, upgrade->configuration)) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
         *mu_vec_add(upgrade->arena, &elements) = one;
     }
     for (size_t i = 0; i < elements.count; i++) {
@@ -291,12 +312,15 @@ mu_cib_upgrade(struct mu_arena *scratch, struct mu_doc *doc)
     const int first = mu_cib_schema_of(doc);
     int version = first;
 
-    if (first >= MU_CIB_SCHEMA_LATEST || mu_cib_schema_check(scratch, doc, first, NULL)) {
+    if (first >= MU_CIB_SCHEMA_LATEST ||
+        mu_cib_schema_check(scratch, doc, first, NULL)) {
         return false;
     }
-    for (int next = mu_cib_schema_next(first); next; next = mu_cib_schema_next(next)) {
+    for (int next = mu_cib_schema_next(first); next;
+         next = mu_cib_schema_next(next)) {
         if (next % 100 == 0 && mu_cib_schema_check(scratch, doc, next, NULL)) {
-            (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert : acls_convert)(&upgrade);
+            (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert
+                                             : acls_convert)(&upgrade);
             if (mu_cib_schema_check(scratch, doc, next, NULL)) {
                 break;
             }

@@ -2,8 +2,8 @@
 #ifndef MU_MODEL_CIB_UPGRADE_H
 #define MU_MODEL_CIB_UPGRADE_H
 
-/* CIB upgrade: converts a CIB to the latest schema. Schema 2.0 changed the syntax
- * of ACLs; 3.0 renamed, moved or removed old options. */
+/* CIB upgrade: converts a CIB to the latest schema. Schema 2.0 changed the
+ * syntax of ACLs; 3.0 renamed, moved or removed old options. */
 
 #include "base/arena.h"
 #include "doc/doc.h"

@@ -3,12 +3,12 @@
 
 #include "model/cib_request.h"
 
-#define SET "cluster_property_set"
+#define SET    "cluster_property_set"
 #define SET_ID "cib-bootstrap-options"
 
 static void
-fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *name,
-         const char *value)
+fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section,
+         const char *name, const char *value)
 {
     const char *id = mu_text_make(&edit->tool->arena, SET_ID "-%s", name);
     struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
@@ -17,7 +17,8 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *n
 
     for (const struct mu_doc_element *one = mu_doc_first(section); one;
          one = mu_doc_next(one)) {
-        if (mu_doc_first_with(one, "nvpair", "name", name) || mu_doc_find(one, id)) {
+        if (mu_doc_first_with(one, "nvpair", "name", name) ||
+            mu_doc_find(one, id)) {
             return;
         }
     }
@@ -37,7 +38,8 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *n
 static struct mu_doc_element *
 section_of(const struct mu_cib_edit *edit)
 {
-    return mu_doc_edit(edit->doc, mu_cib_request_section(edit->doc, "crm_config"));
+    return mu_doc_edit(edit->doc,
+                       mu_cib_request_section(edit->doc, "crm_config"));
 }
 
 void
@@ -66,7 +68,8 @@ mu_cib_facts_remove(struct mu_cib_edit *edit)
     if (!set) {
         return;
     }
-    for (const struct mu_doc_element *fact = mu_doc_first(mu_doc_root(edit->facts));
+    for (const struct mu_doc_element *fact =
+             mu_doc_first(mu_doc_root(edit->facts));
          fact; fact = mu_doc_next(fact)) {
         const struct mu_doc_element *pair = mu_cib_request_victim(set, fact);
 

@@ -53,7 +53,8 @@ mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
     }
     /* The only difference: apostrophes are escaped, except in comments. */
     for (const char *at = plain.data; *at;) {
-        const char *end = strncmp(at, "<!--", 4) == 0 ? strstr(at, "-->") : NULL;
+        const char *end =
+            strncmp(at, "<!--", 4) == 0 ? strstr(at, "-->") : NULL;
         size_t length = end ? (size_t)(end - at) : 1 + strcspn(at + 1, "<'");
 
         if (*at == '\'') {
@@ -94,16 +95,15 @@ mu_cib_file_user(struct mu_tool *tool, const char *name)
         const struct group *group = getgrgid(groups[i]);
 
         if (group && is_listed(group, name)) {
-            user.groups =
-                mu_text_make(&tool->arena, "%s%s\n", user.groups, group->gr_name);
+            user.groups = mu_text_make(&tool->arena, "%s%s\n", user.groups,
+                                       group->gr_name);
         }
     }
     return user;
 }
 
-/* Returns the permissions of CIB_user, or null if no ACLs apply. */
-static struct mu_cib_access *
-access_get(struct mu_tool *tool, const struct mu_doc *cib)
+struct mu_cib_access *
+mu_cib_file_access(struct mu_tool *tool, const struct mu_doc *cib)
 {
     struct mu_acl_user user = {getenv("CIB_user"), ""};
 
@@ -122,11 +122,12 @@ is_valid(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
     if (mu_doc_is(root, "cib") && !mu_doc_get(root, "validate-with")) {
         mu_doc_set(root, "validate-with", "none");
     }
-    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_of(doc), err) == 0;
+    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_of(doc), err) ==
+           0;
 }
 
-/* A cluster accepts a few things that the schema does not, and a copy of its CIB
- * must remain usable. */
+/* A cluster accepts a few things that the schema does not, and a copy of its
+ * CIB must remain usable. */
 static bool
 is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
 {
@@ -137,11 +138,13 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
            mu_cib_request_section(doc, "nodes") &&
            mu_cib_request_section(doc, "resources") &&
            mu_cib_request_section(doc, "constraints") &&
-           mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) == 0;
+           mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) ==
+               0;
 }
 
 bool
-mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
+mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
+                     struct mu_errbuf *err)
 {
     return is_valid(tool, doc, err) || is_accepted_by_cluster(tool, doc);
 }
@@ -196,8 +199,9 @@ mu_cib_file_open(struct mu_cib_edit *edit, bool is_whole)
     if (code) {
         return code;
     }
-    access = is_whole ? NULL : access_get(edit->tool, edit->stored);
-    edit->doc = access ? mu_cib_access_filter(access) : mu_doc_copy(edit->stored);
+    access = is_whole ? NULL : mu_cib_file_access(edit->tool, edit->stored);
+    edit->doc =
+        access ? mu_cib_access_filter(access) : mu_doc_copy(edit->stored);
     if (!edit->doc) {
         mu_cib_edit_close(edit);
         return MU_CIB_FILE_DENIED;
@@ -235,7 +239,8 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
     }
     for (const struct mu_doc_element *one = mu_doc_first(edited); one;
          one = mu_doc_next(one)) {
-        struct mu_doc_element *own = mu_doc_edit(doc, mu_doc_match_twin(to, one));
+        struct mu_doc_element *own =
+            mu_doc_edit(doc, mu_doc_match_twin(to, one));
 
         edits_repeat(doc, own ? own : mu_doc_add(to, mu_doc_name(one)),
                      seen ? mu_doc_match_twin(seen, one) : NULL, one);
@@ -263,7 +268,8 @@ version_advance(const struct mu_cib_edit *edit, struct mu_doc_element *after)
     if (edit->touched == MU_CIB_EDIT_CONFIGURATION ||
         (edit->touched != MU_CIB_EDIT_MINOR &&
          !mu_doc_match_trees(mu_doc_first_named(before, "configuration"),
-                             mu_doc_first_named(after, "configuration"), true))) {
+                             mu_doc_first_named(after, "configuration"),
+                             true))) {
         counter = "epoch";
         mu_doc_set(after, "num_updates", "0");
     } else if (edit->touched == MU_CIB_EDIT_NOTHING &&
@@ -278,9 +284,10 @@ version_advance(const struct mu_cib_edit *edit, struct mu_doc_element *after)
 static void
 listing_print(struct mu_tool *tool, const struct mu_doc *doc)
 {
-    const struct mu_cib_access *access = access_get(tool, doc);
+    const struct mu_cib_access *access = mu_cib_file_access(tool, doc);
     struct mu_doc *visible = access ? mu_cib_access_filter(access) : NULL;
-    char *line = mu_cib_file_xml(&tool->arena, mu_doc_root(visible ? visible : doc), true);
+    char *line = mu_cib_file_xml(&tool->arena,
+                                 mu_doc_root(visible ? visible : doc), true);
     unsigned number = 1;
 
     mu_doc_free(visible);
@@ -297,7 +304,7 @@ static int
 change_check(struct mu_cib_edit *edit, struct mu_doc *after)
 {
     struct mu_tool *tool = edit->tool;
-    struct mu_cib_access *access = access_get(tool, edit->stored);
+    struct mu_cib_access *access = mu_cib_file_access(tool, edit->stored);
     struct mu_doc_element *root = mu_doc_edit(after, mu_doc_root(after));
     struct mu_errbuf err = {0};
 
@@ -335,16 +342,18 @@ file_write(struct mu_tool *tool, const struct mu_doc *doc)
     struct mu_doc *readable;
     int error;
 
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, strlen(text)},
-                     &readable, &err)) {
+    if (mu_doc_parse(
+            (struct mu_span){(const unsigned char *)text, strlen(text)},
+            &readable, &err)) {
         return mu_tool_fail(tool, "refused: %s; nothing has changed", err.text);
     }
     mu_doc_free(readable);
     error = mu_tool_write_over(tool->file, text, strlen(text));
-    return error ? mu_tool_fail(tool,
-                                "%s: cannot be written: %s; nothing has changed",
-                                tool->file, strerror(-error))
-                 : MU_TOOL_OK;
+    return error
+               ? mu_tool_fail(tool,
+                              "%s: cannot be written: %s; nothing has changed",
+                              tool->file, strerror(-error))
+               : MU_TOOL_OK;
 }
 
 int
@@ -358,8 +367,8 @@ mu_cib_file_commit(struct mu_cib_edit *edit)
                      mu_doc_root(edit->seen), mu_doc_root(edit->doc));
     }
     code = change_check(edit, after);
-    if (!code &&
-        !mu_doc_match_trees(mu_doc_root(edit->stored), mu_doc_root(after), true)) {
+    if (!code && !mu_doc_match_trees(mu_doc_root(edit->stored),
+                                     mu_doc_root(after), true)) {
         code = file_write(edit->tool, after);
     }
     if (!code) {

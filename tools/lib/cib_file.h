@@ -4,14 +4,15 @@
 
 /* CIB file: CIB_file and shadow copies, read and written as Pacemaker does.
  *
- * cib_edit.h uses this for Pacemaker's commands. A file is validated against its
- * schema, CIB_user sees and changes only what the ACLs allow, the status section
- * can be changed, and each commit advances epoch (configuration) or num_updates.
+ * cib_edit.h uses this for Pacemaker's commands. A file is validated against
+ * its schema, CIB_user sees and changes only what the ACLs allow, the status
+ * section can be changed, and each commit advances epoch (configuration) or
+ * num_updates.
  *
- * Each command has its own wording, so failures are returned, not printed. Only a
- * change that violates the schema is listed on standard error. */
+ * Each command has its own wording, so failures are returned, not printed. Only
+ * a change that violates the schema is listed on standard error. */
 
-#include "model/acl.h"
+#include "model/cib_access.h"
 #include "tools/lib/cib_edit.h"
 
 /* Failures, beside those of enum mu_tool_exit. Each is MU_CIB_FILE_FAILED plus
@@ -36,19 +37,26 @@ char *mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
 /* Returns 'name' with the groups that the name service lists for it. */
 struct mu_acl_user mu_cib_file_user(struct mu_tool *tool, const char *name);
 
+/* Returns the permissions of CIB_user in 'cib', or null if no ACLs apply. */
+struct mu_cib_access *mu_cib_file_access(struct mu_tool *tool,
+                                         const struct mu_doc *cib);
+
 /* Tells whether 'doc' conforms to its schema, or is of the latest schema and
  * acceptable to a cluster. A missing validate-with becomes "none". */
-bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err);
+bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
+                          struct mu_errbuf *err);
 
 /* Reads the tool's file without applying ACLs. The caller frees the document.
  * Fails (MISSING or INVALID) where Pacemaker "could not connect to the CIB". */
-MU_NODISCARD int mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc);
+MU_NODISCARD int mu_cib_file_load(struct mu_tool *tool,
+                                  struct mu_doc **ret_doc);
 
 /* Reads what CIB_user may see into 'edit'; DENIED if that is nothing. With
  * 'is_whole', ACLs are left to the commit. */
 MU_NODISCARD int mu_cib_file_open(struct mu_cib_edit *edit, bool is_whole);
 
-/* Writes the changes in 'edit', which may then be edited and committed again. */
+/* Writes the changes in 'edit', which may then be edited and committed again.
+ */
 MU_NODISCARD int mu_cib_file_commit(struct mu_cib_edit *edit);
 
 #endif /* MU_TOOLS_LIB_CIB_FILE_H */

@@ -26,14 +26,16 @@ mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path)
     struct mu_doc *doc = NULL;
     char *content = NULL;
 
-    if (!text && (!path || (strcmp(path, "-") != 0 && access(path, F_OK) != 0) ||
-                  mu_tool_read_text(tool, path, &content, &size))) {
+    if (!text &&
+        (!path || (strcmp(path, "-") != 0 && access(path, F_OK) != 0) ||
+         mu_tool_read_text(tool, path, &content, &size))) {
         return NULL;
     }
     if (size > 0 &&
-        mu_doc_parse((struct mu_span){(const unsigned char *)(text ? text : content),
-                                      size},
-                     &doc, &err)) {
+        mu_doc_parse(
+            (struct mu_span){(const unsigned char *)(text ? text : content),
+                             size},
+            &doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, text ? "the XML" : path, &err);
         return NULL;
     }
@@ -50,7 +52,8 @@ const char *
 mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
                    const char *feature_set)
 {
-    bool is_versioned = feature_set && mu_text_natural_cmp(feature_set, "3.0.5") >= 0;
+    bool is_versioned =
+        feature_set && mu_text_natural_cmp(feature_set, "3.0.5") >= 0;
     char *digest = mu_arena_new(&tool->arena, char, MU_DIGEST_TEXT_SIZE);
     struct mu_doc *copy = mu_doc_copy(doc);
     struct mu_doc_element *root = mu_doc_edit(copy, mu_doc_root(copy));
@@ -77,7 +80,8 @@ mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc,
     const char *feature_set = mu_doc_get(mu_doc_root(doc), "crm_feature_set");
 
     return !expected ||
-           mu_text_casecmp(expected, mu_pcmk_xml_digest(tool, doc, feature_set)) == 0;
+           mu_text_casecmp(expected,
+                           mu_pcmk_xml_digest(tool, doc, feature_set)) == 0;
 }
 
 struct mu_pcmk_outcome
@@ -98,21 +102,24 @@ mu_pcmk_xml_refusal(int error)
     case -EEXIST:
         return (struct mu_pcmk_outcome){MU_PCMK_EXISTS, "File exists", false};
     case -EINVAL:
-        return (struct mu_pcmk_outcome){EXIT_SOFTWARE, "Invalid argument", false};
+        return (struct mu_pcmk_outcome){EXIT_SOFTWARE, "Invalid argument",
+                                        false};
     case -EAGAIN:
         return (struct mu_pcmk_outcome){
             MU_PCMK_ERROR,
-            "Application of update diff failed, requesting full refresh", false};
+            "Application of update diff failed, requesting full refresh",
+            false};
     default:
-        return (struct mu_pcmk_outcome){MU_PCMK_ERROR,
-                                        "Application of update diff failed", false};
+        return (struct mu_pcmk_outcome){
+            MU_PCMK_ERROR, "Application of update diff failed", false};
     }
 }
 
 static enum mu_cib_edit_touched
 touched_of(const struct mu_doc_element *element)
 {
-    for (const struct mu_doc_element *one = element; one; one = mu_doc_parent(one)) {
+    for (const struct mu_doc_element *one = element; one;
+         one = mu_doc_parent(one)) {
         if (mu_doc_is(one, "configuration")) {
             return MU_CIB_EDIT_CONFIGURATION;
         }
@@ -124,7 +131,8 @@ static struct mu_pcmk_outcome
 file_request(struct mu_tool *tool, struct mu_cib_request *request)
 {
     struct mu_cib_edit edit = {.tool = tool};
-    struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome(mu_cib_file_open(&edit, true));
+    struct mu_pcmk_outcome outcome =
+        mu_pcmk_xml_outcome(mu_cib_file_open(&edit, true));
     bool is_patch = request->kind == MU_CIB_REQUEST_PATCH;
     int error;
 
@@ -133,7 +141,8 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
         return outcome;
     }
     error = mu_cib_request_apply(&tool->arena, edit.doc, request);
-    if (!error && is_patch && !mu_pcmk_xml_fits_digest(tool, edit.doc, request->input)) {
+    if (!error && is_patch &&
+        !mu_pcmk_xml_fits_digest(tool, edit.doc, request->input)) {
         error = -EBADMSG;
     }
     /* Pacemaker keeps the epoch when --allow-create appends its input. */
@@ -143,6 +152,12 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
     outcome = error ? mu_pcmk_xml_refusal(error)
                     : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
+    /* Pacemaker names the element only to a user without any permission. */
+    if (!error && (outcome.code != MU_PCMK_NO_RIGHT ||
+                   mu_cib_access_has_permissions(
+                       mu_cib_file_access(tool, edit.stored)))) {
+        request->subject = NULL;
+    }
     mu_cib_edit_close(&edit);
     return outcome;
 }
@@ -177,7 +192,8 @@ live_change(struct mu_cib_edit *edit, void *context)
     struct mu_doc *before = mu_doc_copy(edit->doc);
     struct mu_doc_element *root = mu_doc_edit(before, mu_doc_root(before));
     const struct mu_doc_element *after;
-    int error = mu_cib_request_apply(&edit->tool->arena, edit->doc, live->request);
+    int error =
+        mu_cib_request_apply(&edit->tool->arena, edit->doc, live->request);
 
     /* The cluster writes the attributes of <cib>, whatever the request says. */
     after = mu_doc_first(mu_doc_root(edit->doc));
@@ -208,16 +224,18 @@ mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request)
         return file_request(tool, request);
     }
     if (is_about_status(request)) {
-        return (struct mu_pcmk_outcome){
-            MU_PCMK_ERROR,
-            "the status of a cluster cannot be edited; use crm_attribute -l reboot, "
-            "crm_ticket or crm_resource --cleanup",
-            false};
+        return (struct mu_pcmk_outcome){MU_PCMK_ERROR,
+                                        "the status of a cluster cannot be "
+                                        "edited; use crm_attribute -l reboot, "
+                                        "crm_ticket or crm_resource --cleanup",
+                                        false};
     }
     request->is_live = true;
     code = mu_cib_edit_run(tool, live_change, &live);
     if (!live.outcome.code) {
-        live.outcome.code = code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);
+        request->subject = NULL;
+        live.outcome.code =
+            code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);
     }
     return live.outcome;
 }

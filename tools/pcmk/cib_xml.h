@@ -2,8 +2,8 @@
 #ifndef MU_TOOLS_PCMK_CIB_XML_H
 #define MU_TOOLS_PCMK_CIB_XML_H
 
-/* CIB XML: what cibadmin, crm_shadow, crm_diff and crm_verify share: reading and
- * printing XML, digests, and sending a request to a file or the cluster. */
+/* CIB XML: what cibadmin, crm_shadow, crm_diff and crm_verify share: reading
+ * and printing XML, digests, and sending a request to a file or the cluster. */
 
 #include "model/cib_request.h"
 #include "tools/lib/tool.h"
@@ -20,7 +20,8 @@ void mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top);
 const char *mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
                                const char *feature_set);
 
-/* Tells whether 'doc' has the digest that 'patch' expects, if it expects one. */
+/* Tells whether 'doc' has the digest that 'patch' expects, if it expects one.
+ */
 bool mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc,
                              const struct mu_doc *patch);
 

@@ -77,18 +77,20 @@ const struct option mu_pcmk_cibadmin_options[] = {
 
 /* The elements that are to be deleted. */
 static int
-victims_find(const struct mu_cib_edit *edit, const struct mu_cib_request *request,
+victims_find(const struct mu_cib_edit *edit,
+             const struct mu_cib_request *request,
              struct mu_doc_path *ret_found)
 {
     const struct mu_doc_element *top = NULL;
 
     if (request->is_xpath) {
-        int error = mu_doc_path_find(edit->doc, request->scope, &edit->tool->arena,
-                                     ret_found, NULL);
+        int error = mu_doc_path_find(edit->doc, request->scope,
+                                     &edit->tool->arena, ret_found, NULL);
 
-        ret_found->count = !error && ret_found->count > 0 && !request->is_multiple
-                               ? 1
-                               : ret_found->count;
+        ret_found->count =
+            !error && ret_found->count > 0 && !request->is_multiple
+                ? 1
+                : ret_found->count;
         return error;
     }
     if (request->input) {
@@ -97,7 +99,9 @@ victims_find(const struct mu_cib_edit *edit, const struct mu_cib_request *reques
                   ? top
                   : mu_cib_request_victim(top, mu_doc_root(request->input));
     }
-    ret_found->items = mu_arena_copy(&edit->tool->arena, &top, sizeof(top));
+    ret_found->items =
+        mu_arena_new(&edit->tool->arena, const struct mu_doc_element *, 1);
+    ret_found->items[0] = top;
     ret_found->count = top ? 1 : 0;
     return 0;
 }
@@ -105,7 +109,8 @@ victims_find(const struct mu_cib_edit *edit, const struct mu_cib_request *reques
 /* Deletes from the status of the cluster. False when the request is about the
  * configuration. */
 static bool
-strike(struct mu_tool *tool, const struct mu_cib_request *request, int *ret_code)
+strike(struct mu_tool *tool, const struct mu_cib_request *request,
+       int *ret_code)
 {
     struct mu_doc_path found = {.count = 0};
     const struct mu_doc_element *status;
@@ -150,8 +155,9 @@ user_become(const char *name)
     }
     if (initgroups(name, user->pw_gid) || setgid(user->pw_gid) ||
         setuid(user->pw_uid)) {
-        (void)fprintf(stderr, "cibadmin: --user=%s: %s; only root can ask for "
-                              "others\n",
+        (void)fprintf(stderr,
+                      "cibadmin: --user=%s: %s; only root can ask for "
+                      "others\n",
                       name, strerror(errno));
         return MU_PCMK_NO_RIGHT;
     }
@@ -165,7 +171,8 @@ usage(const char *problem)
     return MU_PCMK_USAGE;
 }
 
-/* All nodes have the same CIB, so --node, --host and --sync-call change nothing. */
+/* All nodes have the same CIB, so --node, --host and --sync-call change
+ * nothing. */
 static void
 option_take(struct mu_tool *tool, struct call *call, int letter)
 {
@@ -200,7 +207,8 @@ option_take(struct mu_tool *tool, struct call *call, int letter)
         call->is_bare |= letter == 'n';
         call->is_path |= letter == 'e';
         call->is_forced |= letter == 'f';
-        call->is_dangerous |= strchr("dEu", letter) || (letter == 'b' && tool->file);
+        call->is_dangerous |=
+            strchr("dEu", letter) || (letter == 'b' && tool->file);
         call->request.allows_create |= letter == 'c';
         call->request.is_multiple |= letter == 'd';
         if (strchr("QCMRDdEPuB56", letter)) {
@@ -215,7 +223,8 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
     int letter;
 
-    while ((letter = getopt_long(argc, argv, "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
+    while ((letter = getopt_long(argc, argv,
+                                 "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
                                  mu_pcmk_cibadmin_options, NULL)) != -1) {
         if (letter == '?') {
             return usage("an option is unknown or lacks its value");
@@ -228,7 +237,8 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
         option_take(tool, call, letter);
     }
     if (optind < argc) {
-        return usage(mu_text_make(&tool->arena, "unexpected argument \"%s\"", argv[optind]));
+        return usage(mu_text_make(&tool->arena, "unexpected argument \"%s\"",
+                                  argv[optind]));
     }
     if (call->what == 0) {
         return usage("a command is required, such as --query or --modify");
@@ -238,10 +248,11 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
         return usage("--show-access takes auto, color, text or namespace");
     }
     if (call->is_dangerous && !call->is_forced) {
-        (void)fputs("The supplied command is considered dangerous.  To prevent "
-                    "accidental destruction of the cluster, the --force flag is "
-                    "required in order to proceed.\n",
-                    stderr);
+        (void)fputs(
+            "The supplied command is considered dangerous.  To prevent "
+            "accidental destruction of the cluster, the --force flag is "
+            "required in order to proceed.\n",
+            stderr);
         return MU_PCMK_UNSAFE;
     }
     return MU_PCMK_OK;
@@ -257,13 +268,15 @@ report(const struct mu_tool *tool, const char *operation,
                       "Init failed, could not perform requested operations\n",
                       outcome.reason);
     } else if (outcome.reason) {
-        (void)fprintf(stderr, "Call %s%sfailed: %s\n", tool->file ? "" : operation,
-                      tool->file ? "" : " ", outcome.reason);
+        (void)fprintf(stderr, "Call %s%sfailed: %s\n",
+                      tool->file ? "" : operation, tool->file ? "" : " ",
+                      outcome.reason);
     }
     return outcome.code;
 }
 
-/* Returns a document with copies of the matches; several share an <xpath-query>. */
+/* Returns a document with copies of the matches; several share an
+ * <xpath-query>. */
 static struct mu_doc *
 answer_make(const struct mu_doc_path *found, bool is_bare)
 {
@@ -294,9 +307,10 @@ answer_print(struct mu_tool *tool, const struct call *call,
 
     if (call->is_path) {
         for (size_t i = 0; i < found->count; i++) {
-            const char *line = call->request.is_xpath && !call->is_bare
-                                   ? mu_doc_patch_path(&tool->arena, found->items[i])
-                                   : mu_doc_get(found->items[i], "id");
+            const char *line =
+                call->request.is_xpath && !call->is_bare
+                    ? mu_doc_patch_path(&tool->arena, found->items[i])
+                    : mu_doc_get(found->items[i], "id");
 
             if (line) {
                 mu_outlet_line(line);
@@ -306,7 +320,8 @@ answer_print(struct mu_tool *tool, const struct call *call,
     }
     answer = answer_make(found, call->is_bare);
     if (call->access_form) {
-        code = mu_pcmk_xml_show_access(tool, answer, call->user, call->access_form);
+        code = mu_pcmk_xml_show_access(tool, answer, call->user,
+                                       call->access_form);
     } else {
         mu_pcmk_xml_print(tool, mu_doc_root(answer));
     }
@@ -332,14 +347,15 @@ query(struct mu_tool *tool, const struct call *call)
     if (!call->request.is_xpath) {
         section = mu_cib_request_section(edit.doc, call->request.scope);
         found.count = section ? 1 : 0;
-    } else if (mu_doc_path_find(edit.doc, call->request.scope, &tool->arena, &found,
-                                &err) &&
+    } else if (mu_doc_path_find(edit.doc, call->request.scope, &tool->arena,
+                                &found, &err) &&
                !tool->file) {
         code = usage(err.text);
     }
     if (!code) {
-        code = found.count > 0 ? answer_print(tool, call, &found)
-                               : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
+        code = found.count > 0
+                   ? answer_print(tool, call, &found)
+                   : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
     }
     mu_cib_edit_close(&edit);
     return code;
@@ -371,14 +387,16 @@ change(struct mu_tool *tool, struct call *call)
     struct mu_pcmk_outcome outcome;
     int code = MU_PCMK_OK;
 
-    request->kind = (enum mu_cib_request_kind)(strchr(request_letters, call->what) -
-                                               request_letters);
+    request->kind = (enum mu_cib_request_kind)(
+        strchr(request_letters, call->what) - request_letters);
     if (!tool->file && call->is_local) {
-        return usage("--local cannot be used for a change, because all nodes have "
-                     "the same configuration");
+        return usage(
+            "--local cannot be used for a change, because all nodes have "
+            "the same configuration");
     }
     if (!tool->file && call->what == 'u') {
-        (void)puts("Upgrade unnecessary: Schema is already the latest available");
+        (void)puts(
+            "Upgrade unnecessary: Schema is already the latest available");
     }
     /* No node can have an older configuration, so there is nothing to bump. */
     if (!tool->file && (strchr("uB", call->what) ||
@@ -387,8 +405,8 @@ change(struct mu_tool *tool, struct call *call)
     }
     outcome = mu_pcmk_xml_request(tool, request);
     code = report(tool, request_names[request->kind], outcome);
-    if (request->failed && outcome.reason && !call->is_path) {
-        failed_print(tool, request->failed, outcome.reason);
+    if (request->subject && outcome.reason && !call->is_path) {
+        failed_print(tool, request->subject, outcome.reason);
     }
     return code;
 }
@@ -406,7 +424,8 @@ digest_print(struct mu_tool *tool, const struct call *call)
     if (call->what == '6') {
         feature_set = mu_doc_get(mu_doc_root(input), "crm_feature_set");
         (void)fprintf(stderr, "Versioned (%s) digest: ",
-                      mu_text_clean(&tool->arena, feature_set ? feature_set : "(null)",
+                      mu_text_clean(&tool->arena,
+                                    feature_set ? feature_set : "(null)",
                                     MU_TEXT_LINE));
     } else {
         (void)fputs("Digest: ", stderr);
@@ -433,7 +452,8 @@ static int
 user_apply(const struct mu_tool *tool, const struct call *call)
 {
     if (call->access_form && !call->user) {
-        (void)fputs("The supplied command requires -U user specified.\n", stderr);
+        (void)fputs("The supplied command requires -U user specified.\n",
+                    stderr);
         return MU_PCMK_USAGE;
     }
     if (call->access_form && !tool->file) {
@@ -473,9 +493,9 @@ mu_pcmk_cibadmin_run(struct mu_tool *tool, int argc, char **argv)
     call.request.input = input;
     code = user_apply(tool, &call);
     if (!code) {
-        code = call.what == 'Q'           ? query(tool, &call)
+        code = call.what == 'Q'          ? query(tool, &call)
                : strchr("56", call.what) ? digest_print(tool, &call)
-                                          : change(tool, &call);
+                                         : change(tool, &call);
     }
     mu_doc_free(input);
     return code;

@@ -17,7 +17,7 @@
 #include "tools/pcmk/pcmk.h"
 
 #define DIRECTORY "/var/lib/pacemaker/cib"
-#define NEEDS_FORCE                                                            \
+#define NEEDS_FORCE \
     "  To prevent accidental destruction of the cluster, the --force flag is " \
     "required in order to proceed."
 
@@ -62,7 +62,8 @@ mu_pcmk_shadow_path(struct mu_tool *tool, const char *name)
     return *name == '\0' || strchr(name, '/')
                ? NULL
                : mu_text_make(&tool->arena, "%s/shadow.%s",
-                              directory && *directory ? directory : DIRECTORY, name);
+                              directory && *directory ? directory : DIRECTORY,
+                              name);
 }
 
 MU_PRINTF(2, 3)
@@ -96,11 +97,12 @@ enter(const struct call *call)
         (void)execl(shell, shell, strstr(shell, "bash") ? "--norc" : NULL,
                     "--noprofile", (char *)NULL);
     } else {
-        (void)puts(call->what == 's'
-                       ? "To switch to the named shadow instance, paste the "
-                         "following into your shell:"
-                       : "A new shadow instance was created.  To begin using it "
-                         "paste the following into your shell:");
+        (void)puts(
+            call->what == 's'
+                ? "To switch to the named shadow instance, paste the "
+                  "following into your shell:"
+                : "A new shadow instance was created.  To begin using it "
+                  "paste the following into your shell:");
     }
     mu_outlet_format("  CIB_shadow=%s ; export CIB_shadow\n", call->name);
     return MU_PCMK_OK;
@@ -111,25 +113,29 @@ leave(const struct call *call, int code)
 {
     const char *prompt = getenv("PS1");
 
-    (void)puts(prompt && strstr(prompt, call->prompt)
-                   ? "Now type Ctrl-D to exit the crm_shadow shell"
-                   : "Please remember to unset the CIB_shadow variable by pasting "
-                     "the following into your shell:\n  unset CIB_shadow");
+    (void)puts(
+        prompt && strstr(prompt, call->prompt)
+            ? "Now type Ctrl-D to exit the crm_shadow shell"
+            : "Please remember to unset the CIB_shadow variable by pasting "
+              "the following into your shell:\n  unset CIB_shadow");
     return code;
 }
 
 static int
-copy_write(struct mu_tool *tool, const struct call *call, const struct mu_doc *doc)
+copy_write(struct mu_tool *tool, const struct call *call,
+           const struct mu_doc *doc)
 {
     const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
-    const char *directory = mu_arena_strndup(
-        &tool->arena, call->path, (size_t)(strrchr(call->path, '/') - call->path));
+    const char *directory =
+        mu_arena_strndup(&tool->arena, call->path,
+                         (size_t)(strrchr(call->path, '/') - call->path));
     int error = mkdir(directory, 0750) && errno != EEXIST
                     ? -errno
                     : mu_tool_write_file(call->path, text, strlen(text));
 
     if (error) {
-        return fail(MU_PCMK_CANNOT_CREATE, "Could not %s the shadow instance '%s': %s",
+        return fail(MU_PCMK_CANNOT_CREATE,
+                    "Could not %s the shadow instance '%s': %s",
                     call->what == 'r' ? "reset" : "create", call->name,
                     strerror(-error));
     }
@@ -146,7 +152,8 @@ create_empty(struct mu_tool *tool, const struct call *call)
     if (call->schema) {
         mu_doc_set(root, "validate-with", call->schema);
     }
-    mu_outlet_format("Created new %s configuration\n", mu_doc_get(root, "validate-with"));
+    mu_outlet_format("Created new %s configuration\n",
+                     mu_doc_get(root, "validate-with"));
     code = copy_write(tool, call, doc);
     mu_doc_free(doc);
     return code;
@@ -200,20 +207,24 @@ static int
 commit(struct mu_tool *tool, const struct call *call, const struct mu_doc *copy)
 {
     struct mu_cib_request request = {.kind = MU_CIB_REQUEST_REPLACE,
-                                     .scope = call->is_all ? NULL : "configuration",
+                                     .scope =
+                                         call->is_all ? NULL : "configuration",
                                      .input = copy};
     struct mu_pcmk_outcome outcome;
 
     if (call->is_all && !tool->file) {
-        return fail(MU_PCMK_USAGE, "crm_shadow: the status of a cluster cannot be "
-                                   "replaced; commit without --all");
+        return fail(MU_PCMK_USAGE,
+                    "crm_shadow: the status of a cluster cannot be "
+                    "replaced; commit without --all");
     }
     outcome = mu_pcmk_xml_request(tool, &request);
     if (outcome.is_unopened) {
-        return fail(outcome.code, "Could not connect to CIB: %s", outcome.reason);
+        return fail(outcome.code, "Could not connect to CIB: %s",
+                    outcome.reason);
     }
     if (outcome.reason) {
-        (void)fail(outcome.code, "Could not commit shadow instance '%s' to the CIB: %s",
+        (void)fail(outcome.code,
+                   "Could not commit shadow instance '%s' to the CIB: %s",
                    call->name, outcome.reason);
     }
     return leave(call, outcome.code);
@@ -226,12 +237,14 @@ copy_use(struct mu_tool *tool, const struct call *call)
     int code = MU_PCMK_OK;
 
     if (!copy) {
-        return fail(MU_PCMK_NOT_XML, "Could not parse shadow instance '%s'", call->name);
+        return fail(MU_PCMK_NOT_XML, "Could not parse shadow instance '%s'",
+                    call->name);
     }
     if (call->what == 'p') {
         mu_pcmk_xml_print(tool, mu_doc_root(copy));
     } else {
-        code = call->what == 'C' ? commit(tool, call, copy) : active_use(tool, call, copy);
+        code = call->what == 'C' ? commit(tool, call, copy)
+                                 : active_use(tool, call, copy);
     }
     mu_doc_free(copy);
     return code;
@@ -246,8 +259,8 @@ editor_run(const struct call *call)
         return fail(EXIT_NOT_CONFIGURED, "No value for EDITOR defined");
     }
     (void)execlp(editor, editor, call->path, (char *)NULL);
-    return fail(EXIT_OSFILE, "Could not invoke EDITOR (%s %s): %s", editor, call->path,
-                strerror(errno));
+    return fail(EXIT_OSFILE, "Could not invoke EDITOR (%s %s): %s", editor,
+                call->path, strerror(errno));
 }
 
 static int
@@ -257,11 +270,13 @@ run(struct mu_tool *tool, const struct call *call)
 
     if (strchr("ce", call->what) && exists && !call->is_forced) {
         return fail(MU_PCMK_CANNOT_CREATE,
-                    "A shadow instance '%s' already exists.\n" NEEDS_FORCE, call->name);
+                    "A shadow instance '%s' already exists.\n" NEEDS_FORCE,
+                    call->name);
     }
     if (!strchr("ceDFw", call->what) && !exists) {
-        return fail(MU_PCMK_NOT_THERE, "Could not access shadow instance '%s': %s",
-                    call->name, strerror(errno));
+        return fail(MU_PCMK_NOT_THERE,
+                    "Could not access shadow instance '%s': %s", call->name,
+                    strerror(errno));
     }
     switch (call->what) {
     case 'w':
@@ -276,11 +291,12 @@ run(struct mu_tool *tool, const struct call *call)
     case 's':
         return enter(call);
     case 'D':
-        return leave(call, unlink(call->path) && errno != ENOENT
-                               ? fail(MU_PCMK_ERROR,
-                                      "Could not remove shadow instance '%s': %s",
-                                      call->name, strerror(errno))
-                               : MU_PCMK_OK);
+        return leave(call,
+                     unlink(call->path) && errno != ENOENT
+                         ? fail(MU_PCMK_ERROR,
+                                "Could not remove shadow instance '%s': %s",
+                                call->name, strerror(errno))
+                         : MU_PCMK_OK);
     case 'E':
         return editor_run(call);
     default:
@@ -295,7 +311,8 @@ options_parse(int argc, char **argv, struct call *call)
     int c;
 
     while ((c = getopt_long(argc, argv, "wpEdFc:e:C:D:r:s:fbav:V",
-                            mu_pcmk_shadow_options, NULL)) != -1 && c != '?') {
+                            mu_pcmk_shadow_options, NULL)) != -1 &&
+           c != '?') {
         call->is_forced |= c == 'f';
         call->is_batch |= c == 'b';
         call->is_all |= c == 'a';
@@ -305,26 +322,30 @@ options_parse(int argc, char **argv, struct call *call)
             call->name = strchr("wpEdF", c) ? active : optarg;
         }
         if (call->what && !call->name) {
-            return fail(MU_PCMK_NOT_THERE, "No active shadow configuration defined");
+            return fail(MU_PCMK_NOT_THERE,
+                        "No active shadow configuration defined");
         }
     }
     if (c == '?' || argc < 2 || optind < argc) {
-        return fail(MU_PCMK_USAGE, "crm_shadow: expected a command such as --create "
-                                   "NAME; see: crm_shadow --help");
+        return fail(MU_PCMK_USAGE,
+                    "crm_shadow: expected a command such as --create "
+                    "NAME; see: crm_shadow --help");
     }
     if (!call->name) {
         return fail(MU_PCMK_NOT_THERE, "No shadow instance provided");
     }
     if (!call->is_forced && !strchr("sc", call->what) && active && *active &&
         mu_text_casecmp(active, call->name) != 0) {
-        return fail(MU_PCMK_USAGE,
-                    "The supplied shadow instance (%s) is not the same as the active "
-                    "one (%s).\n" NEEDS_FORCE,
-                    call->name, active);
+        return fail(
+            MU_PCMK_USAGE,
+            "The supplied shadow instance (%s) is not the same as the active "
+            "one (%s).\n" NEEDS_FORCE,
+            call->name, active);
     }
     if (!call->is_forced && strchr("CD", call->what)) {
-        return fail(MU_PCMK_USAGE,
-                    "The supplied command is considered dangerous." NEEDS_FORCE);
+        return fail(
+            MU_PCMK_USAGE,
+            "The supplied command is considered dangerous." NEEDS_FORCE);
     }
     return MU_PCMK_OK;
 }
@@ -342,7 +363,8 @@ mu_pcmk_shadow_run(struct mu_tool *tool, int argc, char **argv)
     call.path = mu_pcmk_shadow_path(tool, call.name);
     if (!call.path) {
         return fail(*call.name ? MU_PCMK_USAGE : MU_PCMK_NOT_THERE,
-                    "crm_shadow: the name of a copy must not be empty or contain \"/\"");
+                    "crm_shadow: the name of a copy must not be empty or "
+                    "contain \"/\"");
     }
     call.prompt = mu_text_make(&tool->arena, "shadow[%.40s] # ", call.name);
     /* What copies are made of, and committed to. */

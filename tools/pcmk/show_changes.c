@@ -14,10 +14,11 @@ version_text(struct mu_arena *arena, const struct mu_doc *doc)
 {
     const struct mu_doc_element *cib = mu_doc_root(doc);
 
-    return mu_text_make(arena, "%lld.%lld.%lld",
-                        (long long)mu_cib_update_counter(cib, "admin_epoch", 1),
-                        (long long)mu_cib_update_counter(cib, "epoch", 1),
-                        (long long)mu_cib_update_counter(cib, "num_updates", 1));
+    return mu_text_make(
+        arena, "%lld.%lld.%lld",
+        (long long)mu_cib_update_counter(cib, "admin_epoch", 1),
+        (long long)mu_cib_update_counter(cib, "epoch", 1),
+        (long long)mu_cib_update_counter(cib, "num_updates", 1));
 }
 
 /* The path stands before the first line; the others are aligned with it. */
@@ -31,9 +32,13 @@ creation_print(struct mu_arena *arena, const char *path,
     mu_doc_write_pretty(created, 0, &text);
     for (const char *line = text.data; *line; line += strcspn(line, "\n") + 1) {
         bool is_first = line == text.data;
+        int length = (int)strcspn(line, "\n");
+        /* Pacemaker closes the first tag even if children follow. */
+        bool is_closed = is_first && mu_doc_first_node(created);
 
-        mu_outlet_format("++ %*s%c  %.*s\n", (int)strlen(path), is_first ? path : "",
-                         is_first ? ':' : ' ', (int)strcspn(line, "\n"), line);
+        mu_outlet_format("++ %*s%c  %.*s%s\n", (int)strlen(path),
+                         is_first ? path : "", is_first ? ':' : ' ',
+                         length - is_closed, line, is_closed ? "/>" : "");
     }
 }
 
@@ -84,7 +89,8 @@ int
 mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
                           const struct mu_doc *to)
 {
-    struct mu_doc *patch = mu_doc_patch_make_exact(&tool->arena, from, to, tool->file != NULL);
+    struct mu_doc *patch =
+        mu_doc_patch_make_exact(&tool->arena, from, to, tool->file != NULL);
     const char *old_version = version_text(&tool->arena, from);
     const char *version = version_text(&tool->arena, to);
 
@@ -92,12 +98,13 @@ mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
         return MU_PCMK_OK;
     }
     if (strcmp(old_version, version) != 0) {
-        mu_outlet_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version, version);
+        mu_outlet_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version,
+                         version);
     } else if (strcmp(version, "0.0.0") != 0) {
         mu_outlet_format("  : Local-only Change: %s\n", version);
     }
-    for (const struct mu_doc_element *change = mu_doc_first(mu_doc_root(patch)); change;
-         change = mu_doc_next(change)) {
+    for (const struct mu_doc_element *change = mu_doc_first(mu_doc_root(patch));
+         change; change = mu_doc_next(change)) {
         change_print(&tool->arena, change);
     }
     mu_doc_free(patch);

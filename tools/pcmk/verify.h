@@ -2,7 +2,8 @@
 #ifndef MU_TOOLS_PCMK_VERIFY_H
 #define MU_TOOLS_PCMK_VERIFY_H
 
-/* Verify: the misconfigurations that Pacemaker's crm_verify reports, in its words. */
+/* Verify: the misconfigurations that Pacemaker's crm_verify reports, in its
+ * words. */
 
 #include "base/arena.h"
 #include "doc/doc.h"
@@ -14,12 +15,14 @@ struct mu_pcmk_findings {
     bool has_warning;
 };
 
-/* Records a finding. 'origin' is the tag that Pacemaker prints in front of it. */
+/* Records a finding. 'origin' is the tag that Pacemaker prints in front of it.
+ */
 MU_PRINTF(4, 5)
 void mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error,
                          const char *origin, const char *format, ...);
 
 /* Records the findings for a CIB that conforms to its schema. */
-void mu_pcmk_verify_rules(struct mu_pcmk_findings *findings, const struct mu_doc *cib);
+void mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
+                          const struct mu_doc *cib);
 
 #endif /* MU_TOOLS_PCMK_VERIFY_H */

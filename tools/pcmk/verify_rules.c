@@ -9,8 +9,10 @@
 #include "tools/lib/outlet.h"
 #include "tools/pcmk/verify.h"
 
-#define ERROR(check, ...) mu_pcmk_verify_note((check)->findings, true, __VA_ARGS__)
-#define WARNING(check, ...) mu_pcmk_verify_note((check)->findings, false, __VA_ARGS__)
+#define ERROR(check, ...) \
+    mu_pcmk_verify_note((check)->findings, true, __VA_ARGS__)
+#define WARNING(check, ...) \
+    mu_pcmk_verify_note((check)->findings, false, __VA_ARGS__)
 #define DEPRECATED "deprecated and will be removed in a future release"
 
 struct check {
@@ -33,19 +35,24 @@ mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error,
         return;
     }
     va_start(args, format);
-    (void)fprintf(stderr, "(%s) \t%s: ", origin, is_error ? "error" : "warning");
+    (void)fprintf(stderr, "(%s) \t%s: ", origin,
+                  is_error ? "error" : "warning");
     mu_outlet_write(stderr, mu_text_vmake(findings->arena, format, args));
     (void)fputc('\n', stderr);
     va_end(args);
 }
 
-/* Returns the first value of 'name' in the sets of 'owner' that have no rule. */
+/* Returns the first value of 'name' in the sets of 'owner' that have no rule.
+ */
 static const char *
-value_of(const struct mu_doc_element *owner, const char *set_name, const char *name)
+value_of(const struct mu_doc_element *owner, const char *set_name,
+         const char *name)
 {
-    for (const struct mu_doc_element *set = owner ? mu_doc_first_named(owner, set_name) : NULL;
+    for (const struct mu_doc_element *set =
+             owner ? mu_doc_first_named(owner, set_name) : NULL;
          set; set = mu_doc_next_named(set, set_name)) {
-        const struct mu_doc_element *pair = mu_doc_first_with(set, "nvpair", "name", name);
+        const struct mu_doc_element *pair =
+            mu_doc_first_with(set, "nvpair", "name", name);
 
         if (pair && !mu_doc_first_named(set, "rule")) {
             return mu_doc_get(pair, "value");
@@ -86,15 +93,20 @@ duration_of(const char *text)
 static void
 properties_check(struct check *check)
 {
-    for (const struct mu_option *option = mu_option_next(MU_SCOPE_CLUSTER, NULL); option;
-         option = mu_option_next(MU_SCOPE_CLUSTER, option)) {
-        const char *value = property(check, option->name);
+    for (const struct mu_option *option =
+             mu_option_next(MU_SCOPE_CLUSTER, NULL);
+         option; option = mu_option_next(MU_SCOPE_CLUSTER, option)) {
+        const char *name = option->old_name && property(check, option->old_name)
+                               ? option->old_name
+                               : option->name;
+        const char *value = property(check, name);
 
         if (value && option->type != MU_OPTION_SCORE &&
             mu_option_judge(option, value, check->findings->arena)) {
             ERROR(check, "cluster_option_value",
-                  "Using default value for cluster option '%s' because '%s' is invalid",
-                  option->name, value);
+                  "Using default value for cluster option '%s' because '%s' is "
+                  "invalid",
+                  name, value);
         }
     }
     check->is_fencing = is_true(property(check, "stonith-enabled"), true);
@@ -106,7 +118,8 @@ properties_check(struct check *check)
     }
     if (is_true(property(check, "remove-after-stop"), false)) {
         WARNING(check, "unpack_config",
-                "Support for the remove-after-stop cluster property is " DEPRECATED);
+                "Support for the remove-after-stop cluster property "
+                "is " DEPRECATED);
     }
 }
 
@@ -115,12 +128,15 @@ node_check(struct check *check, const struct mu_doc_element *node)
 {
     const char *name = mu_doc_get(node, "uname");
 
-    if (name && mu_doc_first_with(mu_doc_parent(node), "node", "uname", name) != node) {
-        WARNING(check, "pe_create_node", "More than one node entry has name '%s'", name);
+    if (name &&
+        mu_doc_first_with(mu_doc_parent(node), "node", "uname", name) != node) {
+        WARNING(check, "pe_create_node",
+                "More than one node entry has name '%s'", name);
     }
     if (name && is_word(mu_doc_get(node, "type"), "ping")) {
         WARNING(check, "pe_create_node",
-                "Support for nodes of type 'ping' (such as %s) is " DEPRECATED, name);
+                "Support for nodes of type 'ping' (such as %s) is " DEPRECATED,
+                name);
     }
 }
 
@@ -129,7 +145,8 @@ is_promotable(const struct mu_doc_element *resource)
 {
     for (; resource; resource = mu_doc_parent(resource)) {
         if (mu_doc_is(resource, "master") || mu_doc_is(resource, "bundle") ||
-            is_true(value_of(resource, "meta_attributes", "promotable"), false)) {
+            is_true(value_of(resource, "meta_attributes", "promotable"),
+                    false)) {
             return true;
         }
     }
@@ -147,30 +164,39 @@ resource_check(struct check *check, const struct mu_doc_element *resource,
         template ? mu_doc_find(mu_doc_root(check->cib), template) : resource;
     enum mu_role parsed;
 
-    check->has_device |= agent && is_word(mu_doc_get(agent, "class"), "stonith");
+    check->has_device |=
+        agent && is_word(mu_doc_get(agent, "class"), "stonith");
     if (value_of(resource, "meta_attributes", "restart-type")) {
-        WARNING(check, "pe__unpack_resource", "Support for restart-type is " DEPRECATED);
+        WARNING(check, "pe__unpack_resource",
+                "Support for restart-type is " DEPRECATED);
     }
     if (is_word(requires, "fencing") && !check->is_fencing) {
-        WARNING(check, "unpack_requires", "%s requires fencing but fencing is disabled", id);
+        WARNING(check, "unpack_requires",
+                "%s requires fencing but fencing is disabled", id);
     } else if (is_word(requires, "unfencing") && !check->is_fencing) {
         WARNING(check, "unpack_requires",
-                "Resetting \"requires\" for %s to \"quorum\" because fencing is disabled", id);
-    } else if (requires && !mu_names_is_among(requires, "nothing quorum fencing unfencing")) {
+                "Resetting \"requires\" for %s to \"quorum\" because fencing "
+                "is disabled",
+                id);
+    } else if (requires && !mu_names_is_among(
+                               requires, "nothing quorum fencing unfencing")) {
         ERROR(check, "unpack_requires",
-              "Resetting 'requires' for %s to '%s' because '%s' is not valid", id,
-              check->is_fencing ? "fencing" : "quorum", requires);
+              "Resetting 'requires' for %s to '%s' because '%s' is not valid",
+              id, check->is_fencing ? "fencing" : "quorum", requires);
     }
-    if (role && !is_word(role, "default") && !mu_names_parse_role(role, &parsed)) {
+    if (role && !is_word(role, "default") &&
+        !mu_names_parse_role(role, &parsed)) {
         ERROR(check, "text2role", "Unknown role: %s", role);
         ERROR(check, "get_target_role",
-              "Ignoring 'target-role' for %s because '%s' is not valid", id, role);
+              "Ignoring 'target-role' for %s because '%s' is not valid", id,
+              role);
     }
     if (role && mu_names_is_among(role, "Master Slave Promoted Unpromoted") &&
         !is_promotable(resource)) {
         ERROR(check, "get_target_role",
               "Ignoring 'target-role' for %s because '%s' only makes sense for "
-              "promotable clones", id, role);
+              "promotable clones",
+              id, role);
     }
 }
 
@@ -182,27 +208,33 @@ constraint_check(struct check *check, const struct mu_doc_element *constraint,
 
     if (mu_doc_first_named(constraint, "lifetime")) {
         WARNING(check, "pcmk__unpack_constraints",
-                "Support for 'lifetime' attribute (in %s) is deprecated (the rules it "
-                "contains should instead be direct descendents of the constraint object)",
+                "Support for 'lifetime' attribute (in %s) is deprecated (the "
+                "rules it "
+                "contains should instead be direct descendents of the "
+                "constraint object)",
                 id);
     }
     if (mu_doc_is(constraint, "rsc_order") && mu_doc_get(constraint, "score") &&
         !check->has_order_score) {
         check->has_order_score = true;
         WARNING(check, "get_ordering_type",
-                "Support for 'score' in rsc_order is " DEPRECATED " (use 'kind' instead)");
+                "Support for 'score' in rsc_order is " DEPRECATED
+                " (use 'kind' instead)");
     }
     if (is_word(mu_doc_get(constraint, "kind"), "Serialize") &&
         is_true(mu_doc_get(constraint, "symmetrical"), false)) {
         WARNING(check, "get_ordering_symmetry",
-                "Ignoring symmetrical for '%s' because not valid with kind of 'Serialize'",
+                "Ignoring symmetrical for '%s' because not valid with kind of "
+                "'Serialize'",
                 id);
     }
     if (ticket && is_word(mu_doc_get(constraint, "loss-policy"), "fence") &&
         !check->is_fencing) {
         ERROR(check, "rsc_ticket_new",
-              "Resetting 'loss-policy' for ticket '%s' to 'stop' because fencing is not "
-              "configured", ticket);
+              "Resetting 'loss-policy' for ticket '%s' to 'stop' because "
+              "fencing is not "
+              "configured",
+              ticket);
     }
 }
 
@@ -215,20 +247,42 @@ op_check(struct check *check, const struct mu_doc_element *op, const char *id)
     if (!name || interval == 0) {
         return;
     }
-    for (const struct mu_doc_element *one = mu_doc_first(mu_doc_parent(op)); one != op;
-         one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_doc_first(mu_doc_parent(op));
+         one != op; one = mu_doc_next(one)) {
         if (is_word(mu_doc_get(one, "name"), name) && mu_doc_get(one, "id") &&
             duration_of(mu_doc_get(one, "interval")) == interval) {
             ERROR(check, "is_op_dup",
-                  "Operation %s is duplicate of %s (do not use same name and interval "
-                  "combination more than once per resource)", id, mu_doc_get(one, "id"));
+                  "Operation %s is duplicate of %s (do not use same name and "
+                  "interval "
+                  "combination more than once per resource)",
+                  id, mu_doc_get(one, "id"));
             return;
         }
     }
-    if (mu_names_is_among(name, "start stop promote demote reload-agent migrate_to "
-                                "migrate_from")) {
+    if (mu_names_is_among(name,
+                          "start stop promote demote reload-agent migrate_to "
+                          "migrate_from")) {
         ERROR(check, "is_recurring_history",
               "Ignoring %s because %s action cannot be recurring", id, name);
+    }
+}
+
+static void
+node_state_check(struct check *check, const struct mu_doc_element *state,
+                 const char *id)
+{
+    const struct mu_doc_element *nodes =
+        mu_cib_request_section(check->cib, "nodes");
+    const char *name = mu_doc_get(state, "uname");
+
+    if (nodes && name && !mu_doc_get(state, "remote_node") &&
+        !mu_doc_first_with(nodes, "node", "id", id) &&
+        !mu_doc_first_with(nodes, "node", "uname", name)) {
+        WARNING(check, "unpack_node_state",
+                "Ignoring recorded node state for '%s' because it is no longer "
+                "in the "
+                "configuration",
+                name);
     }
 }
 
@@ -236,36 +290,44 @@ static void
 each(struct check *check, const char *section, const char *names,
      void (*visit)(struct check *, const struct mu_doc_element *, const char *))
 {
-    const struct mu_doc_element *top = mu_cib_request_section(check->cib, section);
+    const struct mu_doc_element *top =
+        mu_cib_request_section(check->cib, section);
 
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
-        if (mu_doc_get(one, "id") && mu_names_is_among(mu_doc_name(one), names)) {
+    for (const struct mu_doc_element *one = top; one;
+         one = mu_doc_walk(one, top)) {
+        if (mu_doc_get(one, "id") &&
+            mu_names_is_among(mu_doc_name(one), names)) {
             visit(check, one, mu_doc_get(one, "id"));
         }
     }
 }
 
 void
-mu_pcmk_verify_rules(struct mu_pcmk_findings *findings, const struct mu_doc *cib)
+mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
+                     const struct mu_doc *cib)
 {
     const struct mu_doc_element *nodes = mu_cib_request_section(cib, "nodes");
     struct check check = {.findings = findings, .cib = cib};
 
     properties_check(&check);
-    for (const struct mu_doc_element *node = nodes ? mu_doc_first(nodes) : NULL; node;
-         node = mu_doc_next(node)) {
+    for (const struct mu_doc_element *node = nodes ? mu_doc_first(nodes) : NULL;
+         node; node = mu_doc_next(node)) {
         node_check(&check, node);
     }
     each(&check, "resources", "primitive group clone master", resource_check);
     if (check.is_fencing && !check.has_device) {
         ERROR(&check, "unpack_resources",
-              "Resource start-up disabled since no STONITH resources have been defined");
+              "Resource start-up disabled since no STONITH resources have been "
+              "defined");
         ERROR(&check, "unpack_resources",
-              "Either configure some or disable STONITH with the stonith-enabled option");
+              "Either configure some or disable STONITH with the "
+              "stonith-enabled option");
         ERROR(&check, "unpack_resources",
-              "NOTE: Clusters with shared data need STONITH to ensure data integrity");
+              "NOTE: Clusters with shared data need STONITH to ensure data "
+              "integrity");
     }
-    each(&check, "constraints", "rsc_location rsc_colocation rsc_order rsc_ticket",
-         constraint_check);
+    each(&check, "status", "node_state", node_state_check);
+    each(&check, "constraints",
+         "rsc_location rsc_colocation rsc_order rsc_ticket", constraint_check);
     each(&check, "resources", "op", op_check);
 }
