@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/panic.h"
 #include "base/text.h"
@@ -553,7 +552,7 @@ members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *cont
     const char *role =
         mu_edit_get(workspace->doc, mu_doc_get(container, "id"), MU_EDIT_META, "target-role");
 
-    if (!role || strcasecmp(role, "Stopped") != 0) {
+    if (!role || mu_text_casecmp(role, "Stopped") != 0) {
         return;
     }
     for (struct mu_doc_element *child = mu_doc_first(container); child;
