@@ -31,6 +31,8 @@ ORACLE = Path("/usr/sbin")
 SKIPPED = 77
 # Percent of the calls.
 REQUIRED = {"code and CIB": 98, "output": 90}
+# SIGABRT and SIGSEGV, as Python and a shell report them.
+CRASHED = (-6, -11, 134, 139)
 COVERAGE_SEQUENCES = 3000
 
 
@@ -39,6 +41,7 @@ class Comparison:
     origin: str
     call: Call
     differences: dict[str, str]
+    is_void: bool  # Pacemaker crashed, and Muster did not.
 
 
 def generators_load(names: list[str]) -> dict[str, ModuleType]:
@@ -75,7 +78,8 @@ def sequence_play(origin: str, sequence: Sequence, oracle: Side, muster: Side) -
     for call in sequence.calls:
         theirs = oracle.run(call, files, sequence.is_shadow)
         ours = muster.run(call, files, sequence.is_shadow)
-        comparisons.append(Comparison(origin, call, differences_find(theirs, ours)))
+        is_void = theirs.code in CRASHED and ours.code not in CRASHED
+        comparisons.append(Comparison(origin, call, differences_find(theirs, ours), is_void))
         files = theirs.files
     return comparisons
 
@@ -110,6 +114,8 @@ def sequences_draw(generators: dict[str, ModuleType], seed: int, calls: int) -> 
 
 def report(comparisons: list[Comparison], shown: int) -> dict[str, float]:
     """Prints differences and a line for each tool; returns the shares that REQUIRED names."""
+    print(f"{sum(one.is_void for one in comparisons)} calls are not counted: Pacemaker crashed")
+    comparisons = [one for one in comparisons if not one.is_void]
     different = sorted((one for one in comparisons if one.differences),
                        key=lambda one: list(one.differences) == ["output"])
     for one in different[:shown]:
