@@ -222,6 +222,10 @@ START_TEST(failures_and_what_forgets_them)
         .value = "INFINITY"};
 
     ck_assert_ptr_nonnull(strstr(play(fail, 0), "web stop"));
+    ck_assert_pstr_eq(
+        mu_state_get_attribute(mu_state_find_node(mu_core_get_state(sim->nodes[1].core), 2),
+                               "fail-count-web#asyncmon_0"),
+        "1");
     (void)play(cleanup, 0);
     (void)play(count, 0);
     (void)play(cleanup, 0);

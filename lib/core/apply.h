@@ -14,6 +14,7 @@
 #include "core/body.h"
 #include "core/effect.h"
 #include "core/state.h"
+#include "model/failcount.h"
 
 enum mu_outcome_type {
     MU_OUTCOME_LAUNCH,     /* Flight 'op_id' was released on 'node_id'. */
@@ -87,6 +88,8 @@ void mu_apply_settle_proposal(struct mu_apply *apply);
 /* The members have changed while a proposal is being decided. */
 void mu_apply_ask_members(struct mu_state *state, bool is_new_epoch);
 void mu_apply_stored(struct mu_apply *apply, const struct mu_body_stored *body);
+/* Raises the fail count of 'op' on a node. */
+void mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_failcount_op op);
 void mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body);
 /* Ends an operation that something else cannot wait for: it has said nothing. A
  * recurring one is repeated by its node. */

@@ -494,6 +494,10 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     row->status = MU_OP_STATUS_DONE;
     row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
     row->exit_reason = mu_state_text(state, "reported from outside");
+    if (mu_state_level(state) >= MU_FEATURE_FAIL_COUNTS) {
+        mu_apply_count_failure(apply, found->id,
+                               (struct mu_failcount_op){body->resource, key.op_name, 0});
+    }
     mu_apply_touch(apply);
     return 0;
 }

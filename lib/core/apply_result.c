@@ -135,20 +135,18 @@ newest_write(struct mu_apply *apply, const struct mu_state_flight *flight,
     }
 }
 
-static void
-failure_write(struct mu_apply *apply, const struct mu_state_flight *flight,
-              const struct mu_body_result *body)
+void
+mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_failcount_op op)
 {
     const struct mu_state *state = apply->state;
-    struct mu_state_node *node = mu_state_get_node(apply->state, flight->node_id);
+    struct mu_state_node *node = mu_state_get_node(apply->state, node_id);
     const struct mu_failcount_failure failure = {
-        .op = {flight->resource, flight->op_name, flight->interval_ms},
+        .op = op,
         .is_start_fatal =
             !state->config || state->config->options.start_failure_is_fatal,
         .now_ms = state->wall_ms};
     struct mu_pair pairs[2];
 
-    row_write(apply, flight, body, MU_SLOT_FAILURE);
     if (!mu_failcount_add(apply->scratch, node->attributes,
                           node->attributes_count, &failure, pairs)) {
         return;
@@ -157,6 +155,16 @@ failure_write(struct mu_apply *apply, const struct mu_state_flight *flight,
         (void)mu_state_set_attribute(apply->state, node, pairs[i].name,
                                      pairs[i].value);
     }
+}
+
+static void
+failure_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+              const struct mu_body_result *body)
+{
+    row_write(apply, flight, body, MU_SLOT_FAILURE);
+    mu_apply_count_failure(
+        apply, flight->node_id,
+        (struct mu_failcount_op){flight->resource, flight->op_name, flight->interval_ms});
 }
 
 static void

@@ -26,6 +26,8 @@ enum {
     MU_FEATURE_RENAME = 8,
     /* A HELLO can report that a lost node still answers on a link. */
     MU_FEATURE_LINKED_PEER = 8,
+    /* A failure that a user reports raises the fail count. */
+    MU_FEATURE_FAIL_COUNTS = 8,
     /* A promise records the nodes that are down. */
     MU_FEATURE_KEPT_DOWN = 8,
     /* A member can report incidents for the whole cluster. */
