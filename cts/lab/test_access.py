@@ -191,6 +191,10 @@ class Access(Users):
                      "-F resource ban web node1", "resource clear web"):
             done = self.as_user("eve", *line.split())
             self.assertEqual(done.returncode, 0, f"{line}: {done.stderr}")
+        self.good("node", "attribute", "node1", "delete", "standby")
+        for line in ("node standby node1 reboot", "node online node1"):  # With status only.
+            done = self.as_user("bert", *line.split())
+            self.assertEqual(done.returncode, 0, f"{line}: {done.stderr}")
         self.assertEqual(self.status()["overrides"], [])
         self.refused("eve", "resource", "param", "web", "set", "state", "/run/other")
         self.refused("eve", "node", "status-attr", "node1", "set", "pingd", "1")

@@ -30,6 +30,7 @@ struct node_change {
     size_t nodes_count;
     bool is_on;           /* STANDBY, MAINTENANCE */
     const char *until;    /* STANDBY; null: no end. */
+    bool was_transient;   /* STANDBY: all nodes had a transient standby. */
     enum mu_edit_set set; /* ATTRIBUTE */
     const char *name;     /* ATTRIBUTE */
     const char *value;    /* ATTRIBUTE; null deletes. */
@@ -202,9 +203,10 @@ change_standby(struct mu_cib_edit *edit, const struct node_change *change,
         !mu_digest_is_equal(before, mu_doc_digest(mu_doc_root(edit->doc)));
     const char *old = mu_edit_get(edit->doc, node, MU_EDIT_PARAMS, "standby");
     bool was_on = old && strcmp(old, "on") == 0;
+    bool was_set_elsewhere = was_timed || (change->was_transient && !old);
 
     if (!error &&
-        (was_on || (!change->until && (change->is_on || !was_timed)))) {
+        (was_on || (!change->until && (change->is_on || !was_set_elsewhere)))) {
         error = mu_edit_node_standby(edit->doc, node,
                                      change->is_on && !change->until, report);
     }
@@ -256,6 +258,24 @@ change_nodes(struct mu_cib_edit *edit, void *context)
     return error ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
 
+/* Tells whether all 'nodes' have a transient standby attribute. A user who may end that
+ * might not be allowed to write the configuration. */
+static bool
+have_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t count)
+{
+    json_t *answer = NULL;
+    bool have = mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &answer) == 0;
+
+    for (size_t i = 0; i < count && have; i++) {
+        const json_t *node =
+            mu_field_find(json_object_get(answer, "nodes"), "name", nodes[i]);
+
+        have = mu_field_text(json_object_get(node, "attributes"), "standby") != NULL;
+    }
+    json_decref(answer);
+    return have;
+}
+
 /* Standby for good is in the configuration, until the next start of the
  * daemon in the transient attributes; the other one goes. */
 int
@@ -264,6 +284,7 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
     const char *value = tool->datum;
     bool is_on = strcmp(value, "on") == 0;
     bool is_transient = false;
+    bool was_transient = false;
     const char *names[NODES_COUNT_MAX];
     const char *until = NULL;
     const char *span = NULL;
@@ -290,13 +311,15 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
         return code ? code : mu_client_settle(tool);
     }
     if (!tool->file && !is_on && !tool->is_dry_run) {
+        was_transient = have_transient_standby(tool, names, count);
         code = set_transient(tool, names, count, "standby", NULL);
     }
     change = (struct node_change){.kind = CHANGE_STANDBY,
                                   .nodes = names,
                                   .nodes_count = count,
                                   .is_on = is_on,
-                                  .until = until};
+                                  .until = until,
+                                  .was_transient = was_transient};
     return code ? code : mu_cib_edit_run(tool, change_nodes, &change);
 }
 
