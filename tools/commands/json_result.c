@@ -185,7 +185,7 @@ output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
         (void)json_object_set_new(result, "error", error_build(&streams[ERR]));
     }
     if (json_array_size(documents) == 1 && json_array_size(lines) == 0) {
-        (void)fputs(text, stdout); /* It has passed the outlet. */
+        mu_outlet_print(text);
     } else {
         mu_tool_print_json(result);
     }
