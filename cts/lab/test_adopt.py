@@ -69,8 +69,8 @@ esac
 ALERT_AGENT = """#!/bin/sh
 echo "$CRM_alert_rsc $CRM_alert_task" >>"$CRM_alert_recipient"
 """
-AS_POSTGRES = f"""set -e; cd /
-as() {{ runuser -u postgres -- "$@"; }}
+AS_POSTGRES = """set -e; cd /
+as() { runuser -u postgres -- "$@"; }
 install -d -o postgres -m 700 /var/lib/pgsql
 install -d -o postgres -m 2775 /run/postgresql
 """

@@ -83,7 +83,12 @@ program_run(struct mu_tool *tool, int argc, char **argv)
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     (void)signal(SIGINT, before);
-    if (child < 0 || !WIFEXITED(status) || WEXITSTATUS(status) == 127) {
+    if (child > 0 && WIFSIGNALED(status)) {
+        return mu_tool_fail(tool,
+                            "%s was killed by signal %d; run this command again",
+                            program, WTERMSIG(status));
+    }
+    if (child < 0 || WEXITSTATUS(status) == 127) {
         return mu_tool_fail(tool, "%s cannot be run; install the package again",
                             program);
     }

@@ -461,14 +461,17 @@ node_switch(struct adopt *adopt, const struct mu_doc *before,
 {
     struct mu_tool *tool = adopt->tool;
     struct mu_doc *cib = NULL;
-    int code = mu_handover_begin(tool, &adopt->from.manager, before);
+    int code;
 
+    /* These can be left from an earlier change. */
+    (void)unlink(adopt->from.saved_cib);
+    (void)unlink(adopt->to.saved_cib);
+    code = mu_handover_begin(tool, &adopt->from.manager, before);
     if (!code) {
         code = mu_setup_manager_cib(tool, &adopt->from.manager, &cib);
     }
     if (!code) {
         *ret_left = others_find(adopt, cib, true);
-        (void)unlink(adopt->from.saved_cib);
         code = mu_handover_save(tool, cib, adopt->to.saved_cib);
     }
     mu_doc_free(cib);

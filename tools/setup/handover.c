@@ -147,11 +147,12 @@ step_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
     const char *text = "";
     size_t length;
 
+    if (!mu_setup_machine_is_interrupted() &&
+        mu_setup_manager_run(tool, manager, arguments, &text) == 0) {
+        return MU_TOOL_OK;
+    }
     if (mu_setup_machine_is_interrupted()) {
         return mu_tool_fail(tool, "interrupted");
-    }
-    if (mu_setup_manager_run(tool, manager, arguments, &text) == 0) {
-        return MU_TOOL_OK;
     }
     length = strlen(text);
     length -= length > 0 && text[length - 1] == '\n';
@@ -202,6 +203,10 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
     char *rest = plan ? mu_arena_strdup(&tool->arena, plan) : NULL;
     unsigned count = 0;
 
+    if (mu_setup_machine_is_interrupted()) {
+        (void)unlink(scratch_file);
+        return mu_tool_fail(tool, "interrupted");
+    }
     if (!plan) {
         return mu_tool_fail(tool,
                             "cannot predict the actions of %s; for the cause, "
@@ -261,7 +266,8 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
     if (code) {
         return code;
     }
-    if (mu_setup_manager_verify(tool, to, scratch_file)) {
+    if (mu_setup_manager_verify(tool, to, scratch_file) &&
+        !mu_setup_machine_is_interrupted()) {
         (void)unlink(scratch_file);
         return mu_tool_fail(tool,
                             "%s does not accept the configuration; correct the "
@@ -465,6 +471,12 @@ ticket_words(struct mu_tool *tool, const struct mu_doc_element *state)
     return words;
 }
 
+static bool
+is_ticket(const struct mu_doc_element *element)
+{
+    return mu_doc_is(element, "ticket_state") && mu_doc_get(element, "id");
+}
+
 static int
 tickets_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
               const struct mu_doc *cib)
@@ -474,7 +486,7 @@ tickets_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
 
     for (const struct mu_doc_element *one = top; one && !code;
          one = mu_doc_walk(one, top)) {
-        if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "id")) {
+        if (is_ticket(one)) {
             code = step_run(tool, to, "set a ticket", ticket_words(tool, one));
         }
     }
@@ -506,6 +518,7 @@ mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
                   const struct mu_doc *saved)
 {
     const struct mu_doc_element *nodes;
+    const struct mu_doc_element *top;
     const struct mu_doc *source;
     struct mu_doc *live = NULL;
     int code = mu_setup_manager_cib(tool, to, &live);
@@ -513,12 +526,14 @@ mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
     if (code) {
         return code;
     }
-    /* A configuration with the mark is at least as new as the saved one. */
-    source = saved && !mu_handover_is_marked(live) ? saved : live;
+    /* What the manager has already is at least as new as what was saved. */
+    source = saved && mu_handover_is_blank(live) ? saved : live;
+    top = mu_doc_root(live);
     nodes = section_find(source, "nodes");
     if (source == saved || match_find(nodes, nodes, is_saved_set)) {
         code = attributes_carry(tool, to, source);
-        if (!code && saved) {
+        if (!code && saved &&
+            (source == saved || !match_find(top, top, is_ticket))) {
             code = tickets_carry(tool, to, saved);
         }
         if (!code) {

@@ -30,7 +30,6 @@ enum {
 };
 
 static volatile sig_atomic_t is_interrupted;
-static bool ignores_signals;
 
 static void
 on_signal(int number)
@@ -44,24 +43,13 @@ mu_setup_machine_is_interrupted(void)
     return is_interrupted != 0;
 }
 
-/* A handler, unlike SIG_IGN, is not inherited by the programs that are run. */
-static void
-on_ignored_signal(int number)
-{
-    (void)number;
-}
-
 void
 mu_setup_machine_ignore_signals(void)
 {
-    const struct sigaction action = {.sa_handler = on_ignored_signal,
-                                     .sa_flags = SA_RESTART};
-
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
-    (void)sigaction(SIGHUP, &action, NULL);
+    (void)signal(SIGINT, SIG_IGN);
+    (void)signal(SIGTERM, SIG_IGN);
+    (void)signal(SIGHUP, SIG_IGN);
     is_interrupted = 0;
-    ignores_signals = true;
 }
 
 int
@@ -79,9 +67,6 @@ mu_setup_machine_run(const char *const *argv, bool is_quiet)
     if (child == 0) {
         int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
 
-        if (ignores_signals) {
-            (void)setpgid(0, 0); /* Out of the reach of Ctrl-C. */
-        }
         (void)dup2(nowhere, STDIN_FILENO);
         (void)dup2(nowhere, STDOUT_FILENO);
         if (is_quiet) {
