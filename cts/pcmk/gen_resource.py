@@ -10,7 +10,7 @@ from spelling import common_options, option
 TOOLS = ["crm_resource"]
 UNTESTED: dict[str, str] = {}
 RESOURCES = (PLAIN[:3] * 2 + PLAIN + COLLECTIVES * 2 + [one for members in MEMBERS.values() for one in members] * 2
-             + ["stack", "power", "cache:0", "worker:1", "model", "nosuch"])
+             + ["stack", "power", "cache:0", "worker:1", "model", "nosuch", "box", "httpd", "far", "gone"])
 
 
 def resource(rng: random.Random, focus: list[str], share: float = 0.98) -> list[str]:
@@ -18,7 +18,7 @@ def resource(rng: random.Random, focus: list[str], share: float = 0.98) -> list[
 
 
 def node(rng: random.Random, share: float) -> list[str]:
-    name = rng.choice(NODES * 5 + ["ALPHA", "gamma", "nowhere"])
+    name = rng.choice(NODES * 5 + ["ALPHA", "gamma", "far", "nowhere"])
     return option(rng, "-N --node -N --node -H", name) if rng.random() < share else []
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Calls of crm_ticket and crm_failcount."""
+"""Calls of crm_ticket and crm_failcount, and those of stonith_admin that need no cluster."""
 
 import random
 
@@ -46,7 +46,16 @@ def failcount(rng: random.Random) -> list[str]:
             *maybe(rng, 0.02, "-V --verbose")]
 
 
+def fence_agent(rng: random.Random) -> list[str]:
+    agent = option(rng, "-a --agent", rng.choice(["fence_dummy"] * 4 + ["fence_nosuch"]))
+    return ["stonith_admin", *rng.choice([
+        option(rng, "-I --list-installed"), option(rng, "-M --metadata") + agent,
+        option(rng, "-K --validate") + agent + maybe(rng, 0.6, "-o --option", "type=file", "delay=1", "type")]),
+        *maybe(rng, 0.1, "-t --timeout", "30"), *maybe(rng, 0.1, "-q --quiet"), *common_options(rng)]
+
+
 def generate(rng: random.Random) -> Sequence:
     focus = rng.sample(TICKETS, 2)
     calls = [Call(ticket(rng, focus) if rng.random() < 0.75 else failcount(rng)) for _ in range(rng.randint(6, 14))]
+    calls += [Call(fence_agent(rng))] if rng.random() < 0.3 else []
     return Sequence(cib_make(rng), calls, is_shadow=rng.random() < 0.3)

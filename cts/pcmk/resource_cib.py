@@ -150,6 +150,28 @@ def status_add(rng: random.Random, status: ET.Element) -> None:
             {"granted": "true", "owner": "1", "expires": "1600000600", "term": "4"}, {}]))
 
 
+def extras_add(rng: random.Random, cib: ET.Element) -> None:
+    """What fewer clusters have: a bundle, a remote node, an orphan, node health, a node that is down."""
+    resources, status = section(cib, "resources"), section(cib, "status")
+    if rng.random() < 0.15:
+        bundle = add(resources, "bundle", "box")
+        ET.SubElement(bundle, "docker", image="httpd", replicas="2")
+        ET.SubElement(bundle, "network", {"control-port": "3121"})
+        primitive_add(rng, bundle, "httpd")
+    if rng.random() < 0.15:
+        add(resources, "primitive", "far", **{"class": "ocf", "provider": "pacemaker", "type": "remote"})
+    if rng.random() < 0.15 and len(status):
+        history_add(rng, section(status, "lrm_resources"), "gone", rng.choice(["start", "stop"]))
+    if rng.random() < 0.15 and len(status):
+        add(section(cib, "cluster_property_set"), "nvpair", "options-2", name="node-health-strategy",
+            value=rng.choice(["migrate-on-red", "only-green"]))
+        add(section(status, "instance_attributes"), "nvpair", "health", name="#health-disk",
+            value=rng.choice(["red", "yellow", "green"]))
+    if rng.random() < 0.15 and len(status):
+        status[1].attrib.update({"in_ccm": "false", "crmd": "offline", "join": "down", "expected": "down"})
+        status[1][:] = []
+
+
 def cib_make(rng: random.Random) -> str:
     cib = ET.fromstring(EMPTY)
     cib.attrib.update({"crm_feature_set": "3.16.1", "have-quorum": "1"})
@@ -170,4 +192,5 @@ def cib_make(rng: random.Random) -> str:
             "nvpair", "defaults-1", name="resource-stickiness", value="7")
     if rng.random() < 0.85:
         status_add(rng, section(cib, "status"))
+    extras_add(rng, cib)
     return ET.tostring(cib, encoding="unicode")

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -28,7 +29,7 @@ now_ms(void)
 
 static int
 start(struct mu_arena *arena, const struct mu_capture *capture,
-      const char *const *words, int end, pid_t *ret_pid)
+      const char *const *words, const int outputs[2], pid_t *ret_pid)
 {
     char *const environment[] = {
         mu_arena_strdup(arena, "PATH=/usr/sbin:/usr/bin:/sbin:/bin"),
@@ -55,14 +56,13 @@ start(struct mu_arena *arena, const struct mu_capture *capture,
         return -ENOMEM;
     }
     error = posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP) ||
-            posix_spawn_file_actions_adddup2(&actions, end, 1) ||
+            posix_spawn_file_actions_adddup2(&actions, outputs[0], 1) ||
             (capture->input > 0
                  ? posix_spawn_file_actions_adddup2(&actions, capture->input, 0)
                  : posix_spawn_file_actions_addopen(&actions, 0, "/dev/null",
                                                     O_RDONLY, 0)) ||
-            (capture->with_errors || capture->errors > 0
-                 ? posix_spawn_file_actions_adddup2(
-                       &actions, capture->with_errors ? end : capture->errors, 2)
+            (outputs[1] >= 0
+                 ? posix_spawn_file_actions_adddup2(&actions, outputs[1], 2)
                  : posix_spawn_file_actions_addopen(&actions, 2, "/dev/null",
                                                     O_WRONLY, 0));
     error = error ? ENOMEM
@@ -130,34 +130,54 @@ finish(const struct mu_capture *capture, pid_t pid, int64_t end_ms)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -EIO;
 }
 
-int
-mu_capture_run(struct mu_arena *arena, const struct mu_capture *capture,
-               const char *const *words, char **ret_text, size_t *ret_size)
+/* 'errors' is a file for standard error, or negative. */
+static int
+run(struct mu_arena *arena, const struct mu_capture *capture,
+    const char *const *words, int errors, struct mu_text_buffer *text)
 {
     int64_t end_ms = now_ms() + capture->timeout_ms;
-    struct mu_text_buffer text;
     int ends[2];
     pid_t pid = 0;
     int ended;
     int error;
 
-    mu_text_buffer_init(&text, arena);
     if (pipe2(ends, O_CLOEXEC)) {
         return -errno;
     }
-    error = start(arena, capture, words, ends[1], &pid);
+    error = start(arena, capture, words,
+                  (int[]){ends[1], capture->with_errors ? ends[1] : errors}, &pid);
     (void)close(ends[1]);
     if (error) {
         (void)close(ends[0]);
         return error;
     }
-    error = collect(capture, end_ms, ends[0], &text);
+    error = collect(capture, end_ms, ends[0], text);
     (void)close(ends[0]);
     if (error) {
         (void)kill(-pid, SIGKILL);
     }
     ended = finish(capture, pid, end_ms);
+    return error ? error : ended;
+}
+
+int
+mu_capture_run(struct mu_arena *arena, const struct mu_capture *capture,
+               const char *const *words, char **ret_text, size_t *ret_size)
+{
+    int errors = capture->ret_errors ? memfd_create("errors", MFD_CLOEXEC) : -1;
+    struct mu_text_buffer text;
+    int error;
+
+    mu_text_buffer_init(&text, arena);
+    error = run(arena, capture, words, errors, &text);
     *ret_text = text.data ? text.data : mu_arena_strdup(arena, "");
     *ret_size = text.length;
-    return error ? error : ended;
+    if (errors >= 0) {
+        char *said = mu_arena_new(arena, char, capture->size_max + 1);
+
+        *capture->ret_errors =
+            pread(errors, said, capture->size_max, 0) > 0 ? said : NULL;
+        (void)close(errors);
+    }
+    return error;
 }

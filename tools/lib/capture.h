@@ -22,7 +22,8 @@ struct mu_capture {
     bool keeps_environment; /* Ours; else one that depends on nobody. */
     char *const *variables; /* All of its environment, ended by null; or null. */
     int input;              /* A file that it reads; 0: nothing. */
-    int errors;             /* A file for its standard error; 0: see above. */
+    char **ret_errors;      /* Where its standard error goes, null if it wrote
+                               none; or null. */
     int *ret_rc;            /* Where its exit code goes, -1 when it has none; or
                                null. */
 };

@@ -2,6 +2,7 @@
 /* Which agents does this machine have? One word a line, as crm_resource prints
  * them, or as XML. */
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,7 +17,7 @@
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
-enum { VALIDATE_MS = 20000, SAID_SIZE_MAX = 1 << 20 };
+enum { FENCER_ERROR = -201, SAID_SIZE_MAX = 1 << 20 };
 
 #define RUNNING_SYSTEMD "/run/systemd/system"
 
@@ -247,66 +248,67 @@ plug_of(struct mu_tool *tool, const char *agent, const char *options)
                    mu_agents_metadata(&tool->arena, &name, &xml, &size, &err) ==
                        0 &&
                    strstr(xml, "<parameter name=\"port\"")
-               ? "port=node\n"
+               ? "port=node1\n"
                : "";
 }
 
+/* 'rc' is a code of Pacemaker's fencer; the texts may be null. */
 static void
 validity_print(struct mu_tool *tool, const char *agent, int rc,
-               const char *said)
+               const char *output, const char *errors)
 {
-    struct mu_text_buffer text;
-
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_result_open(&text, 1, "validate",
-                        (const char *[]){"agent", agent, "valid",
-                                         rc == 0 ? "true" : "false", NULL});
-    mu_text_buffer_add(&text, "\n    <command code=\"%d\">\n", rc);
-    mu_pcmk_result_add(&text, 3, "output",
-                       (const char *[]){"source", "stderr", NULL}, said);
-    mu_text_buffer_add(&text, "    </command>\n  </validate>\n");
-    mu_outlet_xml(text.data);
+    if (mu_pcmk_result_wants_xml()) {
+        mu_outlet_xml(mu_pcmk_xml_wrap(
+            &tool->arena, 1, "validate",
+            (const char *[]){"agent", agent, "valid", rc == 0 ? "true" : "false",
+                             NULL},
+            mu_pcmk_xml_command(&tool->arena, rc, output, errors)));
+        return;
+    }
+    mu_outlet_format("Validation of %s %s\n", agent,
+                     rc == 0 ? "succeeded" : "failed");
+    if (output) {
+        mu_outlet_line(output);
+    }
+    if (errors) {
+        mu_outlet_line(errors);
+    }
 }
 
 int
 mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
-                        const char *options)
+                        const char *options, int64_t timeout_ms)
 {
     const char *path = mu_text_make(&tool->arena, "/usr/sbin/%s", agent);
-    int input =
-        input_make(mu_text_make(&tool->arena, "action=validate-all\n%s%s",
-                                plug_of(tool, agent, options), options));
+    char *errors = NULL;
+    char *output = NULL;
+    size_t size = 0;
     int rc = -1;
-    size_t size;
-    char *said;
+    int input;
     int error;
 
     if (strncmp(agent, "fence_", 6) != 0 || strchr(agent, '/') ||
-        access(path, X_OK) || input < 0) {
-        (void)fprintf(stderr, "%s: %s: there is no such fence agent here\n",
-                      tool->program, agent);
+        access(path, X_OK)) {
+        validity_print(tool, agent, -ENOENT, NULL,
+                       mu_text_make(&tool->arena, "Agent %s not found", agent));
         return MU_PCMK_NOT_THERE;
     }
+    input = input_make(mu_text_make(&tool->arena, "action=validate-all\n%s%s",
+                                    plug_of(tool, agent, options), options));
+    if (input < 0) {
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR, "cannot run %s: %s", agent,
+                                    strerror(errno));
+    }
     error = mu_capture_run(&tool->arena,
-                           &(struct mu_capture){.timeout_ms = VALIDATE_MS,
+                           &(struct mu_capture){.timeout_ms = timeout_ms,
                                                 .size_max = SAID_SIZE_MAX,
-                                                .with_errors = true,
                                                 .is_truncated = true,
                                                 .input = input,
+                                                .ret_errors = &errors,
                                                 .ret_rc = &rc},
-                           (const char *[]){path, NULL}, &said, &size);
+                           (const char *[]){path, NULL}, &output, &size);
     (void)close(input);
-    if (rc < 0) {
-        (void)fprintf(stderr, "%s: %s: %s\n", tool->program, agent,
-                      strerror(-error));
-        return MU_PCMK_TIMEOUT;
-    }
-    if (mu_pcmk_result_wants_xml()) {
-        validity_print(tool, agent, rc, said);
-    } else {
-        mu_outlet_format("Validation of %s %s\n", agent,
-                         rc == 0 ? "succeeded" : "failed");
-        mu_outlet_write(stderr, rc == 0 ? "" : said);
-    }
-    return rc == 0 ? MU_PCMK_OK : MU_PCMK_ERROR;
+    validity_print(tool, agent, rc == 0 ? 0 : error == -ETIMEDOUT ? -ETIME : FENCER_ERROR,
+                   size > 0 ? output : NULL, errors);
+    return rc == 0 ? MU_PCMK_OK : error == -ETIMEDOUT ? MU_PCMK_TIMEOUT : MU_PCMK_ERROR;
 }

@@ -354,16 +354,21 @@ pair_write(struct page *page, const struct mu_pcmk_colocation *pair,
     mu_text_buffer_add(&page->text, "id=%s)\n", pair->id);
 }
 
-/* Recurses at most once for each resource. */
-static void
-partners_write(struct page *page, uint32_t index, unsigned depth)
+/* A resource whose partners are being listed. */
+struct level {
+    struct mu_pcmk_colocations pairs;
+    size_t next;
+};
+
+static struct level
+level_begin(struct page *page, uint32_t index, unsigned depth)
 {
     const struct mu_pcmk_look *look = page->look;
-    const struct mu_pcmk_colocations pairs =
-        mu_pcmk_constraints_colocations(look, index, page->of_dependents);
+    const struct level level = {.pairs = mu_pcmk_constraints_colocations(
+                                    look, index, page->of_dependents)};
 
     page->is_seen[index] = true;
-    if (pairs.all.count > 0 && !look->is_xml) {
+    if (level.pairs.all.count > 0 && !look->is_xml) {
         bullet_write(page, depth);
         mu_text_buffer_add(&page->text,
                            page->of_dependents
@@ -371,16 +376,38 @@ partners_write(struct page *page, uint32_t index, unsigned depth)
                                : "Resources %s is colocated with:\n",
                            look->config->resources[index].id);
     }
-    for (size_t i = 0; i < pairs.all.count; i++) {
-        uint32_t partner = partner_of(&pairs.all.items[i], page->of_dependents);
+    return level;
+}
 
-        pair_write(page, &pairs.all.items[i], depth + 1);
+/* Lists the partners of each resource at most once. */
+static void
+partners_write(struct page *page, uint32_t index)
+{
+    const struct mu_pcmk_look *look = page->look;
+    struct level *levels =
+        mu_arena_new(look->arena, struct level, look->config->resources_count);
+    unsigned count = 1;
+
+    levels[0] = level_begin(page, index, 0);
+    while (count > 0) {
+        struct level *level = &levels[count - 1];
+        const struct mu_pcmk_colocation *pair;
+        uint32_t partner;
+
+        if (level->next == level->pairs.all.count) {
+            count--;
+            continue;
+        }
+        pair = &level->pairs.all.items[level->next++];
+        partner = partner_of(pair, page->of_dependents);
+        pair_write(page, pair, 2 * count - 1);
         if (page->is_seen[partner]) {
             continue;
         }
-        locations_write(page, partner, depth + 2);
+        locations_write(page, partner, 2 * count);
         if (look->call->is_recursive || look->call->what == 'A') {
-            partners_write(page, partner, depth + 2);
+            levels[count] = level_begin(page, partner, 2 * count);
+            count++;
         }
     }
 }
@@ -400,7 +427,7 @@ mu_pcmk_constraints_run(struct mu_pcmk_look *look)
             page.of_dependents = pass == 0;
             page.is_seen =
                 mu_arena_new(look->arena, bool, look->config->resources_count);
-            partners_write(&page, index, 0);
+            partners_write(&page, index);
         }
     }
     if (look->is_xml) {

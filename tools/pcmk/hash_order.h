@@ -4,9 +4,9 @@
 
 /* Hash order: the order in which Pacemaker lists what it keeps by name.
  *
- * Pacemaker iterates over GLib hash tables, so that order is part of its output.
- * This module places names as GLib 2.74 does: open addressing with quadratic
- * probing, and growth in place. */
+ * Pacemaker iterates over GLib hash tables, so that order is part of its
+ * output. This module places names as GLib 2.74 does: open addressing with
+ * quadratic probing, and growth in place. */
 
 #include <stddef.h>
 

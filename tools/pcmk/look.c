@@ -61,14 +61,40 @@ mu_pcmk_look_element(const struct mu_doc_element *cib, const char *id)
 }
 
 const struct mu_tree_item *
-mu_pcmk_look_find(const struct mu_pcmk_look *look, const char *id, bool is_any)
+mu_pcmk_look_walk(const struct mu_tree_item *item,
+                  const struct mu_tree_item *top)
+{
+    if (item->children.count > 0) {
+        return item->children.items[0];
+    }
+    for (; item != top; item = item->parent) {
+        for (size_t i = 1; i < item->parent->children.count; i++) {
+            if (item->parent->children.items[i - 1] == item) {
+                return item->parent->children.items[i];
+            }
+        }
+    }
+    return NULL;
+}
+
+const struct mu_tree_item *
+mu_pcmk_look_next(const struct mu_pcmk_look *look,
+                  const struct mu_tree_item *item, size_t *at)
 {
     const struct mu_tree *tree = &look->classic.tree;
+
+    item = item ? mu_pcmk_look_walk(item, tree->items.items[*at - 1]) : NULL;
+    return !item && *at < tree->items.count ? tree->items.items[(*at)++] : item;
+}
+
+const struct mu_tree_item *
+mu_pcmk_look_find(const struct mu_pcmk_look *look, const char *id, bool is_any)
+{
+    const struct mu_tree_item *one = NULL;
     size_t length = strlen(id);
+    size_t at = 0;
 
-    for (size_t i = 0; i < tree->rows.count; i++) {
-        const struct mu_tree_item *one = tree->rows.items[i];
-
+    while ((one = mu_pcmk_look_next(look, one, &at))) {
         if (strncmp(one->name, id, length) == 0 &&
             (one->name[length] == '\0' ||
              (one->name[length] == ':' &&
@@ -112,47 +138,35 @@ mu_pcmk_look_node(const struct mu_pcmk_look *look, uint32_t node)
     return look->status->nodes[node].name;
 }
 
-static void
-active_add(struct mu_arena *arena, const struct mu_tree_item *item,
-           struct mu_pcmk_nodes *nodes)
-{
-    for (size_t i = 0; i < item->children.count; i++) {
-        active_add(arena, item->children.items[i], nodes);
-    }
-    for (uint32_t i = 0; i < item->nodes_count; i++) {
-        size_t at = 0;
-
-        while (at < nodes->all.count &&
-               nodes->all.items[at] != item->nodes[i]) {
-            at++;
-        }
-        if (at == nodes->all.count) {
-            *mu_vec_add(arena, &nodes->all) = item->nodes[i];
-        }
-    }
-}
-
 struct mu_pcmk_nodes
 mu_pcmk_look_active(const struct mu_pcmk_look *look,
                     const struct mu_tree_item *item)
 {
+    bool *is_listed =
+        mu_arena_new(look->arena, bool, look->status->nodes_count + 1);
     struct mu_pcmk_nodes nodes = {0};
 
-    active_add(look->arena, item, &nodes);
+    for (const struct mu_tree_item *one = item; one;
+         one = mu_pcmk_look_walk(one, item)) {
+        for (uint32_t i = 0; i < one->nodes_count; i++) {
+            if (!is_listed[one->nodes[i]]) {
+                is_listed[one->nodes[i]] = true;
+                *mu_vec_add(look->arena, &nodes.all) = one->nodes[i];
+            }
+        }
+    }
     return nodes;
 }
 
 bool
 mu_pcmk_look_is_on(const struct mu_tree_item *item, uint32_t node)
 {
-    for (size_t i = 0; i < item->children.count; i++) {
-        if (mu_pcmk_look_is_on(item->children.items[i], node)) {
-            return true;
-        }
-    }
-    for (uint32_t i = 0; i < item->nodes_count; i++) {
-        if (node == MU_CONFIG_NONE || item->nodes[i] == node) {
-            return true;
+    for (const struct mu_tree_item *one = item; one;
+         one = mu_pcmk_look_walk(one, item)) {
+        for (uint32_t i = 0; i < one->nodes_count; i++) {
+            if (node == MU_CONFIG_NONE || one->nodes[i] == node) {
+                return true;
+            }
         }
     }
     return false;
@@ -276,4 +290,25 @@ mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag,
     }
     mu_text_buffer_add(&xml, "%s]]></%s>\n", text, tag);
     return xml.data;
+}
+
+const char *
+mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output,
+                    const char *errors)
+{
+    const char *const streams[][2] = {{"stdout", output}, {"stderr", errors}};
+    struct mu_text_buffer items;
+
+    mu_text_buffer_init(&items, arena);
+    for (size_t i = 0; i < 2; i++) {
+        if (streams[i][1]) {
+            mu_pcmk_result_add(&items, 3, "output",
+                               (const char *[]){"source", streams[i][0], NULL},
+                               streams[i][1]);
+        }
+    }
+    return mu_pcmk_xml_wrap(
+        arena, 2, "command",
+        (const char *[]){"code", mu_text_make(arena, "%d", code), NULL},
+        items.data);
 }

@@ -63,6 +63,16 @@ const struct mu_doc_element *mu_pcmk_look_cib(struct mu_pcmk_look *look);
 const struct mu_doc_element *
 mu_pcmk_look_element(const struct mu_doc_element *cib, const char *id);
 
+/* Returns the item after 'item' within 'top', parents first, or null at the
+ * end. Start with 'top'. */
+const struct mu_tree_item *mu_pcmk_look_walk(const struct mu_tree_item *item,
+                                             const struct mu_tree_item *top);
+
+/* The same for all items, in the order of crm_mon. Start with null and 0. */
+const struct mu_tree_item *mu_pcmk_look_next(const struct mu_pcmk_look *look,
+                                             const struct mu_tree_item *item,
+                                             size_t *at);
+
 /* Returns the first item called 'id', or null. The name without a number finds
  * an instance of an anonymous clone, and with 'is_any' that of a unique one. */
 const struct mu_tree_item *mu_pcmk_look_find(const struct mu_pcmk_look *look,
@@ -126,6 +136,11 @@ const char *mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth,
 /* Returns an element of 'depth' with 'text' as character data. */
 const char *mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth,
                               const char *tag, const char *text);
+
+/* Returns an element of depth 2 with what a program wrote; each text may be
+ * null. */
+const char *mu_pcmk_xml_command(struct mu_arena *arena, int code,
+                                const char *output, const char *errors);
 
 /* Prints why 'item' might stay stopped on the node of the call, if there is a
  * reason. */

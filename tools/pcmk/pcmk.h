@@ -106,7 +106,7 @@ int mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
 
 /* Asks a fence agent whether it takes 'options': NAME=VALUE, a line each. */
 int mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
-                            const char *options);
+                            const char *options, int64_t timeout_ms);
 
 /* Prints the ids of the elements of the configuration that 'xpath' names, one a
  * line. Returns an exit code. */

@@ -78,14 +78,8 @@ nodes_of(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
 static void
 cleaned_report(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
 {
-    struct mu_pcmk_pairs nodes = {0};
+    const struct mu_pcmk_pairs nodes = nodes_of(look, item);
 
-    for (size_t i = 0; i < item->children.count; i++) {
-        cleaned_report(look, item->children.items[i]);
-    }
-    if (item->kind == MU_RESOURCE_PRIMITIVE) {
-        nodes = nodes_of(look, item);
-    }
     for (size_t i = nodes.all.count; i-- > 0;) {
         const char *node =
             look->call->node ? look->call->node : nodes.all.items[i].value;
@@ -190,7 +184,12 @@ mu_pcmk_cleanup_run(struct mu_pcmk_look *look)
         return code;
     }
     if (item) {
-        cleaned_report(look, item);
+        for (const struct mu_tree_item *one = item; one;
+             one = mu_pcmk_look_walk(one, item)) {
+            if (one->kind == MU_RESOURCE_PRIMITIVE) {
+                cleaned_report(look, one);
+            }
+        }
         if (!call->is_quiet) {
             mu_pcmk_why_check(look, item);
         }

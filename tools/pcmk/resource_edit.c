@@ -15,8 +15,15 @@ struct selector {
     const char *pair_id;
 };
 
+/* A resource whose attribute is to change. */
+struct target {
+    const struct mu_tree_item *item;
+    bool is_dependent; /* Reached by --recursive; its own targets are not known
+                          yet. */
+};
+
 struct targets {
-    MU_VEC(const struct mu_tree_item *) all;
+    MU_VEC(struct target) all;
 };
 
 static bool
@@ -48,25 +55,26 @@ pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     const char *name = change->look->call->argument;
     struct mu_doc_element *owner =
         mu_pcmk_change_element(change, mu_pcmk_look_base(change->look, item));
-    MU_VEC(struct mu_doc_element *) found = {0};
+    MU_VEC(struct mu_pair) found = {0}; /* IDs and values. */
 
+    *ret_pair = NULL;
     for (struct mu_doc_element *one = owner; one;
          one = mu_doc_walk(one, owner)) {
         if (is_selected(one, owner, selector, name)) {
-            *mu_vec_add(change->look->arena, &found) = one;
+            *ret_pair = one;
+            *mu_vec_add(change->look->arena, &found) = (struct mu_pair){
+                mu_doc_get(one, "id"), mu_doc_get(one, "value")};
         }
     }
-    *ret_pair = found.count == 1 ? found.items[0] : NULL;
     if (found.count <= 1) {
-        return found.count == 1 ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
+        return *ret_pair ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
     }
     mu_pcmk_change_say(change, "Multiple attributes match name=%s", name);
     for (size_t i = 0; i < found.count; i++) {
-        const char *value = mu_doc_get(found.items[i], "value");
-
         mu_pcmk_change_say(change, "  Value: %s \t(id=%s)",
-                           value ? value : "(null)",
-                           mu_doc_get(found.items[i], "id"));
+                           found.items[i].value ? found.items[i].value
+                                                : "(null)",
+                           found.items[i].name);
     }
     mu_pcmk_change_say(change, "%s", "");
     return MU_PCMK_MULTIPLE;
@@ -99,13 +107,11 @@ members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 {
     for (size_t i = 0; i < item->children.count; i++) {
         const struct mu_tree_item *member = item->children.items[i];
+        bool is_copy = item->kind == MU_RESOURCE_BUNDLE &&
+                       member->number != MU_CONFIG_NONE && member->number > 0;
 
-        members_add(change, member, selector, targets);
-        if (has_pair(change, member, selector)) {
-            *mu_vec_add(change->look->arena, &targets->all) = member;
-        }
-        if (item->kind == MU_RESOURCE_CLONE) {
-            break;
+        if (!is_copy && has_pair(change, member, selector)) {
+            mu_vec_add(change->look->arena, &targets->all)->item = member;
         }
     }
 }
@@ -124,7 +130,7 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     struct targets targets = {0};
 
     if (look->call->is_forced) {
-        *mu_vec_add(look->arena, &targets.all) = item;
+        mu_vec_add(look->arena, &targets.all)->item = item;
         return targets;
     }
     if (item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
@@ -148,7 +154,7 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
         members_add(change, item, selector, &targets);
         (void)has_pair(change, item, selector);
     }
-    *mu_vec_add(look->arena, &targets.all) = item;
+    mu_vec_add(look->arena, &targets.all)->item = item;
     return targets;
 }
 
@@ -176,8 +182,8 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     struct mu_doc_element *pair;
     int code = pair_find(change, item, selector, &pair);
 
-    if (code == MU_PCMK_MULTIPLE || !owner) {
-        return code;
+    if (code == MU_PCMK_MULTIPLE || !owner || item->index == MU_CONFIG_NONE) {
+        return code ? code : MU_PCMK_NOT_THERE;
     }
     if (!pair) {
         set_id = set_id ? set_id
@@ -230,71 +236,78 @@ meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
     return MU_PCMK_MULTIPLE;
 }
 
-static int attribute_set(struct mu_pcmk_change *change,
-                         const struct mu_tree_item *item,
-                         const struct selector *selector, bool *is_done);
-
-/* Sets the attribute of what is colocated with 'item'; 'is_done', by resource,
- * ends the recursion. */
-static int
-dependents_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
-               bool *is_done)
-{
-    const struct mu_pcmk_look *look = change->look;
-    const struct mu_pcmk_colocations pairs =
-        mu_pcmk_constraints_colocations(look, item->index, true);
-    const struct selector selector = {.set_tag = look->call->set_tag};
-    int code = MU_PCMK_OK;
-
-    is_done[item->index] = true;
-    for (size_t i = 0; i < pairs.all.count && !code; i++) {
-        uint32_t index = pairs.all.items[i].dependent;
-        const struct mu_tree_item *dependent =
-            mu_pcmk_look_find(look, look->config->resources[index].id, true);
-
-        if (pairs.all.items[i].score > 0 && dependent && !is_done[index]) {
-            is_done[index] = true;
-            code = attribute_set(change, dependent, &selector, is_done);
-        }
-    }
-    return code;
-}
-
-static int
-attribute_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
-              const struct selector *selector, bool *is_done)
+/* Puts the targets for 'item' on the stack, the first one on top. With IDs in
+ * 'selector' there is only one. */
+static void
+targets_push(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+             const struct selector *selector, struct targets *stack)
 {
     struct targets targets;
-    int code = MU_PCMK_OK;
 
     ambiguity_report(change, item, selector);
-    if (strcmp(selector->set_tag, "instance_attributes") == 0) {
-        code = meta_clash_check(change, selector);
-        return code ? code : pair_set(change, item, selector);
-    }
     targets = targets_find(change, item, selector, "update");
-    for (size_t i =
-             selector->set_id || selector->pair_id ? targets.all.count - 1 : 0;
-         i < targets.all.count && !code; i++) {
-        code = pair_set(change, targets.all.items[i], selector);
-        if (!code && change->look->call->is_recursive &&
-            strcmp(selector->set_tag, "meta_attributes") == 0) {
-            code = dependents_set(change, targets.all.items[i], is_done);
+    for (size_t i = targets.all.count; i-- > 0;) {
+        *mu_vec_add(change->look->arena, &stack->all) = targets.all.items[i];
+        if (selector->set_id || selector->pair_id) {
+            break;
         }
     }
-    return code;
+}
+
+/* Likewise what is colocated with 'item'. */
+static void
+dependents_push(const struct mu_pcmk_look *look,
+                const struct mu_tree_item *item, struct targets *stack)
+{
+    const struct mu_pcmk_colocations pairs =
+        mu_pcmk_constraints_colocations(look, item->index, true);
+
+    for (size_t i = pairs.all.count; i-- > 0;) {
+        const struct mu_tree_item *dependent = mu_pcmk_look_find(
+            look, look->config->resources[pairs.all.items[i].dependent].id,
+            true);
+
+        if (dependent && pairs.all.items[i].score > 0) {
+            *mu_vec_add(look->arena, &stack->all) =
+                (struct target){dependent, true};
+        }
+    }
 }
 
 static int
 parameter_set(struct mu_pcmk_change *change)
 {
     const struct mu_pcmk_look *look = change->look;
+    const struct mu_pcmk_resource *call = look->call;
+    struct selector selector = {call->set_tag, call->set_id, call->pair_id};
+    bool *is_done =
+        mu_arena_new(look->arena, bool, look->config->resources_count + 1);
+    struct targets stack = {0};
+    int code = MU_PCMK_OK;
 
-    return attribute_set(
-        change, look->item,
-        &(struct selector){look->call->set_tag, look->call->set_id,
-                           look->call->pair_id},
-        mu_arena_new(look->arena, bool, look->config->resources_count + 1));
+    if (strcmp(call->set_tag, "instance_attributes") == 0) {
+        ambiguity_report(change, look->item, &selector);
+        code = meta_clash_check(change, &selector);
+        return code ? code : pair_set(change, look->item, &selector);
+    }
+    targets_push(change, look->item, &selector, &stack);
+    while (stack.all.count > 0 && !code) {
+        const struct target target = stack.all.items[--stack.all.count];
+
+        if (!target.is_dependent) {
+            code = pair_set(change, target.item, &selector);
+            selector = (struct selector){.set_tag = call->set_tag};
+            if (!code && call->is_recursive &&
+                strcmp(call->set_tag, "meta_attributes") == 0) {
+                is_done[target.item->index] = true;
+                dependents_push(look, target.item, &stack);
+            }
+        } else if (!is_done[target.item->index]) {
+            is_done[target.item->index] = true;
+            targets_push(change, target.item, &selector, &stack);
+        }
+    }
+    return code;
 }
 
 int
@@ -346,7 +359,7 @@ parameter_delete(struct mu_pcmk_change *change)
     }
     targets = targets_find(change, look->item, &selector, "delete");
     for (size_t i = 0; i < targets.all.count && !code; i++) {
-        code = pair_delete(change, targets.all.items[i], &selector);
+        code = pair_delete(change, targets.all.items[i].item, &selector);
     }
     return code;
 }

@@ -2,9 +2,7 @@
 /* crm_resource --validate and --force-*: runs an agent without the cluster. */
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "daemon/agent_ocf.h"
@@ -78,15 +76,6 @@ variables_make(const struct mu_pcmk_look *look, char *const *usual)
     return all.items;
 }
 
-/* Returns what was written to 'file', or null for nothing. */
-static char *
-errors_read(struct mu_arena *arena, int file)
-{
-    char *text = mu_arena_new(arena, char, OUTPUT_SIZE_MAX + 1);
-
-    return pread(file, text, OUTPUT_SIZE_MAX, 0) > 0 ? text : NULL;
-}
-
 static const char *
 reason_of(struct mu_arena *arena, const char *errors)
 {
@@ -104,7 +93,6 @@ static void
 command_run(const struct mu_pcmk_look *look,
             const struct mu_agent_command *command, struct work *work)
 {
-    int errors = memfd_create("errors", MFD_CLOEXEC);
     size_t size = 0;
     int error = mu_capture_run(
         look->arena,
@@ -112,15 +100,11 @@ command_run(const struct mu_pcmk_look *look,
                              .size_max = OUTPUT_SIZE_MAX,
                              .is_truncated = true,
                              .variables = variables_make(look, command->envp),
-                             .errors = errors,
+                             .ret_errors = &work->errors,
                              .ret_rc = &work->rc},
         (const char *const *)command->argv, &work->output, &size);
 
     work->output = size > 0 ? work->output : NULL;
-    if (errors >= 0) {
-        work->errors = errors_read(look->arena, errors);
-        (void)close(errors);
-    }
     work->reason = reason_of(look->arena, work->errors);
     if (work->rc < 0) {
         work->rc = MU_PCMK_ERROR;
@@ -178,8 +162,6 @@ result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
 {
     struct mu_arena *arena = look->arena;
     const char *rc = mu_text_make(arena, "%d", work->rc);
-    const char *const streams[][2] = {{"stdout", work->output},
-                                      {"stderr", work->errors}};
     struct mu_text_buffer items;
     struct mu_text_buffer inner;
 
@@ -203,19 +185,10 @@ result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
             mu_text_make(arena, "%d", work->status), "execution_message",
             mu_peer_words_status(work->status), "reason", work->reason, NULL},
         NULL);
-    mu_text_buffer_init(&items, arena);
-    for (size_t i = 0; i < 2; i++) {
-        if (streams[i][1]) {
-            mu_pcmk_result_add(&items, 3, "output",
-                               (const char *[]){"source", streams[i][0], NULL},
-                               streams[i][1]);
-        }
-    }
-    if (items.data) {
-        mu_text_buffer_add(&inner, "%s",
-                           mu_pcmk_xml_wrap(arena, 2, "command",
-                                            (const char *[]){"code", rc, NULL},
-                                            items.data));
+    if (work->output || work->errors) {
+        mu_text_buffer_add(
+            &inner, "%s",
+            mu_pcmk_xml_command(arena, work->rc, work->output, work->errors));
     }
     mu_outlet_xml(mu_pcmk_xml_wrap(
         arena, 1, "resource-agent-action",

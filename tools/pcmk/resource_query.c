@@ -51,17 +51,18 @@ mu_pcmk_query_list(struct mu_pcmk_look *look)
 int
 mu_pcmk_query_names(struct mu_pcmk_look *look)
 {
-    const struct mu_tree *tree = &look->classic.tree;
     struct mu_pcmk_list list = {.title = "Resource Names", .label = "resource"};
+    const struct mu_tree_item *one = NULL;
+    size_t at = 0;
 
-    if (tree->rows.count == 0) {
+    while ((one = mu_pcmk_look_next(look, one, &at))) {
+        if (one->children.count == 0) {
+            *mu_vec_add(look->arena, &list.items) = one->name;
+        }
+    }
+    if (list.items.count == 0) {
         mu_pcmk_result_complain(look->tool, "NO resources configured\n");
         return MU_PCMK_NOT_THERE;
-    }
-    for (size_t i = 0; i < tree->rows.count; i++) {
-        if (tree->rows.items[i]->children.count == 0) {
-            *mu_vec_add(look->arena, &list.items) = tree->rows.items[i]->name;
-        }
     }
     mu_pcmk_list_print(look->tool, &list);
     return MU_PCMK_OK;

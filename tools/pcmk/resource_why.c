@@ -140,7 +140,8 @@ is_asked(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
 static void
 reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
 {
-    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_tree_item *one = NULL;
+    size_t at = 0;
     struct mu_text_buffer items;
 
     if (look->item) {
@@ -155,8 +156,7 @@ reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
         return;
     }
     mu_text_buffer_init(&items, look->arena);
-    for (size_t i = 0; i < tree->rows.count; i++) {
-        const struct mu_tree_item *one = tree->rows.items[i];
+    while ((one = mu_pcmk_look_next(look, one, &at))) {
         const char *running =
             mu_pcmk_look_is_on(one, look->node) ? "true" : "false";
 
@@ -177,7 +177,8 @@ reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
 int
 mu_pcmk_why_run(struct mu_pcmk_look *look)
 {
-    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_tree_item *one = NULL;
+    size_t at = 0;
     const char *node =
         look->call->node ? mu_pcmk_look_node(look, look->node) : NULL;
 
@@ -187,8 +188,7 @@ mu_pcmk_why_run(struct mu_pcmk_look *look)
     }
     mu_pcmk_list_print(look->tool,
                        &(struct mu_pcmk_list){.title = "Resource Reasons"});
-    for (size_t i = 0; i < tree->rows.count; i++) {
-        const struct mu_tree_item *one = tree->rows.items[i];
+    while ((one = mu_pcmk_look_next(look, one, &at))) {
         struct mu_pcmk_list list = {.label = "reason"};
 
         if (is_asked(look, one)) {

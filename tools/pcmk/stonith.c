@@ -4,6 +4,7 @@
 
 #include <getopt.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -11,15 +12,16 @@
 #include "base/time.h"
 #include "doc/doc.h"
 #include "model/device.h"
+#include "tools/lib/agents.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/snapshot.h"
 #include "tools/lib/wish.h"
-#include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
-enum { WAIT_MS = 120000, LONG_TAG = 1000, LONG_TOLERANCE };
+enum { WAIT_MS = 120000, LONG_TOLERANCE = 1000 };
 enum { DLM_WAIT_MS = 300000 };
 /* So much may the clocks of two nodes be apart, and the cluster's be behind. */
 enum { CLOCKS_MS = 2000 };
@@ -47,10 +49,11 @@ const struct option mu_pcmk_stonith_options[] = {
     {"agent", required_argument, NULL, 'a'},
     {"validate", no_argument, NULL, 'K'},
     {"option", required_argument, NULL, 'o'},
+    {"env-option", required_argument, NULL, 'e'},
     {"cleanup", no_argument, NULL, 'c'},
     {"broadcast", no_argument, NULL, 'b'},
     {"timeout", required_argument, NULL, 't'},
-    {"tag", required_argument, NULL, LONG_TAG},
+    {"tag", required_argument, NULL, 'T'},
     {"tolerance", required_argument, NULL, LONG_TOLERANCE},
     MU_PCMK_RESULT_OPTIONS,
     {"quiet", no_argument, NULL, 'q'},
@@ -95,6 +98,25 @@ forget(struct mu_tool *tool, const struct call *call)
         (const char *[]){"name", "fencing", "node", node, NULL}));
 }
 
+/* Takes --option, or --env-option, whose value is in OCF_RESKEY_NAME. */
+static int
+option_add(struct mu_tool *tool, struct call *call, int option)
+{
+    const char *value =
+        getenv(mu_text_make(&tool->arena, "OCF_RESKEY_%s", optarg));
+    const char *pair = option == 'o' ? optarg
+                       : value ? mu_text_make(&tool->arena, "%s=%s", optarg, value)
+                               : "";
+
+    if (!strchr(pair, '=') || strchr(pair, '\n')) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Invalid option: -%c %s",
+                                    option, optarg);
+    }
+    call->options = mu_text_make(&tool->arena, "%s%s\n",
+                                 call->options ? call->options : "", pair);
+    return MU_PCMK_OK;
+}
+
 static int
 read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
@@ -119,16 +141,10 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
             call->what = c;
             break;
         case 'o':
-            if (!strchr(optarg, '=') || strchr(optarg, '\n')) {
-                (void)fprintf(stderr,
-                              "stonith_admin: --option %s: is no "
-                              "NAME=VALUE of one line\n",
-                              optarg);
+        case 'e':
+            if (option_add(tool, call, c)) {
                 return MU_PCMK_USAGE;
             }
-            call->options =
-                mu_text_make(&tool->arena, "%s%s\n",
-                             call->options ? call->options : "", optarg);
             break;
         case 'a':
             call->agent = optarg;
@@ -150,7 +166,7 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
                 return MU_PCMK_USAGE;
             }
             break;
-        case LONG_TAG:
+        case 'T':
             tool->message = optarg; /* Why, for the record. */
             break;
         case '?':
@@ -392,16 +408,33 @@ history(struct mu_tool *tool, const struct call *call)
 }
 
 static int
-agents_show(struct mu_tool *tool, const struct call *call)
+agents_list(struct mu_tool *tool)
+{
+    struct mu_agents_list types = mu_agents_types(&tool->arena, "stonith", NULL);
+    struct mu_pcmk_list list = {.title = "Installed fence devices",
+                                .label = "device"};
+
+    for (size_t i = 0; i < types.count; i++) {
+        *mu_vec_add(&tool->arena, &list.items) = types.names[i];
+    }
+    mu_pcmk_list_print(tool, &list);
+    mu_pcmk_result_info(tool, "%zu fence device%s found", types.count,
+                        types.count == 1 ? "" : "s");
+    return MU_PCMK_OK;
+}
+
+static int
+metadata_show(struct mu_tool *tool, const char *agent)
 {
     const char *problem = NULL;
-    int code = call->what == 'I'
-                   ? mu_pcmk_agents_list(tool, "stonith", &problem)
-                   : mu_pcmk_agents_metadata(
-                         tool, mu_text_make(&tool->arena, "stonith:%s", call->agent),
-                         &problem);
+    int code = mu_pcmk_agents_metadata(
+        tool, mu_text_make(&tool->arena, "stonith:%s", agent), &problem);
 
-    return problem ? mu_pcmk_result_error(tool, code, "%s", problem) : code;
+    if (code == MU_PCMK_NOT_THERE) {
+        mu_pcmk_result_complain(tool,
+                                "Can't get fence agent meta-data: No such device");
+    }
+    return code;
 }
 
 int
@@ -425,11 +458,13 @@ mu_pcmk_stonith_run(struct mu_tool *tool, int argc, char **argv)
     case 'l':
         return list_devices_for(tool, call.node);
     case 'I':
+        return agents_list(tool);
     case 'M':
-        return agents_show(tool, &call);
+        return metadata_show(tool, call.agent);
     case 'K':
         return mu_pcmk_agents_validate(tool, call.agent,
-                                       call.options ? call.options : "");
+                                       call.options ? call.options : "",
+                                       call.timeout_ms);
     default:
         return call.is_cleanup ? forget(tool, &call) : history(tool, &call);
     }
