@@ -206,7 +206,8 @@ resource_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
     bool is_locked;
 
     /* The place may have been used before. */
-    *resource = (struct mu_status_resource){.id = ""};
+    *resource = (struct mu_status_resource){
+        .id = "", .listed = (uint32_t)reader->resources.count};
     for (unsigned i = 0; i < tag->attributes_count; i++) {
         const struct mu_doc_stream_attribute *attr = &tag->attributes[i];
 

@@ -120,6 +120,7 @@ number_attribute_read(const struct mu_doc_stream_attribute *attr,
     case MU_CIB_STATUS_OP_WORD_EXEC_TIME:
     case MU_CIB_STATUS_OP_WORD_EXEC_TIME_OLD:
         (void)number_of(attr->value, &op->exec_ms);
+        op->lacks_durations = false;
         break;
     case MU_CIB_STATUS_OP_WORD_QUEUE_TIME:
     case MU_CIB_STATUS_OP_WORD_QUEUE_TIME_OLD:
@@ -206,6 +207,7 @@ mu_cib_status_op_read(struct mu_arena *arena, struct mu_intern *intern,
                                            .call_id = -1,
                                            .rc = -1,
                                            .expected_rc = -1,
+                                           .lacks_durations = true,
                                            .transition = -1}};
     for (unsigned i = 0; i < tag->attributes_count; i++) {
         const struct mu_doc_stream_attribute *attr = &tag->attributes[i];

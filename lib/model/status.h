@@ -78,6 +78,7 @@ struct mu_status_op {
     int64_t last_run_ms;
     int64_t exec_ms;
     int64_t queue_ms;
+    bool lacks_durations; /* Neither of the two was recorded. */
     const char *exit_reason;       /* Null when none. */
     const char *digest_all;        /* op-digest, or null. */
     const char *digest_restart;    /* op-restart-digest, or null. */
@@ -98,6 +99,7 @@ struct mu_status_resource {
     const char *class_name;
     const char *provider;
     const char *type;
+    uint32_t listed;          /* Its place among those of its node in the CIB. */
     const char *container;    /* Or null. */
     int64_t shutdown_lock_ms; /* Wall clock; 0: not locked. */
     const struct mu_status_op *ops;

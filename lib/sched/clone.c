@@ -12,6 +12,7 @@
 #include "sched/node_state.h"
 #include "sched/notify.h"
 #include "sched/order.h"
+#include "sched/outline.h"
 #include "sched/place.h"
 #include "sched/promote.h"
 #include "sched/score.h"
@@ -346,6 +347,7 @@ mu_clone_assign(struct mu_sched *sched, struct mu_sched_resource *clone,
     for (size_t i = 0; i < found.list.count; i++) {
         mu_colocate_add_dependent(sched, clone, found.list.items[i]);
     }
+    mu_outline_note_scores(sched, clone, MU_SCORE_CLONE);
     mu_instance_sort(sched, clone);
     instances_assign(sched, clone);
     (void)counts_reset(sched, clone); /* They are for placing only. */

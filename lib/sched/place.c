@@ -12,6 +12,7 @@
 #include "sched/explain.h"
 #include "sched/node_state.h"
 #include "sched/order.h"
+#include "sched/outline.h"
 #include "sched/score.h"
 
 /* Own scores and those of what it wants to be with. A group speaks through its
@@ -538,6 +539,7 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     } else if (resource->is_unassigned) {
         best_assign(sched, resource, preferred, stops_if_nowhere);
     }
+    mu_outline_note_assigned(sched, resource);
     resource->is_assigning = false;
     return resource->assigned;
 }
@@ -562,6 +564,7 @@ group_assign(struct mu_sched *sched, struct mu_sched_resource *group,
     group->is_assigning = true;
     group->role = group->children[0]->role;
     group->has_loose = false;
+    mu_outline_note_scores(sched, group, MU_SCORE_GROUP);
     for (uint32_t i = 0; i < group->children_count; i++) {
         uint32_t node = mu_place_assign(sched, group->children[i], preferred,
                                         stops_if_nowhere);

@@ -91,6 +91,8 @@ struct mu_action {
     const char *cause; /* A sentence: why this action exists. Null when not
                           asked for. */
     uint32_t because;  /* The action that this one follows from, or NONE. */
+    uint32_t listed;   /* With an outline only: its place when the actions are
+                          listed resource by resource. */
     bool can_fail;     /* Its failure does not stop what waits for it. */
 };
 
@@ -116,6 +118,8 @@ struct mu_plan_placement {
                              MU_PLAN_NONE. */
     enum mu_role role;
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
+    bool is_failure_ignored;  /* It failed with on-fail=ignore. */
+    uint32_t pending_node;    /* Where 'pending_task' runs, or NONE. */
     bool is_pending;          /* An operation on it is in flight. */
     const char *pending_task; /* Which, or null. */
     uint32_t index;     /* Into plan->instances, where these are. */
@@ -126,11 +130,15 @@ struct mu_plan_placement {
 enum mu_score_kind {
     MU_SCORE_PRIMITIVE, /* Assignment of a primitive. */
     MU_SCORE_PROMOTION,
+    MU_SCORE_GROUP,    /* With an outline only: as the assignment of a group begins. */
+    MU_SCORE_CLONE,    /* With an outline only: as that of a clone begins. */
+    MU_SCORE_ASSIGNED, /* With an outline only: 'primitive' got 'node'; no score. */
 };
 
 struct mu_plan_score {
     enum mu_score_kind kind;
     const char *instance;
+    uint32_t primitive; /* Index into config->resources, or NONE. */
     uint32_t node;
     int32_t score;
 };
@@ -237,6 +245,53 @@ struct mu_plan_instance {
     bool is_in_maintenance; /* It, its node or the cluster. */
 };
 
+/* A negative score that a location constraint gives to a node now. */
+struct mu_plan_ban {
+    const char *id;    /* Of the constraint, or of its rule. */
+    uint32_t resource; /* Index into config->resources. */
+    uint32_t node;
+    int32_t score;
+    bool is_promoted_only;
+};
+
+enum mu_outline_kind {
+    MU_OUTLINE_START,
+    MU_OUTLINE_STOP,
+    MU_OUTLINE_MOVE,
+    MU_OUTLINE_RESTART,
+    MU_OUTLINE_RECOVER,
+    MU_OUTLINE_MIGRATE,
+    MU_OUTLINE_RELOAD,
+    MU_OUTLINE_PROMOTE,
+    MU_OUTLINE_DEMOTE,
+    MU_OUTLINE_REPROMOTE,
+};
+
+enum mu_outline_cause {
+    MU_CAUSE_NONE,       /* It follows from the placement. */
+    MU_CAUSE_NO_NODE,    /* No node can run the instance. */
+    MU_CAUSE_QUORUM,     /* The partition has no quorum. */
+    MU_CAUSE_FREEZE,     /* The same with no-quorum-policy=freeze. */
+    MU_CAUSE_DEFINITION, /* Its parameters were changed. */
+    MU_CAUSE_REQUIRED,   /* 'other_task' of 'other' requires it. */
+    MU_CAUSE_UNRUNNABLE, /* 'other_task' of 'other' cannot run. */
+    MU_CAUSE_COLOCATION, /* It is colocated with 'other', which cannot start. */
+};
+
+/* What the actions of a primitive instance amount to. */
+struct mu_plan_change {
+    enum mu_outline_kind kind;
+    const char *instance;
+    enum mu_role role;
+    enum mu_role next_role;
+    uint32_t from; /* A node, or NONE. */
+    uint32_t to;   /* A node, or NONE. */
+    bool is_blocked;
+    enum mu_outline_cause cause;
+    const char *other; /* As 'cause' says. */
+    const char *other_task;
+};
+
 struct mu_plan {
     const struct mu_action *actions;
     uint32_t actions_count;
@@ -249,6 +304,10 @@ struct mu_plan {
     uint32_t after_count;
     const struct mu_plan_score *scores; /* Only when asked for. */
     uint32_t scores_count;
+    const struct mu_plan_ban *bans; /* Only when asked for; the last constraint first. */
+    uint32_t bans_count;
+    const struct mu_plan_change *changes; /* Only when asked for. */
+    uint32_t changes_count;
     const struct mu_plan_reason *reasons; /* Only when asked for. */
     uint32_t reasons_count;
     const struct mu_plan_instance *instances; /* Likewise. */

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/history.h"
+#include "sched/outline.h"
 #include "sched/promote.h"
 #include "sched/recurring.h"
 #include "sched/spare.h"
@@ -68,6 +69,8 @@ placements_list(struct mu_sched *sched, uint32_t *ret_count)
                 .is_managed = resource->is_managed,
                 .is_removed = resource->is_removed,
                 .is_disabled = resource->is_target_stopped,
+                .is_failure_ignored = resource->is_failure_ignored,
+                .pending_node = resource->pending_node,
                 .is_pending = resource->pending_task != NULL,
                 .pending_task = resource->pending_task,
                 .index = (uint32_t)i,
@@ -718,6 +721,31 @@ actions_play(struct mu_sched *sched, struct mu_sched_action *const *ordered,
     }
 }
 
+static void
+bans_fill(struct mu_sched *sched, struct mu_plan *plan)
+{
+    MU_VEC(struct mu_plan_ban) bans = {0};
+
+    for (size_t i = sched->locations.count; i > 0; i--) {
+        const struct mu_location *location = sched->locations.items[i - 1];
+
+        for (uint32_t node = 0; node < sched->nodes_count; node++) {
+            int32_t score = location->scores[node];
+
+            if (score < 0 && score != MU_SCORE_ABSENT &&
+                location->kind != MU_REASON_HEALTH) {
+                *mu_vec_add(sched->arena, &bans) = (struct mu_plan_ban){
+                    location->rule && location->rule->id ? location->rule->id
+                                                         : location->id,
+                    location->resource->config, node, score,
+                    location->role == MU_ROLE_PROMOTED};
+            }
+        }
+    }
+    plan->bans = bans.items;
+    plan->bans_count = (uint32_t)bans.count;
+}
+
 const struct mu_plan *
 mu_result_make(struct mu_sched *sched)
 {
@@ -750,11 +778,17 @@ mu_result_make(struct mu_sched *sched)
     plan->before_count = sched->before_count;
     plan->lacks_fence_device =
         sched->is_fencing_enabled && !sched->has_fence_device;
+    if (sched->flags & MU_SCHED_OUTLINE) {
+        mu_outline_make(sched, actions, plan);
+    }
     mu_tell_finish(sched, ordered, actions, plan);
     actions_play(sched, ordered, picked.count);
     after = placements_list(sched, &plan->after_count);
     mu_tell_stopped(sched, plan, after);
     plan->after = after;
+    if (sched->flags & MU_SCHED_BANS) {
+        bans_fill(sched, plan);
+    }
     plan->scores = sched->scores.items;
     plan->scores_count = (uint32_t)sched->scores.count;
     plan->next_change_ms =

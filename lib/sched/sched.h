@@ -19,6 +19,9 @@ enum {
     MU_SCHED_REASONS = 1 << 1, /* Fill plan->reasons and causes. */
     MU_SCHED_STATE = 1 << 2,   /* Only tell how things are: 'before' and
                                   'nodes_before'. Nothing is placed. */
+    MU_SCHED_BANS = 1 << 3,    /* Fill plan->bans. */
+    MU_SCHED_OUTLINE = 1 << 4, /* Fill plan->changes, see outline.h; their causes
+                                  require MU_SCHED_REASONS. */
 };
 
 /* Makes the plan for 'snapshot' on 'arena', which must outlive it, as must the

@@ -33,11 +33,13 @@ struct mu_tree_item {
     uint32_t nodes_count;
     uint32_t locked_to;  /* The node that it waits for, or MU_CONFIG_NONE. */
     const char *pending; /* Operation in flight, or null. */
+    uint32_t pending_node; /* Where it runs, or MU_CONFIG_NONE. */
     const char *next;    /* The same, or else the one that comes next to make it as
                             wanted; null when there is none. */
     const char *reason;  /* Why it is not as wanted; null when it is. */
     const struct mu_plan_placement *after; /* Where the plan leads. */
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
+    bool is_failure_ignored; /* A primitive failed with on-fail=ignore. */
     bool is_unknown; /* A primitive was last seen on an unclean node. */
     bool is_in_maintenance; /* Its own. */
     bool is_promotable, is_unique;
