@@ -157,7 +157,7 @@ class Commands(unittest.TestCase):
                       ("crm_resource", "-r", "a", "-W", "--expired"),
                       ("crm_resource", "--wait", "--nonsense"),
                       ("crm_verify", "-L", "--nonsense"),
-                      ("crm_simulate", "-L", "-O", "file"),
+                      ("crm_simulate", "-L", "-N", "2"),
                       ("crm_rule", "--check"),
                       ("stonith_admin", "--reboot", "beta", "--nonsense")):
             done = self.call(*words)

@@ -11,7 +11,6 @@
 #include <time.h>
 
 #include "model/cib_status.h"
-#include "sched/sched.h"
 #include "tools/pcmk/classic.h"
 
 enum { TEXT_SIZE_MAX = 1 << 18, OPTIONS_COUNT_MAX = 8 };
@@ -76,14 +75,17 @@ make(const char *name, const struct mu_classic_origin *origin,
     char *xml = read_file(mu_text_make(&arena, "%s.xml", name));
     struct mu_errbuf err = {0};
     struct mu_snapshot *snapshot;
+    struct mu_doc *doc;
 
     ck_assert_msg(mu_cib_status_read_cib(
                       &arena,
                       (struct mu_span){(unsigned char *)xml, strlen(xml)}, 0,
                       MU_CONFIG_LENIENT, &snapshot, &err) == 0,
                   "%s", err.text);
-    mu_classic_make(classic, &arena, snapshot,
-                    mu_sched_plan(&arena, snapshot, MU_SCHED_STATE), origin);
+    ck_assert_int_eq(
+        mu_doc_parse((struct mu_span){(unsigned char *)xml, strlen(xml)}, &doc, &err), 0);
+    mu_classic_make(classic, &arena, snapshot, doc, origin);
+    mu_doc_free(doc);
 }
 
 static void

@@ -8,16 +8,13 @@
 
 #include "base/time.h"
 #include "doc/doc.h"
-#include "sched/sched.h"
+#include "tools/lib/cib_edit.h"
 #include "tools/lib/client.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/read_cib.h"
 
 static int make(struct mu_tool *tool, const char *thing, struct mu_span xml,
                 struct mu_classic_origin *origin, struct mu_classic *classic);
-static void read_head(struct mu_arena *arena, struct mu_span xml,
-                      struct mu_classic_origin *origin);
-static const char *copy(struct mu_arena *arena, const char *text);
 static int print(struct mu_tool *tool, const struct mu_classic_call *call,
                  const struct mu_text_buffer *text);
 
@@ -61,34 +58,9 @@ page_make(struct mu_tool *tool, const struct mu_classic_call *call,
     return page;
 }
 
-/* What is called 'name': all that a tag of this name is about, or just that. */
-static const char *
-tagged(struct mu_tool *tool, struct mu_span xml, const char *name)
-{
-    const struct mu_doc_element *tag = NULL;
-    struct mu_text_buffer names;
-    struct mu_doc *doc = NULL;
-
-    if (!name || mu_doc_parse(xml, &doc, NULL)) {
-        return name;
-    }
-    mu_text_buffer_init(&names, &tool->arena);
-    tag = mu_doc_find(mu_doc_root(doc), name);
-    for (const struct mu_doc_element *one =
-             tag && mu_doc_is(tag, "tag") ? mu_doc_first_named(tag, "obj_ref")
-                                          : NULL;
-         one; one = mu_doc_next_named(one, "obj_ref")) {
-        mu_text_buffer_add(&names, "%s%s", names.length > 0 ? " " : "",
-                           mu_doc_get(one, "id"));
-    }
-    mu_doc_free(doc);
-    return names.data ? names.data : name;
-}
-
 int
 mu_classic_run(struct mu_tool *tool, const struct mu_classic_call *call)
 {
-    struct mu_classic_view view = call->view;
     struct mu_classic classic;
     struct mu_text_buffer text;
     json_t *answer = NULL;
@@ -99,19 +71,18 @@ mu_classic_run(struct mu_tool *tool, const struct mu_classic_call *call)
         return code;
     }
     mu_text_buffer_init(&text, &tool->arena);
-    if (!code) {
-        view.only_node = tagged(tool, classic.origin.xml, view.only_node);
-        view.only_item = tagged(tool, classic.origin.xml, view.only_item);
-    }
     if (code) {
         mu_text_buffer_add(&text, "The cluster manager of this node does not "
                                   "answer.\n");
     } else if (call->is_line) {
         result = mu_classic_text_write_line(&classic, &text);
     } else if (call->is_xml) {
-        mu_classic_xml_write(&classic, &view, &text);
+        mu_classic_xml_write(&classic, &call->view, &text);
     } else {
-        mu_classic_text_write(&classic, &view, &text);
+        mu_classic_text_write(&classic, &call->view, &text);
+    }
+    if (!text.data) {
+        mu_text_buffer_add(&text, "%s", "");
     }
     if (call->is_html) {
         text = page_make(tool, call, text.data);
@@ -119,6 +90,21 @@ mu_classic_run(struct mu_tool *tool, const struct mu_classic_call *call)
     code = print(tool, call, &text);
     json_decref(answer);
     return code ? code : result;
+}
+
+/* Reads what CIB_user may see. Failures of cib_file.h are not printed. */
+static int
+peer_file_read(struct mu_tool *tool, struct mu_classic_origin *origin,
+               struct mu_classic *classic)
+{
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(tool, true, &edit);
+
+    if (!code) {
+        code = make(tool, tool->file, mu_cib_edit_before(&edit), origin, classic);
+        mu_cib_edit_close(&edit);
+    }
+    return code;
 }
 
 int
@@ -133,6 +119,9 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
     int code;
 
     *ret_answer = NULL;
+    if (tool->file && tool->is_peer) {
+        return peer_file_read(tool, &origin, classic);
+    }
     if (tool->file) {
         code = mu_tool_read_text(tool, tool->file, &text, &size);
         if (code) {
@@ -166,63 +155,17 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
     return MU_TOOL_OK;
 }
 
-static int
-make(struct mu_tool *tool, const char *thing, struct mu_span xml,
-     struct mu_classic_origin *origin, struct mu_classic *classic)
+static const char *
+copy(struct mu_arena *arena, const char *text)
 {
-    struct mu_snapshot *snapshot = NULL;
-    struct mu_errbuf err = {0};
-
-    if (mu_read_cib(&tool->arena, xml, mu_tool_now_ms(),
-                    MU_CONFIG_LENIENT, &snapshot, &err)) {
-        return mu_tool_fail_errbuf(tool, thing, &err);
-    }
-    /* What has expired by now has, whenever the file was written. */
-    snapshot->now_ms = mu_tool_now_ms();
-    origin->xml = xml;
-    read_head(&tool->arena, xml, origin);
-    mu_classic_make(classic, &tool->arena, snapshot,
-                    mu_sched_plan(&tool->arena, snapshot, MU_SCHED_STATE),
-                    origin);
-    return MU_TOOL_OK;
+    return text && *text ? mu_arena_strdup(arena, text) : NULL;
 }
 
-/* Who changed the configuration last, and when, stands in the start tag. */
+/* Reads who changed the configuration last, and when. */
 static void
-read_head(struct mu_arena *arena, struct mu_span xml,
-          struct mu_classic_origin *origin)
+origin_read(struct mu_arena *arena, const struct mu_doc_element *root,
+            struct mu_classic_origin *origin)
 {
-    struct mu_text_buffer text;
-    struct mu_errbuf err = {0};
-    struct mu_doc *doc = NULL;
-    const struct mu_doc_element *root;
-    size_t begin = 0;
-    size_t end;
-    unsigned char quote = 0;
-
-    while (begin + 5 < xml.size && memcmp(xml.data + begin, "<cib", 4) != 0) {
-        begin++;
-    }
-    for (end = begin; end < xml.size && (quote || xml.data[end] != '>');
-         end++) {
-        if (quote) {
-            quote = xml.data[end] == quote ? 0 : quote;
-        } else if (xml.data[end] == '"' || xml.data[end] == '\'') {
-            quote = xml.data[end];
-        }
-    }
-    if (end >= xml.size) {
-        return;
-    }
-    mu_text_buffer_init(&text, arena);
-    mu_text_buffer_append(&text, (const char *)xml.data + begin, end - begin);
-    mu_text_buffer_append(&text, "/>", 2);
-    if (mu_doc_parse(
-            (struct mu_span){(const unsigned char *)text.data, text.length},
-            &doc, &err)) {
-        return;
-    }
-    root = mu_doc_root(doc);
     origin->changed = copy(arena, mu_doc_get(root, "cib-last-written"));
     origin->user = copy(arena, mu_doc_get(root, "update-user"));
     origin->client = copy(arena, mu_doc_get(root, "update-client"));
@@ -231,13 +174,46 @@ read_head(struct mu_arena *arena, struct mu_span xml,
         mu_time_parse(origin->changed, &origin->changed_ms)) {
         origin->changed_ms = 0;
     }
-    mu_doc_free(doc);
 }
 
-static const char *
-copy(struct mu_arena *arena, const char *text)
+int
+mu_classic_run_make(struct mu_arena *arena, struct mu_classic_origin *origin,
+                    struct mu_classic *classic, struct mu_errbuf *err)
 {
-    return text && *text ? mu_arena_strdup(arena, text) : NULL;
+    struct mu_snapshot *snapshot = NULL;
+    struct mu_doc *doc = NULL;
+    struct mu_text_buffer text;
+    int error = mu_read_cib(arena, origin->xml, origin->now_ms, MU_CONFIG_LENIENT,
+                            &snapshot, err);
+
+    error = error ? error : mu_doc_parse(origin->xml, &doc, err);
+    if (!error && mu_classic_remote_expand(arena, snapshot->config, doc)) {
+        mu_text_buffer_init(&text, arena);
+        mu_doc_write_line(mu_doc_root(doc), &text);
+        error = mu_read_cib(arena,
+                            (struct mu_span){(const unsigned char *)text.data, text.length},
+                            origin->now_ms, MU_CONFIG_LENIENT, &snapshot, err);
+    }
+    if (!error) {
+        /* What has expired by now has, whenever the file was written. */
+        snapshot->now_ms = origin->now_ms;
+        origin_read(arena, mu_doc_root(doc), origin);
+        mu_classic_make(classic, arena, snapshot, doc, origin);
+    }
+    mu_doc_free(doc);
+    return error;
+}
+
+static int
+make(struct mu_tool *tool, const char *thing, struct mu_span xml,
+     struct mu_classic_origin *origin, struct mu_classic *classic)
+{
+    struct mu_errbuf err = {0};
+
+    origin->xml = xml;
+    return mu_classic_run_make(&tool->arena, origin, classic, &err)
+               ? mu_tool_fail_errbuf(tool, thing, &err)
+               : MU_TOOL_OK;
 }
 
 static int

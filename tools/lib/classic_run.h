@@ -14,10 +14,17 @@
 MU_NODISCARD int mu_classic_run(struct mu_tool *tool,
                                 const struct mu_classic_call *call);
 
-/* Makes the tree on the tool's arena. Returns an exit code. '*ret_answer' is
+/* Makes the tree on the tool's arena. Returns an exit code, or for
+ * Pacemaker's commands an unprinted failure of cib_file.h. '*ret_answer' is
  * the daemon's answer that the tree borrows from, or null. */
 MU_NODISCARD int mu_classic_run_read(struct mu_tool *tool,
                                      struct mu_classic *classic,
                                      json_t **ret_answer);
+
+/* Makes the tree of the CIB in 'origin->xml' as of 'origin->now_ms', and fills in
+ * the rest of 'origin'. Errors as for mu_config_read(). */
+MU_NODISCARD int mu_classic_run_make(struct mu_arena *arena,
+                                     struct mu_classic_origin *origin,
+                                     struct mu_classic *classic, struct mu_errbuf *err);
 
 #endif /* MU_TOOLS_LIB_CLASSIC_RUN_H */

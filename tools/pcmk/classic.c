@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/pcmk/classic.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "model/failcount.h"
@@ -74,6 +75,18 @@ is_over(const struct mu_classic *classic, const char *resource,
            op->last_change_ms + timeout_ms <= classic->snapshot->now_ms;
 }
 
+/* An unmanaged resource that is found stopped has not failed. */
+static bool
+is_left_stopped(const struct mu_classic *classic, uint32_t node, const char *resource,
+                const struct mu_status_op *op)
+{
+    const struct mu_tree_item *item = mu_classic_find(classic, resource);
+
+    return op->status == MU_OP_STATUS_DONE && op->rc == RC_NOT_RUNNING && item &&
+           !item->is_managed && !item->is_blocked &&
+           !classic->plan->nodes_before[node].is_in_maintenance;
+}
+
 static bool
 is_known(const struct mu_classic *classic, uint32_t node, const char *resource,
          const struct mu_status_op *op)
@@ -94,7 +107,7 @@ static bool
 is_masked(const struct mu_status_op *op)
 {
     return strcmp(op->name, "monitor") == 0 && op->interval_ms == 0 &&
-           (op->rc == RC_NOT_INSTALLED ||
+           (op->rc == RC_NOT_INSTALLED || op->rc == MU_RC_INVALID_PARAM ||
             op->status == MU_OP_STATUS_NOT_INSTALLED);
 }
 
@@ -115,20 +128,45 @@ online_make(struct mu_classic *classic)
     }
 }
 
+static int
+history_cmp(const void *a, const void *b)
+{
+    const struct mu_status_resource *x = *(const struct mu_status_resource *const *)a;
+    const struct mu_status_resource *y = *(const struct mu_status_resource *const *)b;
+
+    return (x->listed > y->listed) - (x->listed < y->listed);
+}
+
+const struct mu_status_resource *const *
+mu_classic_histories(const struct mu_classic *classic, uint32_t node)
+{
+    const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
+    const struct mu_status_resource **histories =
+        mu_arena_new(classic->arena, const struct mu_status_resource *,
+                     (size_t)one->resources_count + 1);
+
+    for (uint32_t i = 0; i < one->resources_count; i++) {
+        histories[i] = &one->resources[i];
+    }
+    qsort((void *)histories, one->resources_count,
+          sizeof(const struct mu_status_resource *), history_cmp);
+    return histories;
+}
+
 static void
 failures_make(struct mu_classic *classic)
 {
-    const struct mu_status *status = classic->snapshot->status;
-
     for (uint32_t i = 0; i < classic->online_count; i++) {
         uint32_t at = classic->online[i];
-        const struct mu_status_node *node = &status->nodes[at];
+        const struct mu_status_resource *const *histories =
+            mu_classic_histories(classic, at);
 
-        for (uint32_t j = 0; j < node->resources_count; j++) {
-            const struct mu_status_resource *one = &node->resources[j];
+        for (; *histories; histories++) {
+            const struct mu_status_resource *one = *histories;
 
             for (uint32_t k = 0; k < one->ops_count; k++) {
                 if (is_failure(&one->ops[k]) &&
+                    !is_left_stopped(classic, at, one->id, &one->ops[k]) &&
                     !is_over(classic, one->id, &one->ops[k]) &&
                     !is_known(classic, at, one->id, &one->ops[k])) {
                     *mu_vec_add(classic->arena, &classic->failures) =
@@ -142,42 +180,128 @@ failures_make(struct mu_classic *classic)
 
 /* What was removed and runs nowhere does not count. */
 static void
-count_up(struct mu_classic *classic, const struct mu_tree_item *item)
+instances_count(struct mu_classic *classic)
 {
-    if (item->is_removed && !mu_classic_is_active(item, false)) {
-        return;
-    }
-    for (size_t i = 0; i < item->children.count; i++) {
-        const struct mu_tree_item *child = item->children.items[i];
+    for (uint32_t i = 0; i < classic->tree.instances_count; i++) {
+        const struct mu_tree_item *item = classic->tree.instances[i];
 
-        if (item->kind != MU_RESOURCE_GROUP) {
-            count_up(classic, child);
-        } else if (child->kind == MU_RESOURCE_PRIMITIVE) {
+        if (!item->is_removed || item->nodes_count > 0) {
             classic->instances_count++;
-            classic->disabled_count += child->is_disabled ? 1 : 0;
-            classic->blocked_count += child->is_blocked ? 1 : 0;
+            classic->disabled_count +=
+                item->target == MU_ROLE_STOPPED ||
+                (item->target == MU_ROLE_UNPROMOTED && item->is_promotable);
+            classic->blocked_count += item->is_blocked;
         }
     }
-    if (item->kind == MU_RESOURCE_PRIMITIVE) {
-        classic->instances_count++;
-        classic->disabled_count += item->is_disabled ? 1 : 0;
-        classic->blocked_count += item->is_blocked ? 1 : 0;
+}
+
+static int32_t
+priority_of(const struct mu_classic *classic, const struct mu_tree_item *item)
+{
+    const char *value = meta_of(classic, item->id, "priority");
+    int32_t priority = 0;
+
+    if (item->index == MU_CONFIG_NONE) {
+        return INT32_MIN;
+    }
+    return value && mu_text_parse_score(value, &priority) == 0 ? priority : 0;
+}
+
+/* An insertion sort: it is stable, and few resources have a priority. */
+static void
+items_sort(struct mu_classic *classic)
+{
+    struct mu_tree_item **items = classic->tree.items.items;
+    int32_t *priorities =
+        mu_arena_new(classic->arena, int32_t, classic->tree.items.count + 1);
+
+    for (size_t i = 0; i < classic->tree.items.count; i++) {
+        struct mu_tree_item *item = items[i];
+        int32_t priority = priority_of(classic, item);
+        size_t at = i;
+
+        for (; at > 0 && priorities[at - 1] < priority; at--) {
+            items[at] = items[at - 1];
+            priorities[at] = priorities[at - 1];
+        }
+        items[at] = item;
+        priorities[at] = priority;
+    }
+}
+
+/* Copies what the typed configuration leaves out. */
+static void
+document_read(struct mu_classic *classic, const struct mu_doc *doc)
+{
+    const struct mu_config *config = classic->snapshot->config;
+    const struct mu_doc_element *top =
+        mu_doc_first_named(mu_doc_root(doc), "configuration");
+
+    classic->descriptions =
+        mu_arena_new(classic->arena, const char *, (size_t)config->resources_count + 1);
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        const char *id = mu_doc_get(one, "id");
+        const char *description = mu_doc_get(one, "description");
+        const char *tag =
+            mu_doc_is(one, "obj_ref") ? mu_doc_get(mu_doc_parent(one), "id") : NULL;
+        uint32_t index = id && description && mu_doc_is(one, "primitive")
+                             ? mu_config_find_resource(config, id)
+                             : MU_CONFIG_NONE;
+
+        if (index != MU_CONFIG_NONE) {
+            classic->descriptions[index] = mu_arena_strdup(classic->arena, description);
+        } else if (id && tag) {
+            *mu_vec_add(classic->arena, &classic->tags) = (struct mu_pair){
+                mu_arena_strdup(classic->arena, tag), mu_arena_strdup(classic->arena, id)};
+        }
     }
 }
 
 void
 mu_classic_make(struct mu_classic *classic, struct mu_arena *arena,
-                const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                const struct mu_snapshot *snapshot, const struct mu_doc *doc,
                 const struct mu_classic_origin *origin)
 {
-    *classic = (struct mu_classic){
-        .arena = arena, .snapshot = snapshot, .plan = plan, .origin = *origin};
-    mu_tree_make(&classic->tree, arena, snapshot, plan);
+    *classic = (struct mu_classic){.arena = arena,
+                                   .snapshot = snapshot,
+                                   .plan = mu_classic_remote_plan(arena, snapshot),
+                                   .origin = *origin};
+    mu_tree_make(&classic->tree, arena, snapshot, classic->plan);
+    mu_index_init(&classic->instances_index, arena);
+    for (uint32_t i = 0; i < classic->tree.instances_count; i++) {
+        (void)mu_index_add(&classic->instances_index, classic->tree.instances[i]->id, i);
+        (void)mu_index_add(&classic->instances_index, classic->tree.instances[i]->name, i);
+    }
+    mu_classic_remote_arrange(classic);
+    items_sort(classic);
+    document_read(classic, doc);
     online_make(classic);
     failures_make(classic);
-    for (size_t i = 0; i < classic->tree.items.count; i++) {
-        count_up(classic, classic->tree.items.items[i]);
+    instances_count(classic);
+}
+
+const struct mu_tree_item *
+mu_classic_find(const struct mu_classic *classic, const char *id)
+{
+    uint32_t index = mu_index_find(&classic->instances_index, id);
+
+    return index == MU_INDEX_NONE ? NULL : classic->tree.instances[index];
+}
+
+bool
+mu_classic_runs_on(const struct mu_tree_item *item, uint32_t node)
+{
+    for (uint32_t i = 0; i < item->nodes_count; i++) {
+        if (item->nodes[i] == node) {
+            return true;
+        }
     }
+    for (size_t i = 0; i < item->children.count; i++) {
+        if (mu_classic_runs_on(item->children.items[i], node)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool
@@ -275,66 +399,11 @@ mu_classic_health(const struct mu_classic *classic, uint32_t node)
 }
 
 bool
-mu_classic_is_guest(const struct mu_classic *classic, uint32_t node)
-{
-    const struct mu_config *config = classic->snapshot->config;
-    const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
-    uint32_t resource;
-
-    if (!one->is_remote) {
-        return false;
-    }
-    resource = mu_config_find_resource(config, one->name);
-    return resource == MU_CONFIG_NONE || !config->resources[resource].type ||
-           strcmp(config->resources[resource].type, "remote") != 0;
-}
-
-const char *
-mu_classic_node_label(const struct mu_classic *classic,
-                      const struct mu_classic_view *view, uint32_t node)
-{
-    const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
-
-    return view->is_detailed && one->id
-               ? mu_text_make(classic->arena, "%s (%s)", one->name, one->id)
-               : one->name;
-}
-
-bool
-mu_classic_wants_node(const struct mu_classic *classic,
-                      const struct mu_classic_view *view, uint32_t node)
-{
-    return mu_classic_has_node(classic, node) &&
-           (!view->only_node ||
-            mu_names_is_among(classic->snapshot->status->nodes[node].name,
-                              view->only_node));
-}
-
-bool
 mu_classic_has_node(const struct mu_classic *classic, uint32_t node)
 {
-    const struct mu_config *config = classic->snapshot->config;
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
 
-    if (!one->is_remote || one->config_node != MU_CONFIG_NONE) {
-        return true;
-    }
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        const struct mu_params_context context = {
-            .config = config,
-            .resource = i,
-            .now_ms = classic->snapshot->now_ms};
-        const char *guest = mu_params_meta(&context, "remote-node", NULL);
-        const char *id = config->resources[i].id;
-
-        if (strcmp(id, one->name) == 0 ||
-            (guest && strcmp(guest, one->name) == 0) ||
-            (config->resources[i].kind == MU_RESOURCE_BUNDLE &&
-             strncmp(id, one->name, strlen(id)) == 0)) {
-            return true;
-        }
-    }
-    return false;
+    return !one->is_remote || one->config_node != MU_CONFIG_NONE;
 }
 
 unsigned
@@ -357,8 +426,7 @@ mu_classic_failed_probe(const struct mu_classic *classic, const char *resource,
     for (size_t i = 0; i < classic->failures.count; i++) {
         const struct mu_classic_failure *one = &classic->failures.items[i];
 
-        if (strcmp(one->op->name, "monitor") == 0 &&
-            one->op->interval_ms == 0 &&
+        if (one->is_masked &&
             (node == MU_CONFIG_NONE || one->node == node) &&
             strncmp(one->resource, resource, length) == 0 &&
             (one->resource[length] == '\0' || one->resource[length] == ':')) {
@@ -366,64 +434,6 @@ mu_classic_failed_probe(const struct mu_classic *classic, const char *resource,
         }
     }
     return NULL;
-}
-
-bool
-mu_classic_wants_item(const struct mu_classic_view *view,
-                      const struct mu_tree_item *item)
-{
-    size_t length = strcspn(item->id, ":");
-
-    if (!view->only_item || mu_names_is_among(item->id, view->only_item) ||
-        (strlen(view->only_item) == length &&
-         strncmp(view->only_item, item->id, length) == 0)) {
-        return true;
-    }
-    for (size_t i = 0; i < item->children.count; i++) {
-        if (mu_classic_wants_item(view, item->children.items[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool
-mu_classic_is_near(const struct mu_classic *classic,
-                   const struct mu_classic_view *view,
-                   const struct mu_tree_item *item)
-{
-    const struct mu_status *status = classic->snapshot->status;
-
-    for (uint32_t i = 0; i < item->nodes_count && view->only_node; i++) {
-        if (mu_names_is_among(status->nodes[item->nodes[i]].name,
-                              view->only_node)) {
-            return true;
-        }
-    }
-    for (size_t i = 0; i < item->children.count && view->only_node; i++) {
-        if (mu_classic_is_near(classic, view, item->children.items[i])) {
-            return true;
-        }
-    }
-    return !view->only_node;
-}
-
-bool
-mu_classic_wants_history(const struct mu_classic *classic,
-                         const struct mu_classic_view *view,
-                         const char *resource)
-{
-    const struct mu_config *config = classic->snapshot->config;
-    uint32_t at = mu_config_find_resource(config, resource);
-
-    if (!view->only_item || mu_names_is_among(resource, view->only_item)) {
-        return true;
-    }
-    while (at != MU_CONFIG_NONE &&
-           !mu_names_is_among(config->resources[at].id, view->only_item)) {
-        at = config->resources[at].parent;
-    }
-    return at != MU_CONFIG_NONE;
 }
 
 int32_t
@@ -474,6 +484,10 @@ mu_classic_feature_set(const struct mu_classic *classic, uint32_t node)
 {
     const char *value = mu_classic_attribute(classic, node, "#feature-set");
 
+    if (!classic->plan->nodes_before[node].is_online ||
+        classic->snapshot->status->nodes[node].is_remote) {
+        return NULL;
+    }
     return value ? value : "<3.15.1";
 }
 
@@ -495,24 +509,5 @@ mu_classic_is_failure_ignored(const struct mu_classic *classic,
             return true;
         }
     }
-    for (size_t i = 0; i < classic->failures.count && item->nodes_count > 0; i++) {
-        const struct mu_classic_failure *one = &classic->failures.items[i];
-        struct mu_params params;
-        struct mu_params_context context = {
-            .config = classic->snapshot->config,
-            .resource = item->index,
-            .node = &classic->snapshot->status->nodes[one->node],
-            .now_ms = classic->snapshot->now_ms};
-
-        if (item->index == MU_CONFIG_NONE || one->node != item->nodes[0] ||
-            strcmp(one->resource, item->id) != 0) {
-            continue;
-        }
-        mu_params_resolve_values(classic->arena, &context, one->op->name,
-                                 one->op->interval_ms, &params);
-        if (params.on_fail == MU_ON_FAIL_IGNORE) {
-            return true;
-        }
-    }
-    return false;
+    return item->is_failure_ignored;
 }

@@ -4,14 +4,14 @@
 
 /* Classic: the state of a cluster in the form that scripts of many years read.
  *
- * One tree is made of a snapshot and the plan for it; classic_text.c and
- * classic_xml.c write it in the words of crm_mon 2.1, which are frozen. A
- * snapshot comes from the daemon or from a file, and both look alike.
+ * One tree is made of a snapshot; classic_write.c writes it as the text or XML
+ * of crm_mon 2.1, which are frozen. A snapshot comes from the daemon or from a
+ * file, and both look alike.
  *
  * It reads nothing, knows no clock and asks nobody.
  *
- * Invariant: instances are in the order of the configuration, then of their
- * numbers; what is no longer configured comes last. */
+ * Invariant: instances are in the order of priority, of the configuration, then
+ * of their numbers; what is no longer configured comes last. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -19,8 +19,10 @@
 #include "base/span.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "doc/doc.h"
 #include "sched/plan.h"
 #include "show/tree.h"
+#include "tools/pcmk/classic_page.h"
 
 enum mu_classic_part { /* Sections; bits. */
                        MU_CLASSIC_STACK = 1 << 0,
@@ -40,7 +42,7 @@ enum mu_classic_part { /* Sections; bits. */
                        MU_CLASSIC_FENCING_DONE = 1 << 14,
                        MU_CLASSIC_TICKETS = 1 << 15,
                        MU_CLASSIC_BANS = 1 << 16,
-                       MU_CLASSIC_SUMMARY = (1 << 6) - 1,
+                       MU_CLASSIC_SUMMARY = ((1 << 6) - 1) & ~MU_CLASSIC_OPTIONS,
                        MU_CLASSIC_FENCING = 7 << 12,
                        MU_CLASSIC_ALL = (1 << 17) - 1,
 };
@@ -51,13 +53,15 @@ struct mu_classic_view {
     bool has_inactive;      /* -r */
     bool has_timing;        /* -t */
     bool is_detailed;       /* -R */
-    bool is_headless;       /* -D */
+    bool has_implicit;      /* -R: connections and other parts of bundles. */
+    bool has_failure_details; /* -R: failed actions with their keys. */
+    bool hides_pending;     /* Roles instead of the operations in flight. */
     bool is_brief;          /* -b: how many of each agent, not which. */
     bool is_placeless;      /* Resources without the names of their nodes. */
     bool is_legacy_xml;     /* -X: <crm_mon> around all. */
     const char *ban_prefix; /* -L PREFIX, or null. */
-    const char *only_node;  /* --node: names between blanks, or null. */
-    const char *only_item;  /* --resource: likewise ids. */
+    const char *only_node;  /* --node: a name or a tag, or null. */
+    const char *only_item;  /* --resource: an id or a tag, or null. */
     const char *request;    /* The command line, for the XML. */
 };
 
@@ -83,25 +87,73 @@ struct mu_classic_failure {
                        resource, not in the list. */
 };
 
+enum { /* The parts of a replica, in the order in which they are shown. */
+       MU_CLASSIC_ADDRESS,
+       MU_CLASSIC_CHILD,
+       MU_CLASSIC_CONTAINER,
+       MU_CLASSIC_CONNECTION,
+       MU_CLASSIC_PARTS_COUNT,
+};
+
+struct mu_classic_replica {
+    const struct mu_tree_item *bundle;
+    unsigned number;
+    const char *address;                                /* Or null. */
+    struct mu_tree_item *parts[MU_CLASSIC_PARTS_COUNT]; /* Only the container is
+                                                           never null. */
+};
+
 struct mu_classic {
     struct mu_arena *arena;
     const struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
     struct mu_classic_origin origin;
     struct mu_tree tree;
+    struct mu_index instances_index; /* Id or name to place in tree.instances. */
     uint32_t *online; /* Nodes that are, in the order in which histories are read. */
     uint32_t online_count;
     MU_VEC(struct mu_classic_failure) failures;
+    MU_VEC(struct mu_classic_replica) replicas;
+    MU_VEC(struct mu_pair) tags;            /* A tag and one id in it. */
+    const char **descriptions;              /* By configured resource; may be null. */
+    const struct mu_tree_item **containers; /* By node; null unless it is a guest. */
     uint32_t instances_count;
     uint32_t disabled_count;
     uint32_t blocked_count;
 };
 
-/* Makes the tree on 'arena'; all that is handed in is borrowed. */
+/* Adds to the CIB 'doc', whose configuration is 'config', the nodes and resources
+ * that remote nodes and bundles imply. Returns whether there are any: then the
+ * snapshot must be read from 'doc' again. */
+bool mu_classic_remote_expand(struct mu_arena *arena, const struct mu_config *config,
+                              struct mu_doc *doc);
+
+/* Makes the tree on 'arena'. It borrows 'snapshot', and copies tags and
+ * descriptions from 'doc', the CIB that the snapshot was read from. */
 void mu_classic_make(struct mu_classic *classic, struct mu_arena *arena,
-                     const struct mu_snapshot *snapshot,
-                     const struct mu_plan *plan,
+                     const struct mu_snapshot *snapshot, const struct mu_doc *doc,
                      const struct mu_classic_origin *origin);
+
+/* The steps of that for remote nodes: the state with their histories, and the
+ * parts of bundles moved into their replicas. */
+const struct mu_plan *mu_classic_remote_plan(struct mu_arena *arena,
+                                             const struct mu_snapshot *snapshot);
+void mu_classic_remote_arrange(struct mu_classic *classic);
+
+/* Returns the id of the container if the item is a guest's connection, or null. */
+const char *mu_classic_remote_container(const struct mu_classic *classic,
+                                        const struct mu_tree_item *item);
+
+/* Tells whether a node is the container of a bundle. */
+bool mu_classic_remote_is_replica(const struct mu_classic *classic, uint32_t node);
+
+/* Writes the sections of 'view' into the lists that are open on 'page'. */
+void mu_classic_write(const struct mu_classic *classic,
+                      const struct mu_classic_view *view, struct mu_classic_page *page);
+
+/* Writes the notice that resource management is disabled, if it is. */
+void mu_classic_write_maintenance(const struct mu_classic *classic,
+                                  struct mu_classic_page *page);
 
 /* Appends the tree as text. */
 void mu_classic_text_write(const struct mu_classic *classic,
@@ -137,11 +189,6 @@ const char *mu_classic_attribute(const struct mu_classic *classic,
 const char *mu_classic_node_state(const struct mu_classic *classic,
                                   uint32_t node);
 
-/* Returns the name of a node as headings have it: with -R its id follows. */
-const char *mu_classic_node_label(const struct mu_classic *classic,
-                                  const struct mu_classic_view *view,
-                                  uint32_t node);
-
 /* Returns "green", "yellow" or "red". */
 const char *mu_classic_health(const struct mu_classic *classic, uint32_t node);
 
@@ -149,7 +196,8 @@ const char *mu_classic_health(const struct mu_classic *classic, uint32_t node);
 const char *mu_classic_property(const struct mu_classic *classic,
                                 const char *name);
 
-/* Returns the feature set that a node has told, as shown. */
+/* Returns the feature set that a node reports; null unless it is a cluster node
+ * that is online. */
 const char *mu_classic_feature_set(const struct mu_classic *classic,
                                    uint32_t node);
 
@@ -157,8 +205,9 @@ const char *mu_classic_feature_set(const struct mu_classic *classic,
  * null. */
 const char *mu_classic_words_pending(const char *task);
 
-/* Tells whether a node runs inside a resource. */
-bool mu_classic_is_guest(const struct mu_classic *classic, uint32_t node);
+/* Returns " (A, B)" for the flags that are not null, or "". */
+const char *mu_classic_words_flags(struct mu_arena *arena, const char *const *flags,
+                                   size_t count);
 
 /* Returns a time as 2026-11-22 09:33:20Z. */
 const char *mu_classic_words_utc(struct mu_arena *arena, int64_t wall_ms);
@@ -166,34 +215,27 @@ const char *mu_classic_words_utc(struct mu_arena *arena, int64_t wall_ms);
 /* Returns a time as ctime() writes it, in the local time zone. */
 const char *mu_classic_words_time(struct mu_arena *arena, int64_t wall_ms);
 
-/* The nodes whose turn it is: those that 'view' wants. */
-bool mu_classic_wants_node(const struct mu_classic *classic,
-                           const struct mu_classic_view *view, uint32_t node);
+/* Returns the primitive that a history of this id belongs to, or null; of an
+ * anonymous clone, the first instance. */
+const struct mu_tree_item *mu_classic_find(const struct mu_classic *classic,
+                                           const char *id);
+
+/* Returns the histories of a node in the order of the CIB, ended by null. */
+const struct mu_status_resource *const *
+mu_classic_histories(const struct mu_classic *classic, uint32_t node);
+
+/* Tells whether an item, or one in it, is active on a node. */
+bool mu_classic_runs_on(const struct mu_tree_item *item, uint32_t node);
 
 /* Nodes that only an old status of remote nodes knows do not count. */
 bool mu_classic_has_node(const struct mu_classic *classic, uint32_t node);
 unsigned mu_classic_nodes_count(const struct mu_classic *classic);
 
-/* Returns a probe of the resource that failed on the node (NONE: on any), or
- * null. */
+/* Returns a probe that found the resource unusable on the node (NONE: on any),
+ * or null. */
 const struct mu_status_op *
 mu_classic_failed_probe(const struct mu_classic *classic, const char *resource,
                         uint32_t node);
-
-/* Tells whether an item, or one in it, is on the one node that 'view' wants. */
-bool mu_classic_is_near(const struct mu_classic *classic,
-                        const struct mu_classic_view *view,
-                        const struct mu_tree_item *item);
-
-/* Tells whether 'view' wants the history of a resource: its own or that of what
- * it is in. */
-bool mu_classic_wants_history(const struct mu_classic *classic,
-                              const struct mu_classic_view *view,
-                              const char *resource);
-
-/* Tells whether 'view' wants the item or one in it. */
-bool mu_classic_wants_item(const struct mu_classic_view *view,
-                           const struct mu_tree_item *item);
 
 /* Fail count of a resource on a node, 0 when there is none, and when it failed
  * last (0: not known). */
@@ -214,70 +256,35 @@ const char *const *mu_classic_facts_names(const struct mu_classic *classic,
 int32_t mu_classic_facts_ping_expected(const struct mu_classic *classic,
                                        uint32_t node, const char *name);
 
-/* A constraint that keeps a resource off a node. */
-struct mu_classic_ban {
-    size_t next; /* Where to go on; 0 at the start. */
-    const char *id;
-    const char *resource;
-    const char *node;
-    int32_t score;
-    bool is_promoted_only;
-};
-
-/* Steps to the next ban that 'view' wants; false at the end. */
-bool mu_classic_facts_next_ban(const struct mu_classic *classic,
-                               const struct mu_classic_view *view,
-                               struct mu_classic_ban *ban);
-
 /* Returns "failed", "successful" or "pending", or null when it is neither, for
  * an entry of "fencing"; and when it ended. */
 const char *mu_classic_facts_fence_state(const json_t *fence);
 int64_t mu_classic_facts_fence_time(const json_t *fence);
 
-/* Names of nodes in one line between brackets. */
-struct mu_classic_list {
-    const char *label; /* Null: never written. */
-    MU_VEC(const char *) names;
-};
-
-/* Appends the line, unless there is no name in it. */
-void mu_classic_resources_write_list(const struct mu_classic_list *list,
-                                     unsigned depth,
-                                     struct mu_text_buffer *text);
-
-/* Lines for resources, for those on one node, for histories, and for what has
- * failed; parts of the text. */
+/* Appends the entries of the resource list, without its heading. */
 void mu_classic_resources_write(const struct mu_classic *classic,
                                 const struct mu_classic_view *view,
                                 struct mu_text_buffer *text);
-void mu_classic_resources_write_node(const struct mu_classic *classic,
-                                     const struct mu_classic_view *view,
-                                     uint32_t node,
-                                     struct mu_text_buffer *text);
+
 /* One line for a primitive, without what stands around it. */
 void mu_classic_resources_write_state(const struct mu_classic *classic,
                                       const struct mu_tree_item *item,
                                       bool has_places,
                                       struct mu_text_buffer *text);
-void mu_classic_history_write(const struct mu_classic *classic,
-                              const struct mu_classic_view *view,
-                              bool is_of_operations,
-                              struct mu_text_buffer *text);
-void mu_classic_history_write_failures(const struct mu_classic *classic,
-                                       const struct mu_classic_view *view,
-                                       struct mu_text_buffer *text);
 
-/* Tells whether an operation, or any of a resource, belongs into a history:
- * probes that found nothing do not. */
-bool mu_classic_history_is_op_shown(const struct mu_status_op *op);
+/* Tells whether a history has any operation that is listed: probes that found
+ * nothing are not. */
 bool mu_classic_history_is_shown(const struct mu_status_resource *resource);
 
 /* Reads the options of crm_mon, or the words of crm's status, into 'view'. */
 struct mu_classic_call {
     struct mu_classic_view view;
+    MU_VEC(struct mu_pair) choices; /* "include" or "exclude", and the sections. */
     bool is_xml;
     bool is_html;
     bool is_line; /* -s */
+    bool is_quiet;
+    bool is_parsed; /* The options were all known, so the format is. */
     bool is_help;
     bool is_version;
     bool is_repeated;    /* Neither -1 nor a form that implies it. */

@@ -6,7 +6,6 @@
 
 #include "base/time.h"
 #include "model/failcount.h"
-#include "model/names.h"
 #include "model/params.h"
 #include "tools/lib/field.h"
 #include "tools/pcmk/classic.h"
@@ -15,15 +14,14 @@
 static bool
 is_hidden(const char *name)
 {
-    static const char *const words[] = {"shutdown", "terminate", "standby",
-                                        "maintenance"};
+    static const char *const words[] = {"shutdown", "terminate", "standby"};
     struct mu_failcount_key key;
 
     if (*name == '#' || mu_failcount_read(name, &key)) {
         return true;
     }
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (strcmp(name, words[i]) == 0) {
+        if (strncmp(name, words[i], strlen(words[i])) == 0) {
             return true;
         }
     }
@@ -139,32 +137,6 @@ mu_classic_facts_ping_expected(const struct mu_classic *classic, uint32_t node,
         return (int32_t)(count * multiplier);
     }
     return -1;
-}
-
-bool
-mu_classic_facts_next_ban(const struct mu_classic *classic,
-                          const struct mu_classic_view *view,
-                          struct mu_classic_ban *ban)
-{
-    const struct mu_config *config = classic->snapshot->config;
-
-    while (ban->next < config->locations_count) {
-        const struct mu_config_location *one = &config->locations[ban->next++];
-
-        if (one->score >= 0 || !one->node || one->resource == MU_CONFIG_NONE ||
-            (view->ban_prefix && strncmp(one->id, view->ban_prefix,
-                                         strlen(view->ban_prefix)) != 0) ||
-            (view->only_node && !mu_names_is_among(one->node, view->only_node))) {
-            continue;
-        }
-        ban->id = one->id;
-        ban->resource = config->resources[one->resource].id;
-        ban->node = one->node;
-        ban->score = one->score;
-        ban->is_promoted_only = one->role == MU_ROLE_PROMOTED;
-        return true;
-    }
-    return false;
 }
 
 const char *

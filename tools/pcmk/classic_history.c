@@ -1,143 +1,180 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Classic history: what operations did, as lines of the classic text. */
+/* Classic history: operations, fail counts and failed actions. */
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "model/peer_words.h"
-#include "tools/pcmk/classic.h"
+#include "tools/pcmk/classic_writer.h"
 
 enum {
     SECOND_MS = 1000,
     MINUTE_MS = 60 * SECOND_MS,
     HOUR_MS = 60 * MINUTE_MS,
     DAY_MS = 24 * HOUR_MS,
-    FAILURES_INFINITE = 1000000,
 };
 
-struct page {
-    const struct mu_classic *classic;
-    const struct mu_classic_view *view;
-    struct mu_text_buffer *text;
-};
-
-static void
-write_operation(struct page *page, const struct mu_status_op *op)
+static const char *
+task_of(const struct mu_status_op *op)
 {
-    bool is_probe = strcmp(op->name, "monitor") == 0 && op->interval_ms == 0;
+    return op->task == MU_OP_TASK_MONITOR && op->interval_ms == 0 ? "probe"
+                                                                  : op->name;
+}
 
-    if (!mu_classic_history_is_op_shown(op)) {
-        return;
+/* Notifications, and probes that found nothing, are not listed. */
+static bool
+is_op_shown(const struct mu_status_op *op)
+{
+    return op->task != MU_OP_TASK_NOTIFY &&
+           (strcmp(task_of(op), "probe") != 0 || op->rc != MU_RC_NOT_RUNNING);
+}
+
+bool
+mu_classic_history_is_shown(const struct mu_status_resource *resource)
+{
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (is_op_shown(&resource->ops[i])) {
+            return true;
+        }
     }
-    mu_text_buffer_add(page->text, "      * (%" PRId32 ") %s%s", op->call_id,
-                       is_probe ? "probe" : op->name,
-                       op->interval_ms > 0 || page->view->has_timing ? ":"
-                                                                     : "");
-    if (op->interval_ms > 0) {
-        mu_text_buffer_add(page->text, " interval=\"%" PRId64 "ms\"",
-                           op->interval_ms);
-    }
-    if (page->view->has_timing && op->last_change_ms > 0) {
-        mu_text_buffer_add(
-            page->text,
-            " last-rc-change=\"%s\" exec-time=\"%" PRId64
-            "ms\" queue-time=\"%" PRId64 "ms\"",
-            mu_classic_words_time(page->classic->arena, op->last_change_ms),
-            op->exec_ms, op->queue_ms);
-    }
-    if (page->view->has_timing) {
-        mu_text_buffer_add(page->text, " rc=%" PRId32 " (%s)", op->rc,
-                           mu_peer_words_rc(op->rc));
-    }
-    mu_text_buffer_add(page->text, "\n");
+    return false;
+}
+
+static const char *
+milliseconds(struct mu_arena *arena, int64_t ms)
+{
+    return mu_text_make(arena, "%" PRId64 "ms", ms);
 }
 
 static void
-write_node(struct page *page, uint32_t node, bool is_of_operations)
+operation_write(const struct mu_classic_writer *writer,
+                const struct mu_status_op *op)
 {
-    const struct mu_classic *classic = page->classic;
-    const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
-    bool is_begun = false;
+    struct mu_arena *arena = writer->arena;
+    bool has_timing = writer->view.has_timing;
+    bool has_durations = has_timing && !op->lacks_durations;
+    const char *const *pairs = MU_CLASSIC_PAIRS(
+        "call", mu_classic_number(arena, op->call_id), "task", task_of(op),
+        "rc", mu_classic_number(arena, op->rc), "rc_text",
+        mu_peer_words_rc(op->rc), "interval",
+        op->interval_ms > 0 ? milliseconds(arena, op->interval_ms) : NULL,
+        "last-rc-change",
+        has_timing && op->last_change_ms > 0
+            ? mu_classic_words_time(arena, op->last_change_ms)
+            : NULL,
+        "exec-time", has_durations ? milliseconds(arena, op->exec_ms) : NULL,
+        "queue-time", has_durations ? milliseconds(arena, op->queue_ms) : NULL);
+    struct mu_text_buffer line;
 
-    for (uint32_t i = 0; i < one->resources_count; i++) {
-        const struct mu_status_resource *resource = &one->resources[i];
-        int64_t last_ms;
-        int32_t count =
-            mu_classic_fail_count(classic, node, resource->id, &last_ms);
-
-        if (!mu_classic_wants_history(classic, page->view, resource->id) ||
-            (is_of_operations ? !mu_classic_history_is_shown(resource)
-                              : count == 0 && last_ms == 0)) {
-            continue;
-        }
-        if (!is_begun) {
-            mu_text_buffer_add(
-                page->text, "  * Node: %s:\n",
-                mu_classic_node_label(page->classic, page->view, node));
-            is_begun = true;
-        }
-        mu_text_buffer_add(page->text, "    * %s: migration-threshold=%" PRId32,
-                           resource->id,
-                           mu_classic_threshold(classic, resource->id));
-        if (count > 0) {
-            mu_text_buffer_add(page->text, " fail-count=%" PRId32,
-                               count < FAILURES_INFINITE ? count
-                                                         : FAILURES_INFINITE);
-        }
-        if (last_ms > 0) {
-            mu_text_buffer_add(page->text, " last-failure='%s'",
-                               mu_classic_words_time(classic->arena, last_ms));
-        }
-        mu_text_buffer_add(page->text, "%s\n", is_of_operations ? ":" : "");
-        for (uint32_t j = 0; is_of_operations && j < resource->ops_count; j++) {
-            write_operation(page, &resource->ops[j]);
+    mu_text_buffer_init(&line, arena);
+    mu_text_buffer_add(&line, "(%" PRId32 ") %s%s", op->call_id, task_of(op),
+                       op->interval_ms > 0 || has_timing ? ":" : "");
+    /* From the interval on, the text has the attributes of the XML. */
+    for (const char *const *pair = &pairs[8]; pair[0]; pair += 2) {
+        if (pair[1]) {
+            mu_text_buffer_add(&line, " %s=\"%s\"", pair[0], pair[1]);
         }
     }
+    if (has_timing) {
+        mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc,
+                           mu_peer_words_rc(op->rc));
+    }
+    mu_classic_page_add(writer->page, line.data, "operation_history", pairs);
+}
+
+static void
+resource_write(const struct mu_classic_writer *writer, uint32_t node,
+               const struct mu_status_resource *history, const char *id)
+{
+    struct mu_arena *arena = writer->arena;
+    int64_t last_ms;
+    int32_t count =
+        mu_classic_fail_count(writer->classic, node, history->id, &last_ms);
+    const char *threshold = mu_classic_number(
+        arena, mu_classic_threshold(writer->classic, history->id));
+    const char *failures = count > 0 ? mu_classic_number(arena, count) : NULL;
+    const char *last =
+        last_ms > 0 ? mu_classic_words_time(arena, last_ms) : NULL;
+    const char *const *pairs = MU_CLASSIC_PAIRS(
+        "id", id, "orphan", "false", "migration-threshold", threshold,
+        "fail-count", failures, "last-failure", last);
+    const char *line = mu_text_make(
+        arena, "%s: migration-threshold=%s%s%s%s", id, threshold,
+        failures ? " fail-count=" : "", failures ? failures : "",
+        last ? mu_text_make(arena, " last-failure='%s'", last) : "");
+
+    if (!(writer->view.parts & MU_CLASSIC_OPERATIONS)) {
+        if (failures) {
+            mu_classic_page_add(writer->page, line, "resource_history", pairs);
+        }
+        return;
+    }
+    mu_classic_page_open(writer->page, line, "resource_history", pairs);
+    for (uint32_t i = 0; i < history->ops_count; i++) {
+        if (is_op_shown(&history->ops[i])) {
+            operation_write(writer, &history->ops[i]);
+        }
+    }
+    (void)mu_classic_page_close(writer->page);
+}
+
+/* Tells whether --resource admits the history of an item. */
+static bool
+is_wanted(const struct mu_classic_writer *writer,
+          const struct mu_tree_item *item)
+{
+    const struct mu_tree_item *parent = item->parent;
+
+    if (parent && parent->kind == MU_RESOURCE_GROUP && !parent->parent) {
+        return mu_classic_filter_names(writer, item) ||
+               mu_classic_filter_names(writer, parent);
+    }
+    return mu_classic_filter_is_related(writer, item);
+}
+
+static void
+node_write(const struct mu_classic_writer *writer, uint32_t node)
+{
+    const struct mu_classic *classic = writer->classic;
+    const struct mu_status_resource *const *histories =
+        mu_classic_histories(classic, node);
+
+    mu_classic_nodes_open(writer, node);
+    for (; *histories; histories++) {
+        const struct mu_tree_item *item =
+            mu_classic_find(classic, (*histories)->id);
+
+        if (item ? is_wanted(writer, item) : !writer->items.is_set) {
+            resource_write(writer, node, *histories,
+                           item ? item->id : (*histories)->id);
+        }
+    }
+    (void)mu_classic_page_close(writer->page);
 }
 
 void
-mu_classic_history_write(const struct mu_classic *classic,
-                         const struct mu_classic_view *view,
-                         bool is_of_operations, struct mu_text_buffer *text)
+mu_classic_history_write(const struct mu_classic_writer *writer)
 {
-    struct page page = {classic, view, text};
+    const struct mu_classic *classic = writer->classic;
 
+    mu_classic_page_section(writer->page,
+                            writer->view.parts & MU_CLASSIC_OPERATIONS
+                                ? "Operations"
+                                : "Migration Summary",
+                            "node_history");
     for (uint32_t i = 0; i < classic->online_count; i++) {
-        if (mu_classic_wants_node(classic, view, classic->online[i])) {
-            write_node(&page, classic->online[i], is_of_operations);
+        if (mu_classic_filter_has_node(writer, classic->online[i])) {
+            mu_classic_page_show(writer->page);
+            node_write(writer, classic->online[i]);
         }
     }
-}
-
-static void
-write_failure_key(struct page *page, const struct mu_classic_failure *one)
-{
-    const struct mu_status_op *op = one->op;
-
-    mu_text_buffer_add(page->text,
-                       "  * %s_%s_%" PRId64 " on %s '%s' (%" PRId32
-                       "): call=%" PRId32 ", status='%s'",
-                       one->resource, op->name, op->interval_ms,
-                       page->classic->snapshot->status->nodes[one->node].name,
-                       mu_peer_words_rc(op->rc), op->rc, op->call_id,
-                       mu_peer_words_status(op->status));
-    if (op->exit_reason && *op->exit_reason) {
-        mu_text_buffer_add(page->text, ", exitreason='%s'", op->exit_reason);
-    }
-    if (op->last_change_ms > 0) {
-        mu_text_buffer_add(
-            page->text,
-            ", last-rc-change='%s', queued=%" PRId64 "ms, exec=%" PRId64 "ms",
-            mu_classic_words_time(page->classic->arena, op->last_change_ms),
-            op->queue_ms, op->exec_ms);
-    }
-    mu_text_buffer_add(page->text, "\n");
+    (void)mu_classic_page_close(writer->page);
 }
 
 /* A span of time in the peer's form: 25ms, 15.023s, 1m35.134s, 60s, 2h. A
  * whole unit is still said in the smaller one. */
 static const char *
-span(struct page *page, int64_t ms)
+span(struct mu_arena *arena, int64_t ms)
 {
     static const struct {
         int64_t unit_ms;
@@ -145,7 +182,7 @@ span(struct page *page, int64_t ms)
     } units[] = {{DAY_MS, 'd'}, {HOUR_MS, 'h'}, {MINUTE_MS, 'm'}};
     struct mu_text_buffer text;
 
-    mu_text_buffer_init(&text, page->classic->arena);
+    mu_text_buffer_init(&text, arena);
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
         if (ms > units[i].unit_ms) {
             mu_text_buffer_add(&text, "%" PRId64 "%c", ms / units[i].unit_ms,
@@ -164,81 +201,117 @@ span(struct page *page, int64_t ms)
     return text.data ? text.data : "0s";
 }
 
-static void
-write_failure(struct page *page, const struct mu_classic_failure *one)
+static const char *
+key_of(struct mu_arena *arena, const struct mu_classic_failure *failure)
 {
-    const struct mu_status_op *op = one->op;
-    const char *node = page->classic->snapshot->status->nodes[one->node].name;
-    bool is_monitor = strcmp(op->name, "monitor") == 0;
+    return mu_text_make(arena, "%s_%s_%" PRId64, failure->resource,
+                        failure->op->name, failure->op->interval_ms);
+}
 
-    mu_text_buffer_add(page->text, "  * %s ", one->resource);
-    if (op->interval_ms > 0) {
-        mu_text_buffer_add(page->text, "%s-interval ",
-                           span(page, op->interval_ms));
-    }
-    mu_text_buffer_add(page->text, "%s on %s ",
-                       is_monitor && op->interval_ms == 0 ? "probe" : op->name,
-                       node);
-    if (op->status == MU_OP_STATUS_DONE) {
-        mu_text_buffer_add(page->text, "returned '%s'",
-                           mu_peer_words_rc(op->rc));
-        if (op->exit_reason && *op->exit_reason) {
-            mu_text_buffer_add(page->text, " (%s)", op->exit_reason);
-        }
-    } else {
-        mu_text_buffer_add(page->text, "could not be executed (%s%s%s)",
-                           mu_peer_words_status(op->status),
-                           op->exit_reason && *op->exit_reason ? ": " : "",
-                           op->exit_reason ? op->exit_reason : "");
+static void
+detail_write(const struct mu_classic_failure *failure, const char *node,
+             struct mu_text_buffer *line)
+{
+    const struct mu_status_op *op = failure->op;
+
+    mu_text_buffer_add(
+        line, "%s on %s '%s' (%" PRId32 "): call=%" PRId32 ", status='%s'",
+        key_of(line->arena, failure), node, mu_peer_words_rc(op->rc), op->rc,
+        op->call_id, mu_peer_words_status(op->status));
+    if (op->exit_reason && *op->exit_reason) {
+        mu_text_buffer_add(line, ", exitreason='%s'", op->exit_reason);
     }
     if (op->last_change_ms > 0) {
         mu_text_buffer_add(
-            page->text, " at %s",
-            mu_classic_words_time(page->classic->arena, op->last_change_ms));
+            line, ", last-rc-change='%s'",
+            mu_classic_words_time(line->arena, op->last_change_ms));
+    }
+    if (!op->lacks_durations) {
+        mu_text_buffer_add(line, ", queued=%" PRId64 "ms, exec=%" PRId64 "ms",
+                           op->queue_ms, op->exec_ms);
+    }
+}
+
+static void
+sentence_write(const struct mu_classic_failure *failure, const char *node,
+               struct mu_text_buffer *line)
+{
+    const struct mu_status_op *op = failure->op;
+    const char *reason = op->exit_reason ? op->exit_reason : "";
+
+    mu_text_buffer_add(line, "%s ", failure->resource);
+    if (op->interval_ms > 0) {
+        mu_text_buffer_add(line, "%s-interval ",
+                           span(line->arena, op->interval_ms));
+    }
+    mu_text_buffer_add(line, "%s on %s ", task_of(op), node);
+    if (op->status == MU_OP_STATUS_DONE) {
+        mu_text_buffer_add(line, "returned '%s'%s%s%s",
+                           mu_peer_words_rc(op->rc), *reason ? " (" : "",
+                           reason, *reason ? ")" : "");
+    } else {
+        mu_text_buffer_add(line, "could not be executed (%s%s%s)",
+                           mu_peer_words_status(op->status),
+                           *reason ? ": " : "", reason);
+    }
+    if (op->last_change_ms > 0) {
+        mu_text_buffer_add(
+            line, " at %s",
+            mu_classic_words_time(line->arena, op->last_change_ms));
     }
     if (op->exec_ms > 0) {
-        mu_text_buffer_add(page->text, " after %s", span(page, op->exec_ms));
+        mu_text_buffer_add(line, " after %s", span(line->arena, op->exec_ms));
     }
-    mu_text_buffer_add(page->text, "\n");
+}
+
+static void
+failure_write(const struct mu_classic_writer *writer,
+              const struct mu_classic_failure *failure)
+{
+    struct mu_arena *arena = writer->arena;
+    const struct mu_status_op *op = failure->op;
+    const char *node = mu_classic_node_name(writer->classic, failure->node);
+    bool has_time = op->last_change_ms > 0;
+    bool has_durations = has_time && !op->lacks_durations;
+    struct mu_text_buffer line;
+
+    mu_text_buffer_init(&line, arena);
+    (writer->view.has_failure_details ? detail_write
+                                      : sentence_write)(failure, node, &line);
+    mu_classic_page_add(
+        writer->page, line.data, "failure",
+        MU_CLASSIC_PAIRS(
+            "op_key", key_of(arena, failure), "node", node, "exitstatus",
+            mu_peer_words_rc(op->rc), "exitreason",
+            op->exit_reason ? op->exit_reason : "none", "exitcode",
+            mu_classic_number(arena, op->rc), "call",
+            mu_classic_number(arena, op->call_id), "status",
+            mu_peer_words_status(op->status), "last-rc-change",
+            has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL,
+            "queued",
+            has_durations ? mu_classic_number(arena, op->queue_ms) : NULL,
+            "exec",
+            has_durations ? mu_classic_number(arena, op->exec_ms) : NULL,
+            "interval",
+            has_time ? mu_classic_number(arena, op->interval_ms) : NULL, "task",
+            has_time ? op->name : NULL));
 }
 
 void
-mu_classic_history_write_failures(const struct mu_classic *classic,
-                                  const struct mu_classic_view *view,
-                                  struct mu_text_buffer *text)
+mu_classic_history_write_failures(const struct mu_classic_writer *writer)
 {
-    struct page page = {classic, view, text};
+    const struct mu_classic *classic = writer->classic;
 
+    mu_classic_page_section(writer->page, "Failed Resource Actions",
+                            "failures");
     for (size_t i = 0; i < classic->failures.count; i++) {
-        const struct mu_classic_failure *one = &classic->failures.items[i];
+        const struct mu_classic_failure *failure = &classic->failures.items[i];
 
-        if (one->is_masked ||
-            !mu_classic_wants_node(classic, view, one->node) ||
-            !mu_classic_wants_history(classic, view, one->resource)) {
-            continue;
-        }
-        if (view->is_detailed) {
-            write_failure_key(&page, one);
-        } else {
-            write_failure(&page, one);
+        if (!failure->is_masked &&
+            mu_classic_filter_has_node(writer, failure->node) &&
+            mu_classic_filter_has_id(writer, failure->resource)) {
+            failure_write(writer, failure);
         }
     }
-}
-
-bool
-mu_classic_history_is_op_shown(const struct mu_status_op *op)
-{
-    return !(strcmp(op->name, "monitor") == 0 && op->interval_ms == 0 &&
-             op->rc == 7);
-}
-
-bool
-mu_classic_history_is_shown(const struct mu_status_resource *resource)
-{
-    for (uint32_t i = 0; i < resource->ops_count; i++) {
-        if (mu_classic_history_is_op_shown(&resource->ops[i])) {
-            return true;
-        }
-    }
-    return false;
+    (void)mu_classic_page_close(writer->page);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "model/names.h"
 #include "tools/pcmk/classic.h"
 
 enum { INTERVAL_MS_DEFAULT = 5000, INTERVAL_MS_MIN = 1000 };
@@ -68,9 +69,6 @@ static const struct {
     const char *name;
     unsigned parts;
 } sections[] = {
-    {"all", MU_CLASSIC_ALL},
-    {"default", DEFAULT_PARTS},
-    {"none", 0},
     {"attributes", MU_CLASSIC_ATTRIBUTES},
     {"bans", MU_CLASSIC_BANS},
     {"counts", MU_CLASSIC_COUNTS},
@@ -106,79 +104,135 @@ static const struct {
 static void
 begin(struct mu_classic_call *call)
 {
-    *call = (struct mu_classic_call){.view.parts = DEFAULT_PARTS,
-                                     .interval_ms = INTERVAL_MS_DEFAULT,
+    *call = (struct mu_classic_call){.interval_ms = INTERVAL_MS_DEFAULT,
                                      .is_repeated = true};
 }
 
-/* Adds sections to what is shown, or takes them away. */
+/* Notes sections to add or to remove. They are applied once the format is known,
+ * because that decides what "all" and "default" mean. */
 static void
-choose(struct mu_arena *arena, struct mu_classic_call *call, const char *list,
-       bool is_including)
+choose(struct mu_arena *arena, struct mu_classic_call *call, const char *how,
+       const char *list)
+{
+    *mu_vec_add(arena, &call->choices) = (struct mu_pair){how, list};
+}
+
+static unsigned
+all_parts(const struct mu_classic_call *call)
+{
+    return call->is_xml || call->is_html ? MU_CLASSIC_ALL
+                                         : MU_CLASSIC_ALL & ~MU_CLASSIC_OPTIONS;
+}
+
+static unsigned
+default_parts(const struct mu_classic_call *call)
+{
+    return call->is_xml ? MU_CLASSIC_ALL : DEFAULT_PARTS;
+}
+
+/* Returns false for an unknown section. */
+static bool
+section_apply(struct mu_classic_call *call, const char *name, bool is_including)
 {
     struct mu_classic_view *view = &call->view;
 
-    while (*list && !call->trouble) {
-        size_t length = strcspn(list, ",");
-        const char *name = mu_arena_strndup(arena, list, length);
-        const char *prefix = strchr(name, ':');
-        bool is_known = false;
+    if (strcmp(name, "all") == 0 || strcmp(name, "none") == 0) {
+        view->parts = (*name == 'a') == is_including ? all_parts(call) : 0;
+        return true;
+    }
+    if (is_including && mu_names_is_among(name, "default defaults")) {
+        view->parts |= default_parts(call);
+        return true;
+    }
+    if (is_including && strncmp(name, "bans", 4) == 0) {
+        view->ban_prefix = name[4] == ':' ? name + 5 : NULL;
+        name = "bans";
+    }
+    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+        if (mu_text_casecmp(sections[i].name, name) == 0) {
+            view->parts = is_including ? view->parts | sections[i].parts
+                                       : view->parts & ~sections[i].parts;
+            return true;
+        }
+    }
+    return false;
+}
 
-        if (prefix && strncmp(name, "bans:", 5) == 0) {
-            view->ban_prefix = prefix + 1;
-            name = "bans";
-        }
-        for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
-            if (strcmp(sections[i].name, name) != 0) {
-                continue;
+static void
+choices_apply(struct mu_arena *arena, struct mu_classic_call *call)
+{
+    call->view.parts = default_parts(call) & ~(call->is_quiet ? MU_CLASSIC_TIMES : 0U);
+    for (size_t i = 0; i < call->choices.count && !call->trouble; i++) {
+        const struct mu_pair *choice = &call->choices.items[i];
+        bool is_including = strcmp(choice->name, "include") == 0;
+
+        for (const char *list = choice->value; *list && !call->trouble;) {
+            size_t length = strcspn(list, ",");
+
+            if (!section_apply(call, mu_arena_strndup(arena, list, length), is_including)) {
+                call->trouble = mu_text_make(
+                    arena,
+                    "--%s options: all, attributes, bans%s, counts, dc, %sfailcounts, "
+                    "failures, fencing, fencing-failed, fencing-pending, "
+                    "fencing-succeeded, maint-mode, nodes, none, operations, options, "
+                    "resources, stack, summary, tickets, times",
+                    choice->name, is_including ? "[:PREFIX]" : "",
+                    is_including ? "default, " : "");
             }
-            is_known = true;
-            if (strcmp(name, "none") == 0) {
-                view->parts = is_including ? 0 : (unsigned)MU_CLASSIC_ALL;
-            } else if (strcmp(name, "all") == 0 ||
-                       strcmp(name, "default") == 0) {
-                view->parts = is_including ? sections[i].parts : 0;
-            } else if (is_including) {
-                view->parts |= sections[i].parts;
-            } else {
-                view->parts &= ~sections[i].parts;
-            }
+            list += length + (list[length] == ',' ? 1 : 0);
         }
-        if (!is_known) {
-            call->trouble = mu_text_make(
-                arena,
-                "%s: is no section; there are: all default none "
-                "attributes bans counts dc failcounts failures fencing "
-                "fencing-failed fencing-pending fencing-succeeded "
-                "maint-mode nodes operations options resources stack "
-                "summary tickets times",
-                name);
-        }
-        list += length + (list[length] == ',' ? 1 : 0);
     }
 }
 
 static void
-fence_level(struct mu_classic_call *call, const char *value)
+fence_level(struct mu_arena *arena, struct mu_classic_call *call, const char *value)
 {
-    char level = value ? *value : '2';
+    int64_t level = 2;
 
-    call->view.parts &= ~(unsigned)MU_CLASSIC_FENCING;
-    if (level >= '1') {
-        call->view.parts |=
-            MU_CLASSIC_FENCING_FAILED | MU_CLASSIC_FENCING_PENDING;
+    if (value && (mu_text_parse_int64(value, &level) || level > 3)) {
+        call->trouble = "Fence history must be 0-3";
     }
-    if (level >= '2') {
-        call->view.parts |= MU_CLASSIC_FENCING_DONE;
+    choose(arena, call, "exclude", "fencing");
+    if (level > 0) {
+        choose(arena, call, "include",
+               level == 1 ? "fencing-failed,fencing-pending" : "fencing");
     }
+}
+
+/* Handles a letter that stands for sections; returns false for any other. */
+static bool
+take_section(struct mu_arena *arena, struct mu_classic_call *call, char letter,
+             const char *value)
+{
+    static const char *const lists[] = {
+        ['f'] = "failcounts", ['o'] = "failcounts,operations", ['t'] = "operations",
+        ['c'] = "tickets",    ['A'] = "attributes",            ['z'] = NULL};
+
+    call->view.has_timing |= letter == 't';
+    if (letter == 'L') {
+        choose(arena, call, "include", value ? mu_text_make(arena, "bans:%s", value) : "bans");
+    } else if (letter == 'm') {
+        fence_level(arena, call, value);
+    } else if (letter == 'D') {
+        choose(arena, call, "exclude", "summary");
+    } else if (letter > 0 && letter <= 'z' && lists[(size_t)letter]) {
+        choose(arena, call, "include", lists[(size_t)letter]);
+    } else {
+        return false;
+    }
+    return true;
 }
 
 /* Options without a value. */
 static void
-take_letter(struct mu_classic_call *call, char letter, const char *value)
+take_letter(struct mu_arena *arena, struct mu_classic_call *call, char letter,
+            const char *value)
 {
     struct mu_classic_view *view = &call->view;
 
+    if (take_section(arena, call, letter, value)) {
+        return;
+    }
     switch (letter) {
     case '1':
         call->is_repeated = false;
@@ -189,36 +243,16 @@ take_letter(struct mu_classic_call *call, char letter, const char *value)
     case 'n':
         view->is_by_node = true;
         break;
-    case 'f':
-        view->parts |= MU_CLASSIC_FAILCOUNTS;
-        break;
-    case 'o':
-        view->parts |= MU_CLASSIC_OPERATIONS;
-        break;
-    case 't':
-        view->has_timing = true;
-        break;
-    case 'c':
-        view->parts |= MU_CLASSIC_TICKETS;
-        break;
-    case 'A':
-        view->parts |= MU_CLASSIC_ATTRIBUTES;
-        break;
-    case 'L':
-        view->parts |= MU_CLASSIC_BANS;
-        view->ban_prefix = value;
-        break;
-    case 'm':
-        fence_level(call, value);
-        break;
     case 'b':
         view->is_brief = true;
         break;
-    case 'D':
-        view->is_headless = true;
+    case 'Q':
+        call->is_quiet = true;
         break;
     case 'R':
         view->is_detailed = true;
+        view->has_implicit = true;
+        view->has_failure_details = true;
         break;
     case 's':
         call->is_line = true;
@@ -228,8 +262,6 @@ take_letter(struct mu_classic_call *call, char letter, const char *value)
         call->is_xml = true;
         call->is_html = false;
         view->is_legacy_xml = true;
-        view->parts = MU_CLASSIC_ALL;
-        view->has_inactive = true;
         break;
     case '$':
         call->is_version = true;
@@ -250,7 +282,7 @@ take_letter(struct mu_classic_call *call, char letter, const char *value)
                         "them from: muster events --follow";
         break;
     default:
-        break; /* -V, -Q, -b, -j, -N change nothing here. */
+        break; /* -V, -j, -N change nothing here. */
     }
 }
 
@@ -267,16 +299,13 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
     }
     if (!one) {
         call->trouble =
-            mu_text_make(arena, "--%s: is no option of crm_mon", name);
+            mu_text_make(arena, "Unknown option --%s", name);
     } else if (one->value == WITH && !value) {
-        call->trouble = mu_text_make(arena, "--%s: needs a value", name);
+        call->trouble = mu_text_make(arena, "Missing argument for --%s", name);
     } else if (strcmp(name, "output-as") == 0) {
         call->is_xml = strcmp(value, "xml") == 0;
         call->is_html = strcmp(value, "html") == 0;
-        if (call->is_xml) {
-            call->view.parts = MU_CLASSIC_ALL;
-            call->view.has_inactive = true;
-        } else if (!call->is_html && strcmp(value, "text") != 0 &&
+        if (!call->is_xml && !call->is_html && strcmp(value, "text") != 0 &&
                    strcmp(value, "console") != 0) {
             call->trouble = mu_text_make(
                 arena, "--output-as %s: is neither console, text, html nor xml",
@@ -285,7 +314,7 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
     } else if (strcmp(name, "output-to") == 0) {
         call->output = strcmp(value, "-") == 0 ? NULL : value;
     } else if (strcmp(name, "include") == 0 || strcmp(name, "exclude") == 0) {
-        choose(arena, call, value, *name == 'i');
+        choose(arena, call, one->name, value);
     } else if (strcmp(name, "node") == 0) {
         call->view.only_node = value;
     } else if (strcmp(name, "resource") == 0) {
@@ -309,13 +338,13 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
     } else if (strcmp(name, "interval") == 0) {
         if (mu_text_parse_duration(value, &call->interval_ms) < 0) {
             call->trouble =
-                mu_text_make(arena, "--interval %s: is no duration", value);
+                mu_text_make(arena, "Invalid value for -i: %s", value);
         }
         call->interval_ms = call->interval_ms < INTERVAL_MS_MIN
                                 ? INTERVAL_MS_MIN
                                 : call->interval_ms;
     } else {
-        take_letter(call, one->letter, value);
+        take_letter(arena, call, one->letter, value);
     }
 }
 
@@ -331,18 +360,13 @@ find_letter(char letter)
 }
 
 static void
-finish(struct mu_classic_call *call)
+finish(struct mu_arena *arena, struct mu_classic_call *call)
 {
     if (call->is_xml) {
         call->is_repeated = false;
     }
-    if (call->view.has_timing) {
-        call->view.parts |= MU_CLASSIC_OPERATIONS;
-    }
-    if (call->view.is_headless) {
-        call->view.parts &= ~(unsigned)MU_CLASSIC_SUMMARY;
-        call->view.parts |= call->is_xml ? MU_CLASSIC_OPTIONS : 0;
-    }
+    call->is_parsed = !call->trouble;
+    choices_apply(arena, call);
     if ((call->has_cgi_head || call->title || call->style) && !call->is_html) {
         call->trouble = "--html-...: goes with --output-as=html";
     }
@@ -381,7 +405,8 @@ mu_classic_options_read(struct mu_arena *arena, int argc,
             const char *value = equals ? equals + 1 : NULL;
 
             for (size_t j = 0; j < sizeof(options) / sizeof(options[0]); j++) {
-                if (options[j].value == WITH && !value && i + 1 < argc &&
+                if (options[j].value != WITHOUT && !value && i + 1 < argc &&
+                    (options[j].value == WITH || argv[i + 1][0] != '-') &&
                     strcmp(options[j].name, name) == 0) {
                     value = argv[++i];
                 }
@@ -400,17 +425,20 @@ mu_classic_options_read(struct mu_arena *arena, int argc,
                     value = argv[++i];
                 }
                 take_name(arena, call, one->name, value);
+                if (!value && one->value == WITH) {
+                    call->trouble = mu_text_make(arena, "Missing argument for -%c", *at);
+                }
                 break;
             }
             if (!one) {
                 call->trouble =
-                    mu_text_make(arena, "-%c: is no option of crm_mon", *at);
+                    mu_text_make(arena, "Unknown option -%c", *at);
                 break;
             }
             take_name(arena, call, one->name, NULL);
         }
     }
-    finish(call);
+    finish(arena, call);
 }
 
 void
@@ -445,10 +473,10 @@ mu_classic_options_read_words(struct mu_arena *arena, int argc,
                     arena, "-%c: is no option of status", *letters);
                 break;
             }
-            take_letter(call, *letters, NULL);
+            take_letter(arena, call, *letters, NULL);
         }
     }
-    finish(call);
+    finish(arena, call);
     if (call->is_kept) {
         call->trouble = "-d: is no option of status; crm_mon has it";
     }

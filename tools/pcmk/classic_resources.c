@@ -1,398 +1,474 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Classic resources: the lines for resources in the classic text. */
+/* Classic resources: the lists of resources, with groups, clones and bundles.
+ */
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "model/names.h"
 #include "model/peer_words.h"
-#include "tools/pcmk/classic.h"
+#include "tools/pcmk/classic_writer.h"
 
-struct page {
-    const struct mu_classic *classic;
-    const struct mu_classic_view *view;
-    struct mu_text_buffer *text;
-};
-
-/* Primitives of one agent among 'items', by node: how many are active, and with
- * 'is_all' of how many. */
-static void
-write_agent(struct page *page, struct mu_tree_item *const *items,
-            size_t items_count, const char *agent, bool is_all, unsigned depth)
-{
-    const struct mu_status *status = page->classic->snapshot->status;
-    unsigned total = 0;
-    unsigned active = 0;
-
-    for (size_t i = 0; i < items_count; i++) {
-        total += items[i]->agent && strcmp(items[i]->agent, agent) == 0;
-    }
-    for (uint32_t node = 0; node < status->nodes_count; node++) {
-        unsigned count = 0;
-
-        for (size_t i = 0; i < items_count; i++) {
-            count += items[i]->agent && strcmp(items[i]->agent, agent) == 0 &&
-                     items[i]->nodes_count > 0 && items[i]->nodes[0] == node;
-        }
-        active += count;
-        if (count > 0 && is_all) {
-            mu_text_buffer_add(page->text, "%*s* %u/%u\t(%s):\tActive %s\n",
-                               (int)depth * 2, "", count, total, agent,
-                               status->nodes[node].name);
-        } else if (count > 0) {
-            mu_text_buffer_add(page->text, "%*s* %u\t(%s):\tActive %s\n",
-                               (int)depth * 2, "", count, agent,
-                               status->nodes[node].name);
-        }
-    }
-    if (active == 0 && is_all) {
-        mu_text_buffer_add(page->text, "%*s* 0/%u\t(%s):\tActive\n",
-                           (int)depth * 2, "", total, agent);
-    }
-}
-
-static int
-name_cmp(const void *a, const void *b)
-{
-    return mu_text_natural_cmp(*(const char *const *)a,
-                               *(const char *const *)b);
-}
-
-/* All primitives among 'items', one line or more for each agent, by its name.
- */
-static size_t
-write_brief(struct page *page, struct mu_tree_item *const *items,
-            size_t items_count, bool is_all, unsigned depth)
-{
-    const char **agents =
-        mu_arena_new(page->classic->arena, const char *, items_count + 1);
-    size_t count = 0;
-
-    for (size_t i = 0; i < items_count; i++) {
-        size_t j = 0;
-
-        while (j < count && items[i]->agent &&
-               strcmp(agents[j], items[i]->agent) != 0) {
-            j++;
-        }
-        if (j == count && items[i]->agent && !items[i]->is_removed) {
-            agents[count++] = items[i]->agent;
-        }
-    }
-    if (count > 1) {
-        qsort(agents, count, sizeof(*agents), name_cmp);
-    }
-    for (size_t i = 0; i < count; i++) {
-        write_agent(page, items, items_count, agents[i], is_all, depth);
-    }
-    return count;
-}
-
-/* What was removed from the configuration and runs nowhere is forgotten. */
 static bool
-is_shown(const struct page *page, const struct mu_tree_item *item)
+is_disabled(const struct mu_tree_item *item)
 {
-    bool is_active = mu_classic_is_active(item, false);
+    return item->target == MU_ROLE_STOPPED ||
+           (item->target == MU_ROLE_UNPROMOTED && item->is_promotable);
+}
 
-    if ((item->is_removed && !is_active) ||
-        (is_active && !mu_classic_is_near(page->classic, page->view, item)) ||
-        !mu_classic_wants_item(page->view, item)) {
-        return false;
-    }
-    if (page->view->is_by_node) {
-        return !mu_classic_is_active(item, true);
-    }
-    return is_active || page->view->has_inactive;
+static bool
+is_managed(const struct mu_tree_item *item)
+{
+    return item->is_managed && !item->is_in_maintenance;
+}
+
+static const struct mu_tree_item *const *
+children_of(const struct mu_tree_item *item)
+{
+    return (const struct mu_tree_item *const *)item->children.items;
 }
 
 static void
-write_primitive(struct page *page, const struct mu_tree_item *item,
-                unsigned depth)
+group_open(const struct mu_classic_writer *writer,
+           const struct mu_tree_item *group)
 {
-    mu_text_buffer_add(page->text, "%*s* ", (int)depth * 2, "");
-    mu_classic_resources_write_state(page->classic, item,
-                                     !page->view->is_placeless, page->text);
-    mu_text_buffer_add(page->text, "\n");
+    const char *flags[] = {NULL, is_managed(group) ? NULL : "unmanaged",
+                           is_disabled(group) ? "disabled" : NULL};
+    size_t inactive = 0;
+
+    for (size_t i = 0; i < group->children.count; i++) {
+        inactive += group->children.items[i]->nodes_count == 0;
+    }
+    if (!writer->view.has_inactive && inactive > 0 &&
+        inactive < group->children.count) {
+        flags[0] = mu_text_make(writer->arena, "%zu member%s inactive",
+                                inactive, inactive == 1 ? "" : "s");
+    }
+    mu_classic_page_open(
+        writer->page,
+        mu_text_make(writer->arena, "Resource Group: %s%s", group->id,
+                     mu_classic_words_flags(writer->arena, flags, 3)),
+        "group",
+        MU_CLASSIC_PAIRS(
+            "id", group->id, "number_resources",
+            mu_classic_number(writer->arena, (int64_t)group->children.count),
+            "managed", mu_classic_truth(is_managed(group)), "disabled",
+            mu_classic_truth(is_disabled(group))));
 }
 
-static void write_item(struct page *page, const struct mu_tree_item *item,
-                       unsigned depth);
-
 static void
-write_group(struct page *page, const struct mu_tree_item *item,
-            unsigned depth)
+group_write(const struct mu_classic_writer *writer,
+            const struct mu_tree_item *group)
 {
-    mu_text_buffer_add(
-        page->text, "%*s* Resource Group: %s%s:\n", (int)depth * 2, "",
-        item->id,
-        item->target == MU_ROLE_STOPPED
-            ? (item->is_managed ? " (disabled)" : " (unmanaged, disabled)")
-        : item->is_in_maintenance ? " (maintenance)"
-        : !item->is_managed       ? " (unmanaged)"
-                                  : "");
-    if (page->view->is_brief) {
-        (void)write_brief(page, item->children.items, item->children.count,
-                          true, depth + 1);
-        return;
-    }
-    for (size_t i = 0; i < item->children.count; i++) {
-        if (is_shown(page, item->children.items[i])) {
-            write_item(page, item->children.items[i], depth + 1);
+    bool is_whole = mu_classic_filter_names(writer, group);
+
+    group_open(writer, group);
+    if (writer->view.is_brief && !writer->is_xml) {
+        mu_classic_primitive_write_counts(writer, children_of(group),
+                                          group->children.count, true);
+    } else {
+        for (size_t i = 0; i < group->children.count; i++) {
+            const struct mu_tree_item *member = group->children.items[i];
+
+            if ((writer->items.is_set &&
+                 mu_classic_filter_names(writer, member)) ||
+                (is_whole &&
+                 (member->nodes_count > 0 || writer->view.has_inactive))) {
+                mu_classic_primitive_write(writer, member);
+            }
         }
     }
+    (void)mu_classic_page_close(writer->page);
 }
 
-static void
-write_clone_label(struct page *page, const struct mu_tree_item *item,
-                  unsigned depth)
-{
-    const struct mu_config *config = page->classic->snapshot->config;
-    const char *flags[4];
-    unsigned count = 0;
-
-    if (item->is_promotable) {
-        flags[count++] = "promotable";
-    }
-    if (item->is_unique) {
-        flags[count++] = "unique";
-    }
-    if (item->is_in_maintenance) {
-        flags[count++] = "maintenance";
-    } else if (!item->is_managed) {
-        flags[count++] = "unmanaged";
-    }
-    if (item->target == MU_ROLE_STOPPED) {
-        flags[count++] = "disabled";
-    }
-    mu_text_buffer_add(
-        page->text, "%*s* Clone Set: %s [%s]", (int)depth * 2, "", item->id,
-        config->resources[config->resources[item->index].first_child].id);
-    for (unsigned i = 0; i < count; i++) {
-        mu_text_buffer_add(page->text, "%s%s", i == 0 ? " (" : ", ", flags[i]);
-    }
-    mu_text_buffer_add(page->text, "%s:\n", count > 0 ? ")" : "");
-}
-
-/* Returns the word for an operation that takes the place of the role. */
-static const char *
-pending_state(const char *task)
-{
-    const char *word = mu_classic_words_pending(task);
-
-    return word && word != task && strcmp(word, "Monitoring") != 0 ? word
-                                                                   : NULL;
-}
-
-/* Returns the one node where all of a copy is, or NONE. */
+/* Returns the one node on which all of an instance is active and healthy, or
+ * NONE: then the instance needs lines of its own. */
 static uint32_t
-place_of(const struct mu_tree_item *copy)
+healthy_place(const struct mu_classic *classic,
+              const struct mu_tree_item *instance)
 {
+    bool is_group = instance->kind == MU_RESOURCE_GROUP;
+    const struct mu_tree_item *const *parts =
+        is_group ? children_of(instance) : &instance;
     uint32_t place = MU_CONFIG_NONE;
 
-    if (copy->kind == MU_RESOURCE_PRIMITIVE) {
-        return copy->nodes_count == 1 ? copy->nodes[0] : MU_CONFIG_NONE;
-    }
-    for (size_t i = 0; i < copy->children.count; i++) {
-        const struct mu_tree_item *member = copy->children.items[i];
+    for (size_t i = 0; i < (is_group ? instance->children.count : 1); i++) {
+        const struct mu_tree_item *part = parts[i];
 
-        if (member->nodes_count == 0) {
-            continue;
-        }
-        if (member->nodes_count > 1 ||
-            (place != MU_CONFIG_NONE && place != member->nodes[0])) {
+        if (part->nodes_count != 1 || part->is_removed || part->is_failed ||
+            !part->is_managed || (i > 0 && part->nodes[0] != place)) {
             return MU_CONFIG_NONE;
         }
-        place = member->nodes[0];
+        place = part->nodes[0];
     }
-    return place;
+    return place != MU_CONFIG_NONE &&
+                   !classic->plan->nodes_before[place].is_online
+               ? MU_CONFIG_NONE
+               : place;
 }
 
-/* Tells whether a copy has a line of its own: all of a unique clone, and what
- * is not as it should be. */
+/* Tells whether an instance is written out, and not only counted under its
+ * role. */
 static bool
-is_alone(const struct page *page, const struct mu_tree_item *clone,
-         const struct mu_tree_item *copy)
+is_alone(const struct mu_classic_writer *writer,
+         const struct mu_tree_item *instance)
 {
-    bool is_active = mu_classic_is_active(copy, false);
-    const struct mu_plan_node *node;
-    uint32_t place;
-
-    if (page->view->is_detailed) {
-        return is_active || page->view->has_inactive;
-    }
-    if (clone->is_unique) {
-        return is_active || !copy->is_removed;
-    }
-    if (copy->pending && pending_state(copy->pending)) {
+    if (writer->is_xml || writer->view.is_detailed ||
+        instance->parent->is_unique ||
+        (instance->pending && !writer->view.hides_pending &&
+         strcmp(instance->pending, "probe") != 0)) {
         return true;
     }
-    if (!is_active) {
-        return false;
-    }
-    if (copy->is_removed || !copy->is_managed || copy->is_failed ||
-        !mu_classic_is_active(copy, true)) {
-        return true;
-    }
-    place = place_of(copy);
-    if (place == MU_CONFIG_NONE) {
-        return true;
-    }
-    node = &page->classic->plan->nodes_before[place];
-    return !node->is_online && node->is_unclean;
+    return mu_classic_is_active(instance, false) &&
+           healthy_place(writer->classic, instance) == MU_CONFIG_NONE;
 }
 
-static void
-write_list(struct page *page, struct mu_classic_list *list, unsigned depth)
+/* Returns the clone, or its first instance if only that has a target-role. */
+static const struct mu_tree_item *
+target_holder(const struct mu_tree_item *clone)
 {
-    if (list->names.count > 0) {
-        qsort(list->names.items, list->names.count, sizeof(const char *),
-              name_cmp);
-    }
-    mu_classic_resources_write_list(list, depth, page->text);
+    return clone->wanted || clone->children.count == 0
+               ? clone
+               : clone->children.items[0];
 }
 
 static const char *
-stopped_label(const struct page *page, const struct mu_tree_item *clone,
-              const char *child, uint32_t node)
+child_id(const struct mu_classic *classic, const struct mu_tree_item *clone)
 {
-    const struct mu_status_op *probe =
-        mu_classic_failed_probe(page->classic, child, node);
+    const struct mu_config_resource *resources =
+        classic->snapshot->config->resources;
+    uint32_t child = resources[clone->index].first_child;
 
-    if (probe) {
-        return mu_text_make(page->classic->arena, "Stopped (%s)",
-                            mu_peer_words_rc(probe->rc));
-    }
-    return clone->target == MU_ROLE_STOPPED ? "Stopped (disabled)" : "Stopped";
+    return child == MU_CONFIG_NONE ? "" : resources[child].id;
 }
 
 static bool
-runs_on(const struct mu_tree_item *item, uint32_t node)
+has_history(const struct mu_status_node *node, const char *id)
 {
-    for (uint32_t i = 0; i < item->nodes_count; i++) {
-        if (item->nodes[i] == node) {
-            return true;
-        }
-    }
-    for (size_t i = 0; i < item->children.count; i++) {
-        if (runs_on(item->children.items[i], node)) {
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        if (strcmp(node->resources[i].id, id) == 0) {
             return true;
         }
     }
     return false;
 }
 
-/* The nodes that have no copy, by what a probe has found there. */
-static void
-write_stopped(struct page *page, const struct mu_tree_item *clone,
-              unsigned depth)
+/* Returns how a node without an instance is listed; null if it is not. */
+static const char *
+stopped_label(const struct mu_classic_writer *writer,
+              const struct mu_tree_item *clone, uint32_t node)
 {
-    const struct mu_classic *classic = page->classic;
-    const struct mu_config *config = classic->snapshot->config;
-    const char *child =
-        config->resources[config->resources[clone->index].first_child].id;
-    uint32_t count = classic->snapshot->status->nodes_count;
-    bool *is_done = mu_arena_new(classic->arena, bool, count);
+    const struct mu_classic *classic = writer->classic;
+    const char *child = child_id(classic, clone);
+    const struct mu_status_op *probe =
+        mu_classic_failed_probe(classic, child, node);
 
-    for (uint32_t i = 0; i < count; i++) {
-        struct mu_classic_list stopped = {
-            .label = stopped_label(page, clone, child, i)};
+    if (!mu_classic_filter_has_node(writer, node) ||
+        mu_classic_runs_on(clone, node) ||
+        mu_classic_remote_is_replica(classic, node) ||
+        (!classic->snapshot->config->options.symmetric_cluster &&
+         !has_history(&classic->snapshot->status->nodes[node], child))) {
+        return NULL;
+    }
+    if (probe) {
+        return mu_text_make(writer->arena, "Stopped (%s)",
+                            mu_peer_words_rc(probe->rc));
+    }
+    return target_holder(clone)->target == MU_ROLE_STOPPED
+               ? "Stopped (disabled)"
+               : "Stopped";
+}
 
-        for (uint32_t j = i; j < count; j++) {
-            if (!is_done[j] && !runs_on(clone, j) &&
-                mu_classic_wants_node(classic, page->view, j) &&
-                strcmp(stopped.label, stopped_label(page, clone, child, j)) ==
-                    0) {
-                *mu_vec_add(classic->arena, &stopped.names) =
-                    classic->snapshot->status->nodes[j].name;
-                is_done[j] = true;
+/* Lists the nodes that have a label, one line for each label, in ascending
+ * order. */
+static void
+labels_write(const struct mu_classic_writer *writer, const char **labels)
+{
+    uint32_t count = writer->classic->snapshot->status->nodes_count;
+
+    for (;;) {
+        const char *least = NULL;
+        struct mu_text_buffer names;
+
+        for (uint32_t i = 0; i < count; i++) {
+            if (labels[i] && (!least || strcmp(labels[i], least) < 0)) {
+                least = labels[i];
             }
         }
-        write_list(page, &stopped, depth + 1);
+        if (!least) {
+            return;
+        }
+        mu_text_buffer_init(&names, writer->arena);
+        for (uint32_t i = 0; i < count; i++) {
+            if (mu_text_equal_or_null(labels[i], least)) {
+                mu_text_buffer_add(&names, " %s",
+                                   mu_classic_node_name(writer->classic, i));
+                labels[i] = NULL;
+            }
+        }
+        mu_classic_page_add(
+            writer->page,
+            mu_text_make(writer->arena, "%s: [%s ]", least, names.data), NULL,
+            NULL);
     }
 }
 
-static void
-write_clone(struct page *page, const struct mu_tree_item *item,
-            unsigned depth)
+static const char *
+role_label(const struct mu_tree_item *clone,
+           const struct mu_tree_item *instance)
 {
-    const struct mu_classic *classic = page->classic;
-    struct mu_classic_list promoted = {.label = "Promoted"};
-    struct mu_classic_list started = {.label =
-                                          !item->is_promotable ? "Started"
-                                          : item->target == MU_ROLE_UNPROMOTED
-                                              ? "Unpromoted (target-role)"
-                                              : "Unpromoted"};
+    return instance->role == MU_ROLE_PROMOTED ? "Promoted"
+           : !clone->is_promotable            ? "Started"
+           : target_holder(clone)->target == MU_ROLE_UNPROMOTED
+               ? "Unpromoted (target-role)"
+               : "Unpromoted";
+}
 
-    write_clone_label(page, item, depth);
-    for (size_t i = 0; i < item->children.count; i++) {
-        const struct mu_tree_item *copy = item->children.items[i];
+static void
+clone_open(const struct mu_classic_writer *writer,
+           const struct mu_tree_item *clone)
+{
+    const char *flags[] = {clone->is_promotable ? "promotable" : NULL,
+                           clone->is_unique ? "unique" : NULL,
+                           is_managed(clone) ? NULL : "unmanaged",
+                           is_disabled(clone) ? "disabled" : NULL};
 
-        if (mu_classic_is_active(copy, false) && !mu_classic_is_near(page->classic, page->view, copy)) {
+    /* Only instances have failures in this format. */
+    mu_classic_page_open(
+        writer->page,
+        mu_text_make(writer->arena, "Clone Set: %s [%s]%s", clone->id,
+                     child_id(writer->classic, clone),
+                     mu_classic_words_flags(writer->arena, flags, 4)),
+        "clone",
+        MU_CLASSIC_PAIRS("id", clone->id, "multi_state",
+                         mu_classic_truth(clone->is_promotable), "unique",
+                         mu_classic_truth(clone->is_unique), "managed",
+                         mu_classic_truth(is_managed(clone)), "disabled",
+                         mu_classic_truth(is_disabled(clone)), "failed",
+                         "false", "failure_ignored", "false", "target_role",
+                         target_holder(clone)->wanted));
+}
+
+static void
+clone_write(const struct mu_classic_writer *writer,
+            const struct mu_tree_item *clone)
+{
+    uint32_t nodes_count = writer->classic->snapshot->status->nodes_count;
+    const char **labels =
+        mu_arena_new(writer->arena, const char *, (size_t)nodes_count + 1);
+    bool is_whole = mu_classic_filter_names(writer, clone);
+    struct mu_classic_writer unfiltered = *writer;
+    int64_t listed = 0;
+
+    unfiltered.items = (struct mu_classic_filter){0};
+    clone_open(writer, clone);
+    for (size_t i = 0; i < clone->children.count; i++) {
+        const struct mu_tree_item *instance = clone->children.items[i];
+
+        if (mu_classic_filter_is_elsewhere(writer, instance) ||
+            (!is_whole && !mu_classic_filter_is_within(writer, instance))) {
             continue;
         }
-        if (is_alone(page, item, copy)) {
-            write_item(page, copy, depth + 1);
-        } else if (mu_classic_is_active(copy, false)) {
-            struct mu_classic_list *list =
-                copy->role == MU_ROLE_PROMOTED ? &promoted : &started;
-
-            *mu_vec_add(classic->arena, &list->names) =
-                classic->snapshot->status->nodes[place_of(copy)].name;
+        if (is_alone(writer, instance)) {
+            mu_classic_page_show(writer->page);
+            (instance->kind == MU_RESOURCE_GROUP
+                 ? group_write
+                 : mu_classic_primitive_write)(&unfiltered, instance);
+        } else if (mu_classic_is_active(instance, false)) {
+            labels[healthy_place(writer->classic, instance)] =
+                role_label(clone, instance);
+            listed++;
         }
     }
-    write_list(page, &promoted, depth + 1);
-    write_list(page, &started, depth + 1);
-    if (page->view->has_inactive && !item->is_unique &&
-        !page->view->is_detailed && !page->view->only_node &&
-        item->copies_max >
-            (int64_t)(promoted.names.count + started.names.count)) {
-        write_stopped(page, item, depth);
+    labels_write(writer, labels);
+    if (writer->view.has_inactive && !writer->is_xml &&
+        !writer->view.is_detailed) {
+        for (uint32_t i = 0;
+             !clone->is_unique && clone->copies_max > listed && i < nodes_count;
+             i++) {
+            labels[i] = stopped_label(writer, clone, i);
+        }
+        labels_write(writer, labels);
+        mu_classic_page_show(writer->page);
     }
+    (void)mu_classic_page_close(writer->page);
+}
+
+/* The one line that stands for all parts of a replica. */
+static const char *
+replica_line(const struct mu_classic_writer *writer,
+             const struct mu_classic_replica *replica)
+{
+    const struct mu_tree_item *container = replica->parts[MU_CLASSIC_CONTAINER];
+    const struct mu_tree_item *child = replica->parts[MU_CLASSIC_CHILD];
+    const struct mu_tree_item *connection =
+        replica->parts[MU_CLASSIC_CONNECTION];
+    const char *name = connection ? connection->id : container->id;
+
+    return mu_classic_primitive_line(
+        writer, child ? child : container,
+        replica->address
+            ? mu_text_make(writer->arena, "%s (%s)", name, replica->address)
+            : name,
+        container->nodes_count > 0 ? container->nodes[0] : MU_CONFIG_NONE);
 }
 
 static void
-write_bundle(struct page *page, const struct mu_tree_item *item,
-             unsigned depth)
+replica_write(const struct mu_classic_writer *writer,
+              const struct mu_classic_replica *replica, bool is_one_of_many)
 {
+    bool is_whole = mu_classic_filter_names(writer, replica->bundle);
+    struct mu_classic_writer inner = *writer;
+    const struct mu_tree_item *parts[MU_CLASSIC_PARTS_COUNT];
+    size_t count = 0;
+
+    for (size_t i = 0; i < MU_CLASSIC_PARTS_COUNT; i++) {
+        if (replica->parts[i] &&
+            (is_whole || mu_classic_filter_names(writer, replica->parts[i]))) {
+            parts[count++] = replica->parts[i];
+        }
+    }
+    if (is_whole && !writer->is_xml && !writer->view.has_implicit) {
+        mu_classic_page_add(writer->page, replica_line(writer, replica), NULL,
+                            NULL);
+        return;
+    }
+    if (is_one_of_many && (count > 0 || writer->view.has_implicit)) {
+        mu_classic_page_add(
+            writer->page,
+            mu_text_make(writer->arena, "Replica[%u]", replica->number), NULL,
+            NULL);
+    }
+    inner.view.has_implicit = true;
+    mu_classic_page_open(
+        writer->page, NULL, "replica",
+        MU_CLASSIC_PAIRS("id",
+                         mu_classic_number(writer->arena, replica->number)));
+    for (size_t i = 0; i < count; i++) {
+        mu_classic_primitive_write(&inner, parts[i]);
+    }
+    (void)mu_classic_page_close(writer->page);
+}
+
+static void
+bundle_write(const struct mu_classic_writer *writer,
+             const struct mu_tree_item *item)
+{
+    const struct mu_classic *classic = writer->classic;
     const struct mu_config_bundle *bundle =
-        page->classic->snapshot->config->resources[item->index].bundle;
+        classic->snapshot->config->resources[item->index].bundle;
+    const char *image = bundle->image ? bundle->image : "";
+    bool is_unique = bundle->replicas_per_host > 1;
 
-    mu_text_buffer_add(page->text, "%*s* Container bundle%s: %s [%s]%s:\n",
-                       (int)depth * 2, "",
-                       bundle && bundle->replicas > 1 ? " set" : "", item->id,
-                       bundle && bundle->image ? bundle->image : "",
-                       item->is_managed ? "" : " (unmanaged)");
-    for (size_t i = 0; i < item->children.count; i++) {
-        write_item(page, item->children.items[i], depth + 1);
+    mu_classic_page_open(
+        writer->page,
+        mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s",
+                     bundle->replicas > 1 ? " set" : "", item->id, image,
+                     is_unique ? " (unique)" : "",
+                     is_managed(item) ? "" : " (unmanaged)"),
+        "bundle",
+        MU_CLASSIC_PAIRS("id", item->id, "type", bundle->runtime, "image",
+                         image, "unique", mu_classic_truth(is_unique),
+                         "managed", mu_classic_truth(is_managed(item)),
+                         "failed", "false"));
+    for (size_t i = 0; i < classic->replicas.count; i++) {
+        const struct mu_classic_replica *replica = &classic->replicas.items[i];
+
+        if (replica->bundle == item &&
+            !mu_classic_filter_is_elsewhere(
+                writer, replica->parts[MU_CLASSIC_CONTAINER])) {
+            replica_write(writer, replica, bundle->replicas > 1);
+        }
+    }
+    (void)mu_classic_page_close(writer->page);
+}
+
+static void
+item_write(const struct mu_classic_writer *writer,
+           const struct mu_tree_item *item)
+{
+    static void (*const writers[])(const struct mu_classic_writer *,
+                                   const struct mu_tree_item *) = {
+        [MU_RESOURCE_PRIMITIVE] = mu_classic_primitive_write,
+        [MU_RESOURCE_GROUP] = group_write,
+        [MU_RESOURCE_CLONE] = clone_write,
+        [MU_RESOURCE_BUNDLE] = bundle_write,
+    };
+
+    if (mu_classic_filter_is_related(writer, item)) {
+        writers[item->kind](writer, item);
     }
 }
 
-/* Depth: a clone of a group of primitives. */
-static void
-write_item(struct page *page, const struct mu_tree_item *item,
-           unsigned depth)
+/* Tells whether a top-level resource belongs in the list, --resource aside. */
+static bool
+is_listed(const struct mu_classic_writer *writer,
+          const struct mu_tree_item *item)
 {
-    struct mu_classic_view view = *page->view;
-    struct page inner = {page->classic, &view, page->text};
+    if (item->index == MU_CONFIG_NONE && item->nodes_count == 0) {
+        return false;
+    }
+    if (writer->view.is_by_node) {
+        return !mu_classic_is_active(item, true);
+    }
+    if (writer->view.is_brief && !writer->is_xml &&
+        item->kind == MU_RESOURCE_PRIMITIVE) {
+        return false;
+    }
+    return mu_classic_is_active(item, false)
+               ? !mu_classic_filter_is_elsewhere(writer, item)
+               : writer->view.has_inactive;
+}
 
-    if (view.only_item && mu_names_is_among(item->id, view.only_item)) {
-        view.only_item = NULL; /* All in it is wanted. */
+/* Fills the open list; returns whether any resource was written. */
+static bool
+list_write(const struct mu_classic_writer *writer)
+{
+    const struct mu_tree *tree = &writer->classic->tree;
+    const struct mu_classic_view *view = &writer->view;
+    size_t length;
+
+    if (!writer->is_xml) {
+        mu_classic_page_show(writer->page);
     }
-    page = &inner;
-    switch (item->kind) {
-    case MU_RESOURCE_PRIMITIVE:
-        write_primitive(page, item, depth);
-        return;
-    case MU_RESOURCE_GROUP:
-        write_group(page, item, depth);
-        return;
-    case MU_RESOURCE_CLONE:
-        write_clone(page, item, depth);
-        return;
-    case MU_RESOURCE_BUNDLE:
-        write_bundle(page, item, depth);
+    length = writer->page->text->length;
+    if (view->is_brief && !view->is_by_node && !writer->is_xml) {
+        mu_classic_primitive_write_counts(
+            writer, (const struct mu_tree_item *const *)tree->items.items,
+            tree->items.count, view->has_inactive);
+    }
+    for (size_t i = 0; i < tree->items.count; i++) {
+        if (is_listed(writer, tree->items.items[i])) {
+            mu_classic_page_show(writer->page);
+            item_write(writer, tree->items.items[i]);
+        }
+    }
+    if (writer->page->text->length > length) {
+        return true;
+    }
+    mu_classic_page_add(writer->page,
+                        view->is_by_node     ? "No inactive resources"
+                        : view->has_inactive ? "No resources"
+                                             : "No active resources",
+                        NULL, NULL);
+    return false;
+}
+
+void
+mu_classic_resources_write_section(const struct mu_classic_writer *writer)
+{
+    const struct mu_classic_view *view = &writer->view;
+    bool had_section = writer->page->has_section;
+
+    if (view->is_by_node && !view->has_inactive) {
         return;
     }
+    mu_classic_page_section(writer->page,
+                            view->is_by_node     ? "Inactive Resources"
+                            : view->has_inactive ? "Full List of Resources"
+                                                 : "Active Resources",
+                            "resources");
+    writer->page->has_section = list_write(writer) || had_section;
+    (void)mu_classic_page_close(writer->page);
 }
 
 void
@@ -400,265 +476,84 @@ mu_classic_resources_write(const struct mu_classic *classic,
                            const struct mu_classic_view *view,
                            struct mu_text_buffer *text)
 {
-    struct page page = {classic, view, text};
-    bool is_brief = view->is_brief && !view->is_by_node;
-    size_t count =
-        is_brief ? write_brief(&page, classic->tree.items.items,
-                               classic->tree.items.count, view->has_inactive, 1)
-                 : 0;
+    struct mu_classic_page page = {.text = text, .indent = 1};
+    const struct mu_classic_writer writer =
+        mu_classic_filter_begin(classic, view, &page);
 
-    for (size_t i = 0; i < classic->tree.items.count; i++) {
-        if (is_shown(&page, classic->tree.items.items[i]) &&
-            (!is_brief ||
-             classic->tree.items.items[i]->kind != MU_RESOURCE_PRIMITIVE)) {
-            write_item(&page, classic->tree.items.items[i], 1);
-            count++;
-        }
-    }
-    if (count == 0) {
-        mu_text_buffer_add(text, "  * No %sresources\n",
-                           view->is_by_node     ? "inactive "
-                           : view->has_inactive ? ""
-                                                : "active ");
+    (void)list_write(&writer);
+}
+
+void
+mu_classic_xml_write_item(const struct mu_classic *classic,
+                          const struct mu_tree_item *item, unsigned depth,
+                          struct mu_text_buffer *text)
+{
+    struct mu_classic_page page = {
+        .text = text, .form = MU_CLASSIC_XML, .indent = depth};
+    const struct mu_classic_writer writer = mu_classic_filter_begin(
+        classic, &(struct mu_classic_view){.has_inactive = true}, &page);
+
+    if (item->index != MU_CONFIG_NONE || item->nodes_count > 0) {
+        item_write(&writer, item);
     }
 }
 
-/* The agents of what is active on a node, one for each instance. */
+/* A primitive on a node, with the place of its history there. */
 struct running {
-    uint32_t node;
-    MU_VEC(const char *) agents;
+    const struct mu_tree_item *item;
+    uint32_t listed;
 };
 
-static void
-running_find(const struct mu_classic *classic, struct running *running,
-             struct mu_tree_item *const *items, size_t count)
+static int
+running_cmp(const void *a, const void *b)
 {
+    const struct running *x = a;
+    const struct running *y = b;
+
+    return x->listed != y->listed
+               ? (x->listed > y->listed) - (x->listed < y->listed)
+               : mu_text_natural_cmp(x->item->name, y->item->name);
+}
+
+void
+mu_classic_resources_write_node(const struct mu_classic_writer *writer,
+                                uint32_t node)
+{
+    const struct mu_tree *tree = &writer->classic->tree;
+    const struct mu_status_node *host =
+        &writer->classic->snapshot->status->nodes[node];
+    size_t max = (size_t)tree->running_counts[node] + 1;
+    struct running *running = mu_arena_new(writer->arena, struct running, max);
+    const struct mu_tree_item **items =
+        mu_arena_new(writer->arena, const struct mu_tree_item *, max);
+    struct mu_classic_writer inner = *writer;
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        const struct mu_tree_item *item = tree->instances[i];
+
+        if (!mu_classic_runs_on(item, node)) {
+            continue;
+        }
+        running[count] = (struct running){item, UINT32_MAX};
+        for (uint32_t j = 0; j < host->resources_count; j++) {
+            if (strcmp(host->resources[j].id, item->id) == 0) {
+                running[count].listed = host->resources[j].listed;
+            }
+        }
+        count++;
+    }
+    qsort(running, count, sizeof(*running), running_cmp);
+    inner.view.is_placeless = true;
     for (size_t i = 0; i < count; i++) {
-        for (uint32_t j = 0; j < items[i]->nodes_count && items[i]->agent;
-             j++) {
-            if (items[i]->nodes[j] == running->node) {
-                *mu_vec_add(classic->arena, &running->agents) = items[i]->agent;
-            }
-        }
-        running_find(classic, running, items[i]->children.items,
-                     items[i]->children.count);
+        items[i] = running[i].item;
     }
-}
-
-static void
-write_running_brief(struct page *page, const struct running *running)
-{
-    const char *const *agents = running->agents.items;
-    size_t count = running->agents.count;
-    size_t begin = 0;
-
-    if (count > 1) {
-        qsort(running->agents.items, count, sizeof(*agents), name_cmp);
-    }
-    for (size_t i = 1; i <= count; i++) {
-        if (i == count || strcmp(agents[i], agents[begin]) != 0) {
-            mu_text_buffer_add(page->text, "      * %zu\t(%s):\tActive \n",
-                               i - begin, agents[begin]);
-            begin = i;
-        }
-    }
-}
-
-/* The role, or what takes its place. */
-static void
-write_state(struct page *page, const struct mu_tree_item *item)
-{
-    const char *state = pending_state(item->pending);
-
-    state = state ? state : mu_names_role(item->role);
-    mu_text_buffer_add(page->text, "%s", item->is_removed ? " ORPHANED" : "");
-    if (!item->is_failed) {
-        mu_text_buffer_add(page->text, " %s", state);
-    } else if (item->role > MU_ROLE_UNPROMOTED) {
-        mu_text_buffer_add(page->text, " FAILED %s", state);
-    } else {
-        mu_text_buffer_add(page->text, " FAILED");
-    }
-}
-
-/* It was shut down with its node and is to start there again. */
-static bool
-is_waiting(const struct mu_tree_item *item)
-{
-    return item->nodes_count == 0 && item->locked_to != MU_CONFIG_NONE;
-}
-
-static void
-write_flags(struct page *page, const struct mu_tree_item *item,
-            bool is_placed)
-{
-    const char *flags[9];
-    unsigned count = 0;
-    const struct mu_status_op *probe =
-        item->nodes_count > 0
-            ? NULL
-            : mu_classic_failed_probe(page->classic, item->id, MU_CONFIG_NONE);
-
-    if (probe) {
-        flags[count++] = mu_peer_words_rc(probe->rc);
-    }
-
-    if (is_placed && item->nodes_count == 1 &&
-        !page->classic->plan->nodes_before[item->nodes[0]].is_online &&
-        page->classic->plan->nodes_before[item->nodes[0]].is_unclean) {
-        flags[count++] = "UNCLEAN";
-    }
-    if (is_waiting(item)) {
-        flags[count++] = "LOCKED";
-    }
-    if (item->pending && !pending_state(item->pending) &&
-        strcmp(item->pending, "monitor") == 0) {
-        flags[count++] = "Monitoring";
-    }
-    if (item->target == MU_ROLE_STOPPED) {
-        flags[count++] = "disabled";
-    } else if (item->target == MU_ROLE_UNPROMOTED && item->is_promotable) {
-        flags[count++] = "target-role:Unpromoted";
-    }
-    if (item->is_blocked) {
-        flags[count++] = "blocked";
-    } else if (item->is_in_maintenance) {
-        flags[count++] = "maintenance";
-    } else if (!item->is_managed) {
-        flags[count++] = "unmanaged";
-    }
-    if (mu_classic_is_failure_ignored(page->classic, item)) {
-        flags[count++] = "failure ignored";
-    }
-    for (unsigned i = 0; i < count; i++) {
-        mu_text_buffer_add(page->text, "%s%s", i == 0 ? " (" : ", ", flags[i]);
-    }
-    mu_text_buffer_add(page->text, "%s", count > 0 ? ")" : "");
-}
-
-/* Members and copies that run on the node, without what they are in. */
-static void
-write_running(struct page *page, const struct mu_tree_item *item,
-              uint32_t node)
-{
-    for (size_t i = 0; i < item->children.count; i++) {
-        write_running(page, item->children.items[i], node);
-    }
-    for (uint32_t i = 0; i < item->nodes_count; i++) {
-        if (item->nodes[i] == node && mu_classic_wants_item(page->view, item)) {
-            mu_text_buffer_add(page->text, "      * %s\t(%s):\t", item->id,
-                               item->agent);
-            write_state(page, item);
-            write_flags(page, item, false);
-            mu_text_buffer_add(page->text, "\n");
-        }
-    }
-}
-
-void
-mu_classic_resources_write_node(const struct mu_classic *classic,
-                                const struct mu_classic_view *view,
-                                uint32_t node, struct mu_text_buffer *text)
-{
-    struct page page = {classic, view, text};
-    struct running running = {.node = node};
-
-    if (view->is_brief) {
-        running_find(classic, &running, classic->tree.items.items,
-                     classic->tree.items.count);
-        write_running_brief(&page, &running);
+    if (writer->view.is_brief && !writer->is_xml) {
+        mu_classic_primitive_write_counts(&inner, items, count, false);
         return;
     }
-    for (size_t i = 0; i < classic->tree.items.count; i++) {
-        write_running(&page, classic->tree.items.items[i], node);
+    mu_classic_page_show(writer->page);
+    for (size_t i = 0; i < count; i++) {
+        mu_classic_primitive_write(&inner, items[i]);
     }
-}
-
-/* Where an operation on an instance that is nowhere yet is in flight. */
-static uint32_t
-pending_place(const struct mu_classic *classic,
-              const struct mu_tree_item *item)
-{
-    const struct mu_status *status = classic->snapshot->status;
-
-    for (uint32_t i = 0; i < status->flights_count; i++) {
-        if (status->flights[i].resource &&
-            strcmp(status->flights[i].resource, item->id) == 0) {
-            return status->flights[i].node;
-        }
-    }
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        for (uint32_t j = 0; j < status->nodes[i].resources_count; j++) {
-            const struct mu_status_resource *one =
-                &status->nodes[i].resources[j];
-
-            for (uint32_t k = 0;
-                 k < one->ops_count && strcmp(one->id, item->id) == 0; k++) {
-                if (one->ops[k].status == MU_OP_STATUS_PENDING &&
-                    strcmp(one->ops[k].name, item->pending) == 0) {
-                    return i;
-                }
-            }
-        }
-    }
-    return MU_CONFIG_NONE;
-}
-
-/* The names of the nodes where it is, and what there is to say of it. */
-static void
-write_places(struct page *page, const struct mu_tree_item *item)
-{
-    const struct mu_status *status = page->classic->snapshot->status;
-    uint32_t pending = item->nodes_count == 0 && pending_state(item->pending)
-                           ? pending_place(page->classic, item)
-                           : MU_CONFIG_NONE;
-
-    if (item->nodes_count == 1) {
-        mu_text_buffer_add(page->text, " %s",
-                           status->nodes[item->nodes[0]].name);
-    } else if (pending != MU_CONFIG_NONE) {
-        mu_text_buffer_add(page->text, " %s", status->nodes[pending].name);
-    } else if (is_waiting(item)) {
-        mu_text_buffer_add(page->text, " %s",
-                           status->nodes[item->locked_to].name);
-    }
-    write_flags(page, item, true);
-    if (item->nodes_count > 1) {
-        mu_text_buffer_add(page->text, " [");
-        for (uint32_t i = 0; i < item->nodes_count; i++) {
-            mu_text_buffer_add(page->text, " %s",
-                               status->nodes[item->nodes[i]].name);
-        }
-        mu_text_buffer_add(page->text, " ]");
-    }
-}
-
-void
-mu_classic_resources_write_state(const struct mu_classic *classic,
-                                 const struct mu_tree_item *item,
-                                 bool has_places, struct mu_text_buffer *text)
-{
-    struct page page = {classic, NULL, text};
-
-    mu_text_buffer_add(text, "%s\t(%s):\t", item->id, item->agent);
-    write_state(&page, item);
-    if (has_places) {
-        write_places(&page, item);
-    } else {
-        write_flags(&page, item, true);
-    }
-}
-
-void
-mu_classic_resources_write_list(const struct mu_classic_list *list,
-                                unsigned depth, struct mu_text_buffer *text)
-{
-    if (list->names.count == 0 || !list->label) {
-        return;
-    }
-    mu_text_buffer_add(text, "%*s* %s: [", (int)depth * 2, "", list->label);
-    for (size_t i = 0; i < list->names.count; i++) {
-        mu_text_buffer_add(text, " %s", list->names.items[i]);
-    }
-    mu_text_buffer_add(text, " ]\n");
 }

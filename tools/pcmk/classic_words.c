@@ -51,3 +51,16 @@ mu_classic_words_pending(const char *task)
     }
     return task;
 }
+
+const char *
+mu_classic_words_flags(struct mu_arena *arena, const char *const *flags, size_t count)
+{
+    const char *text = NULL;
+
+    for (size_t i = 0; i < count; i++) {
+        if (flags[i]) {
+            text = text ? mu_text_make(arena, "%s, %s", text, flags[i]) : flags[i];
+        }
+    }
+    return text ? mu_text_make(arena, " (%s)", text) : "";
+}

@@ -1,163 +1,406 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/pcmk/inject.h"
 
+#include <inttypes.h>
 #include <string.h>
 
-#include "base/text.h"
-#include "foresee/happen.h"
+#include "model/cib_update.h"
+#include "model/names.h"
 
-struct result {
-    const char *resource; /* As in histories. */
-    const char *op;
-    int64_t interval_ms;
-    uint32_t node;
-    int32_t rc;
-};
+static const char *
+number_text(struct mu_pcmk_simulation *simulation, int64_t number)
+{
+    return mu_text_make(simulation->arena, "%" PRId64, number);
+}
 
-/* Takes the text apart from its end: ids may have any letter in them. */
-static bool
-result_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-            const char *text, struct result *ret_result)
+static struct mu_doc_element *
+root_of(struct mu_pcmk_simulation *simulation)
+{
+    return mu_doc_edit(simulation->doc, mu_doc_root(simulation->doc));
+}
+
+/* Sets attributes; null values are left out. */
+static void
+set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *element,
+    const char *const *pairs)
+{
+    for (; pairs[0]; pairs += 2) {
+        if (pairs[1] &&
+            !mu_text_equal_or_null(mu_doc_get(element, pairs[0]), pairs[1])) {
+            mu_doc_set(element, pairs[0], pairs[1]);
+            simulation->is_touched = true;
+        }
+    }
+}
+
+/* Returns the child 'name' with that id, which is added if it is missing. */
+static struct mu_doc_element *
+child_get(struct mu_doc_element *parent, const char *name, const char *id)
+{
+    struct mu_doc_element *child = mu_doc_first_with(parent, name, "id", id);
+
+    if (!child) {
+        child = mu_doc_add(parent, name);
+        mu_doc_set(child, "id", id);
+    }
+    return child;
+}
+
+/* Returns the first child 'name'. A missing one is added, with 'id' unless that
+ * is null. */
+static struct mu_doc_element *
+part_get(struct mu_doc_element *parent, const char *name, const char *id)
+{
+    struct mu_doc_element *part = mu_doc_first_named(parent, name);
+
+    return part ? part
+           : id ? child_get(parent, name, id)
+                : mu_doc_add(parent, name);
+}
+
+/* Advances the version as one update of the CIB does, if anything changed. */
+static void
+commit(struct mu_pcmk_simulation *simulation, bool is_configuration)
+{
+    struct mu_doc_element *cib = root_of(simulation);
+    const char *counter = is_configuration ? "epoch" : "num_updates";
+
+    if (!simulation->is_touched) {
+        return;
+    }
+    mu_cib_update_counter_set(cib, counter,
+                              mu_cib_update_counter(cib, counter, 0) + 1);
+    if (is_configuration) {
+        mu_cib_update_counter_set(cib, "num_updates", 0);
+    }
+    simulation->is_touched = false;
+    simulation->has_changed = true;
+}
+
+bool
+mu_pcmk_inject_parse(struct mu_arena *arena, const char *text,
+                     struct mu_pcmk_operation *ret_operation)
 {
     char *words = mu_arena_strdup(arena, text);
-    char *rc = strrchr(words, '=');
-    char *node = rc ? strrchr(words, '@') : NULL;
-    const struct mu_status *status = snapshot->status;
-    char *interval;
-    char *op;
-    int64_t number;
+    char *parts[4]; /* From the end: ids may contain underscores. */
+    int64_t rc;
 
-    if (!node || node > rc) {
+    for (size_t i = 0; i < 4; i++) {
+        parts[i] = strrchr(words, "=@__"[i]);
+        if (!parts[i]) {
+            return false;
+        }
+        *parts[i]++ = '\0';
+    }
+    *ret_operation = (struct mu_pcmk_operation){
+        .resource = words, .task = parts[3], .node = parts[1]};
+    if (mu_names_is_among(parts[3], "to from") && strrchr(words, '_') &&
+        strcmp(strrchr(words, '_'), "_migrate") == 0) {
+        ret_operation->task = mu_text_make(arena, "migrate_%s", parts[3]);
+        *strrchr(words, '_') = '\0';
+    }
+    if (mu_text_parse_int64(parts[2], &ret_operation->interval_ms) ||
+        mu_text_parse_int64(parts[0], &rc) || rc < 0 || rc > UINT8_MAX) {
         return false;
     }
-    *rc++ = '\0';
-    *node++ = '\0';
-    interval = strrchr(words, '_');
-    if (!interval) {
+    ret_operation->rc = (int32_t)rc;
+    return true;
+}
+
+void
+mu_pcmk_inject_quorum(struct mu_pcmk_simulation *simulation, const char *value)
+{
+    set(simulation, root_of(simulation),
+        MU_CLASSIC_PAIRS("have-quorum", value));
+    commit(simulation, false);
+}
+
+void
+mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation,
+                        const char *value)
+{
+    struct mu_doc_element *options =
+        part_get(part_get(root_of(simulation), "configuration", NULL),
+                 "crm_config", NULL);
+    struct mu_doc_element *pair = options;
+
+    while (pair &&
+           !mu_text_equal_or_null(mu_doc_get(pair, "name"), "have-watchdog")) {
+        pair = mu_doc_walk(pair, options);
+    }
+    if (!pair) {
+        pair = child_get(
+            child_get(options, "cluster_property_set", "cib-bootstrap-options"),
+            "nvpair", "cib-bootstrap-options-have-watchdog");
+    }
+    set(simulation, pair,
+        MU_CLASSIC_PAIRS("name", "have-watchdog", "value", value));
+    commit(simulation, true);
+}
+
+void
+mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket,
+                      const char *name, bool value)
+{
+    struct mu_doc_element *tickets = part_get(
+        part_get(root_of(simulation), "status", NULL), "tickets", NULL);
+
+    set(simulation, child_get(tickets, "ticket_state", ticket),
+        MU_CLASSIC_PAIRS(name, value ? "true" : "false"));
+    commit(simulation, false);
+}
+
+static struct mu_doc_element *
+named_find(struct mu_doc_element *parent, const char *tag, const char *node)
+{
+    struct mu_doc_element *one = mu_doc_first_named(parent, tag);
+
+    while (one && (!mu_doc_get(one, "uname") || !mu_doc_get(one, "id") ||
+                   mu_text_casecmp(mu_doc_get(one, "uname"), node) != 0)) {
+        one = mu_doc_next_named(one, tag);
+    }
+    return one;
+}
+
+/* Returns the node_state of a node, which is added if it is missing; null if
+ * the node is unknown. */
+static struct mu_doc_element *
+state_get(struct mu_pcmk_simulation *simulation, const char *name)
+{
+    struct mu_doc_element *status =
+        part_get(root_of(simulation), "status", NULL);
+    struct mu_doc_element *nodes = part_get(
+        part_get(root_of(simulation), "configuration", NULL), "nodes", NULL);
+    struct mu_doc_element *node = named_find(nodes, "node", name);
+    struct mu_doc_element *state = named_find(status, "node_state", name);
+
+    if (!node && simulation->adds_nodes) {
+        node = mu_doc_add(nodes, "node");
+        set(simulation, node, MU_CLASSIC_PAIRS("id", name, "uname", name));
+        commit(simulation, true);
+    }
+    if (!state && node) {
+        state = child_get(status, "node_state", mu_doc_get(node, "id"));
+        set(simulation, state,
+            MU_CLASSIC_PAIRS("uname", mu_doc_get(node, "uname")));
+        commit(simulation, false);
+    }
+    return state;
+}
+
+static void
+part_remove(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state,
+            const char *name)
+{
+    struct mu_doc_element *part = mu_doc_first_named(state, name);
+
+    if (part) {
+        mu_doc_remove(part);
+        simulation->is_touched = true;
+        commit(simulation, false);
+    }
+}
+
+bool
+mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
+                    enum mu_pcmk_node_event event)
+{
+    struct mu_doc_element *state = state_get(simulation, node);
+    bool is_gone = event == MU_PCMK_NODE_DOWN || event == MU_PCMK_NODE_FENCED;
+    const char *join = is_gone ? "down" : "member";
+
+    if (!state) {
         return false;
     }
-    *interval++ = '\0';
-    op = strrchr(words, '_');
-    if (!op || mu_text_parse_int64(interval, &ret_result->interval_ms) ||
-        mu_text_parse_int64(rc, &number) || number < 0 || number > 255) {
+    set(simulation, state,
+        MU_CLASSIC_PAIRS("in_ccm", event == MU_PCMK_NODE_UP ? "true" : "false",
+                         "crmd", is_gone ? "offline" : "online", "join", join,
+                         "expected", join, "crm-debug-origin",
+                         event == MU_PCMK_NODE_FENCED
+                             ? "simulate_fencing_action"
+                             : "crm_simulate"));
+    commit(simulation, false);
+    if (is_gone) {
+        part_remove(simulation, state, "lrm");
+        part_remove(simulation, state, "transient_attributes");
+    }
+    return true;
+}
+
+/* Sets the transient attribute PREFIX-RESOURCE#TASK_INTERVAL. */
+static void
+attribute_set(struct mu_pcmk_simulation *simulation,
+              struct mu_doc_element *state,
+              const struct mu_pcmk_operation *operation, const char *prefix,
+              const char *value)
+{
+    struct mu_arena *arena = simulation->arena;
+    const char *node = mu_doc_get(state, "id");
+    struct mu_doc_element *block =
+        part_get(part_get(state, "transient_attributes", node),
+                 "instance_attributes", node);
+    const char *name =
+        mu_text_make(arena, "%s-%s#%s_%" PRId64, prefix, operation->resource,
+                     operation->task, operation->interval_ms);
+    char *id = mu_text_make(
+        arena, "%s-%s",
+        mu_doc_get(block, "id") ? mu_doc_get(block, "id") : node, name);
+    struct mu_doc_element *pair;
+
+    mu_classic_page_add(
+        simulation->page,
+        mu_text_make(arena, "Injecting attribute %s=%s into /node_state '%s'",
+                     name, value, node),
+        "inject_attr",
+        MU_CLASSIC_PAIRS("name", name, "value", value, "node_path",
+                         "/node_state", "cib_node", node));
+    for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
+        *at = '.';
+    }
+    pair = child_get(block, "nvpair", id);
+    mu_doc_set(pair, "name", name);
+    if (!mu_doc_get(pair, "value")) {
+        mu_doc_set(pair, "value", "0");
+    }
+    mu_cib_update_set(pair, "value", value);
+}
+
+static const char *
+meta_of(const struct mu_pcmk_operation *operation, const char *name)
+{
+    for (uint32_t i = 0; operation->action && i < operation->action->meta_count;
+         i++) {
+        if (strcmp(operation->action->meta[i].name, name) == 0) {
+            return operation->action->meta[i].value;
+        }
+    }
+    return NULL;
+}
+
+static int64_t
+next_call_id(const struct mu_doc_element *history)
+{
+    int64_t last = 0;
+
+    for (const struct mu_doc_element *op = mu_doc_first(history); op;
+         op = mu_doc_next(op)) {
+        int64_t id = mu_cib_update_counter(op, "call-id", 0);
+
+        last = id > last && id < INT32_MAX ? id : last;
+    }
+    return last + 1;
+}
+
+static void
+entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
+          const struct mu_pcmk_operation *operation, const char *suffix,
+          int64_t call_id)
+{
+    struct mu_arena *arena = simulation->arena;
+    const char *key = mu_text_make(arena,
+                                   "%" PRId64 ":-1:%" PRId32
+                                   ":xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx",
+                                   call_id, operation->expected_rc);
+    bool is_migration = strncmp(operation->task, "migrate_", 8) == 0;
+
+    set(simulation,
+        child_get(history, "lrm_rsc_op",
+                  mu_text_make(arena, "%s_%s", operation->resource, suffix)),
+        MU_CLASSIC_PAIRS(
+            "operation_key",
+            mu_text_make(arena, "%s_%s_%" PRId64, operation->resource,
+                         operation->task, operation->interval_ms),
+            "operation", operation->task, "crm-debug-origin", "crm_simulate",
+            "crm_feature_set", MU_CIB_UPDATE_FEATURE_SET, "transition-key", key,
+            "transition-magic",
+            mu_text_make(arena, "0:%" PRId32 ";%s", operation->rc, key),
+            "exit-reason",
+            operation->rc != operation->expected_rc && !is_migration
+                ? operation->reason
+                : "",
+            "call-id", number_text(simulation, call_id), "rc-code",
+            number_text(simulation, operation->rc), "op-status", "0",
+            "interval", number_text(simulation, operation->interval_ms),
+            "last-rc-change", number_text(simulation, simulation->now_s),
+            "exec-time", "0", "queue-time", "0", "migrate_source",
+            is_migration ? meta_of(operation, "migrate_source") : NULL,
+            "migrate_target",
+            is_migration ? meta_of(operation, "migrate_target") : NULL,
+            "op-digest", operation->digest));
+}
+
+/* A history keeps the last operation, the last failure, and one entry for each
+ * recurring operation, notification and step of a migration. */
+static void
+entries_set(struct mu_pcmk_simulation *simulation,
+            struct mu_doc_element *history, struct mu_pcmk_operation operation)
+{
+    int64_t call_id = next_call_id(history);
+    const char *suffix = "last_0";
+
+    if (mu_names_is_among(operation.task, "reload reload-agent")) {
+        operation.task = "start";
+    }
+    if (strcmp(operation.task, "notify") == 0 &&
+        meta_of(&operation, "notify_type")) {
+        suffix = mu_text_make(simulation->arena, "%s_notify_%s_0",
+                              meta_of(&operation, "notify_type"),
+                              meta_of(&operation, "notify_operation"));
+        operation.rc = 0;
+    } else if (strncmp(operation.task, "migrate_", 8) == 0 ||
+               (operation.interval_ms > 0 &&
+                operation.rc == operation.expected_rc)) {
+        suffix = mu_text_make(simulation->arena, "%s_%" PRId64, operation.task,
+                              operation.interval_ms);
+    } else if (operation.rc != operation.expected_rc) {
+        entry_set(simulation, history, &operation, "last_failure_0", call_id);
+        if (operation.interval_ms > 0) {
+            return;
+        }
+    }
+    entry_set(simulation, history, &operation, suffix, call_id);
+}
+
+/* An anonymous instance continues a history that has its number. */
+static struct mu_doc_element *
+history_get(struct mu_doc_element *state,
+            const struct mu_pcmk_operation *operation)
+{
+    struct mu_doc_element *histories = part_get(
+        part_get(state, "lrm", mu_doc_get(state, "id")), "lrm_resources", NULL);
+    const char *instance =
+        operation->action ? operation->action->instance : NULL;
+    bool is_numbered = instance && mu_doc_first_with(histories, "lrm_resource",
+                                                     "id", instance);
+
+    return child_get(histories, "lrm_resource",
+                     is_numbered ? instance : operation->resource);
+}
+
+bool
+mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
+                      const struct mu_pcmk_operation *operation,
+                      bool is_counted)
+{
+    struct mu_doc_element *state = state_get(simulation, operation->node);
+    bool is_failure =
+        operation->rc != 0 &&
+        (operation->rc != MU_RC_NOT_RUNNING || operation->interval_ms > 0);
+    struct mu_doc_element *history;
+
+    if (!state) {
         return false;
     }
-    *op++ = '\0';
-    ret_result->resource = words;
-    ret_result->op = op;
-    ret_result->rc = (int32_t)number;
-    ret_result->node = 0;
-    while (ret_result->node < status->nodes_count &&
-           strcmp(status->nodes[ret_result->node].name, node) != 0) {
-        ret_result->node++;
+    if (is_counted && is_failure) {
+        attribute_set(simulation, state, operation, "fail-count", "value++");
+        attribute_set(simulation, state, operation, "last-failure",
+                      number_text(simulation, simulation->now_s));
     }
-    return ret_result->node < status->nodes_count;
-}
-
-/* Writes the exit code into the newest result, which is a failure without one. */
-static struct mu_snapshot *
-code_put(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-         const struct result *result)
-{
-    struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
-    struct mu_status *status =
-        mu_arena_copy(arena, snapshot->status, sizeof(*status));
-    struct mu_status_node *node;
-    struct mu_status_resource *resources;
-
-    status->nodes =
-        mu_arena_copy(arena, status->nodes,
-                      status->nodes_count * sizeof(*status->nodes));
-    node = &status->nodes[result->node];
-    resources = mu_arena_copy(arena, node->resources,
-                              (node->resources_count + 1) * sizeof(*resources));
-    for (uint32_t i = 0; i < node->resources_count; i++) {
-        struct mu_status_op *ops;
-
-        if (strcmp(resources[i].id, result->resource) == 0 &&
-            resources[i].ops_count > 0) {
-            ops = mu_arena_copy(arena, resources[i].ops,
-                                resources[i].ops_count * sizeof(*ops));
-            ops[resources[i].ops_count - 1].rc = result->rc;
-            resources[i].ops = ops;
-        }
-    }
-    node->resources = resources;
-    next->status = status;
-    return next;
-}
-
-struct mu_snapshot *
-mu_pcmk_inject(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-               const char *text)
-{
-    const struct mu_config *config = snapshot->config;
-    struct mu_happen_failure failure = {.op = NULL};
-    struct mu_snapshot *next;
-    struct result result;
-    char *colon;
-
-    if (!result_read(arena, snapshot, text, &result)) {
-        return NULL;
-    }
-    failure.primitive = mu_config_find_resource(config, result.resource);
-    if (failure.primitive == MU_CONFIG_NONE) {
-        char *name = mu_arena_strdup(arena, result.resource);
-
-        colon = strrchr(name, ':');
-        if (!colon) {
-            return NULL;
-        }
-        *colon = '\0';
-        failure.primitive = mu_config_find_resource(config, name);
-        if (failure.primitive == MU_CONFIG_NONE) {
-            return NULL;
-        }
-        /* Copies that are all the same have one history on each node. */
-        result.resource = name;
-    }
-    if (result.interval_ms > 0) {
-        next = mu_happen_resource_failed(arena, snapshot, result.node,
-                                         result.resource, false);
-    } else {
-        const struct mu_config_resource *one =
-            &config->resources[failure.primitive];
-
-        failure.agent = (struct mu_status_resource){
-            .id = result.resource,
-            .class_name = one->class_name,
-            .provider = one->provider,
-            .type = one->type};
-        failure.op = result.op;
-        next = mu_happen_op_failed(arena, snapshot, result.node, &failure);
-    }
-    return code_put(arena, next, &result);
-}
-
-struct mu_snapshot *
-mu_pcmk_inject_carry(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                     const struct mu_plan *plan, const char *text)
-{
-    struct result result;
-
-    if (!result_read(arena, snapshot, text, &result)) {
-        return NULL;
-    }
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *one = &plan->actions[i];
-        const char *op =
-            one->op_name ? one->op_name : mu_plan_task_name(one->task);
-        bool is_named =
-            one->resource &&
-            (strcmp(one->resource, result.resource) == 0 ||
-             (one->instance && strcmp(one->instance, result.resource) == 0));
-
-        if (is_named && one->node == result.node && one->kind == MU_ACTION_RESOURCE &&
-            strcmp(op, result.op) == 0 && one->interval_ms == result.interval_ms) {
-            result.resource = one->resource;
-            return code_put(arena, mu_happen_plan_but(arena, snapshot, plan, i),
-                            &result);
-        }
-    }
-    return mu_happen_plan(arena, snapshot, plan);
+    history = history_get(state, operation);
+    set(simulation, history,
+        MU_CLASSIC_PAIRS("class", operation->class_name, "provider",
+                         operation->provider, "type", operation->type));
+    entries_set(simulation, history, *operation);
+    commit(simulation, false);
+    return true;
 }

@@ -95,9 +95,6 @@ static const struct {
      "to keep services off this node use: muster node standby"},
     {"pacemakerd", "--foreground -f --pid-file -p",
      "to start the cluster on this node use: muster cluster start"},
-    {"crm_simulate", "--output-as",
-     "it answers in text only; for programs there is: muster --format json "
-     "simulate"},
 };
 
 /* Says of each refused option what to do instead. */

@@ -13,8 +13,10 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/classic_run.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
 
 /* Makes the file if it is not there, for web servers to read: what is written
  * over it keeps its mode. 0 or -1. */
@@ -137,7 +139,7 @@ help(void)
         "  -p, --pid-file=FILE         Where its process id is kept\n"
         "  -X, --as-xml                The document of old\n"
         "\n"
-        "CIB_file in the environment names a file to show instead.");
+        "CIB_file or CIB_shadow in the environment names a file to show instead.");
     return MU_PCMK_OK;
 }
 
@@ -146,25 +148,28 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_classic_call call;
     struct mu_text_buffer request;
-    const char *file = getenv("CIB_file");
     int code;
 
     mu_classic_options_read(&tool->arena, argc - 1,
                             (const char *const *)argv + 1, &call);
+    if (call.trouble && call.is_parsed && call.is_xml) {
+        mu_pcmk_result_select("xml", call.view.is_legacy_xml);
+        mu_pcmk_result_begin(tool);
+    }
     if (call.trouble) {
-        (void)fprintf(stderr, "crm_mon: %s; see: crm_mon --help\n",
-                      call.trouble);
-        return MU_PCMK_USAGE;
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "%s", call.trouble);
     }
     if (call.is_help) {
         return help();
     }
+    if (call.is_version) {
+        return mu_pcmk_version(tool, argc, argv);
+    }
     tool->command = "crm_mon";
-    tool->file = file && *file ? file : NULL;
     mu_text_buffer_init(&request, &tool->arena);
     for (int i = 0; i < argc; i++) {
-        mu_text_buffer_add(&request, "%s%s", i > 0 ? " " : "",
-                           i > 0 ? argv[i] : "crm_mon");
+        mu_text_buffer_add(&request, strchr(argv[i], ' ') ? "%s'%s'" : "%s%s",
+                           i > 0 ? " " : "", argv[i]);
     }
     call.view.request = request.data;
     if (call.is_kept) {
@@ -175,6 +180,10 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
                               "itself use: muster status --watch\n");
     }
     code = mu_classic_run(tool, &call);
+    if (mu_cib_file_text(code)) {
+        mu_pcmk_result_complain(tool, "Could not connect to the CIB: %s",
+                                mu_cib_file_text(code));
+    }
     return call.is_line && code == MU_TOOL_FAILED ? MU_PCMK_ERROR
                                                   : mu_pcmk_exit_of(code);
 }

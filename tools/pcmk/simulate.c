@@ -5,24 +5,25 @@
 
 #include "tools/pcmk/simulate.h"
 
-#include <getopt.h>
+#include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "base/limits.h"
-#include "base/text.h"
-#include "foresee/happen.h"
-#include "model/cib_status.h"
-#include "model/rule.h"
-#include "model/rule_date.h"
+#include "model/cib_update.h"
+#include "model/params.h"
 #include "sched/sched.h"
-#include "tools/lib/cib_edit.h"
+#include "tools/lib/cib_file.h"
+#include "tools/lib/classic_run.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/read_cib.h"
-#include "tools/pcmk/classic.h"
+#include "tools/pcmk/date.h"
 #include "tools/pcmk/inject.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/result.h"
+
+enum { EXIT_IO = 74, LETTERS_COUNT = 128 };
 
 const struct option mu_pcmk_simulate_options[] = {
     {"run", no_argument, NULL, 'R'},
@@ -55,516 +56,645 @@ const struct option mu_pcmk_simulate_options[] = {
     {"live-check", no_argument, NULL, 'L'},
     {"xml-file", required_argument, NULL, 'x'},
     {"xml-pipe", no_argument, NULL, 'p'},
-    {"verbose", no_argument, NULL, 'V'},
+    MU_PCMK_RESULT_OPTIONS,
     {"quiet", no_argument, NULL, 'Q'},
     {NULL, 0, NULL, 0},
 };
 
-/* What it was called with. */
-struct call {
-    const char *files[4]; /* Input, output, graph and picture; or null. */
-    bool is_carried_out;  /* -S */
-    bool is_in_place;
-    bool is_quiet;
-    bool has_utilization;
-    unsigned flags;  /* Of the planner. */
-    unsigned parts;  /* Of the state, besides nodes and resources. */
-    unsigned events; /* What happens first, in the order of the words. */
-    int *letters;
-    const char **names;
-    const char *failure; /* -F */
-    const char *folder;  /* -P */
-    int64_t repeats;     /* -N; 0: not given. */
+/* The events, in the order in which they are applied. */
+static const struct event {
+    char letter;
+    const char *before; /* Its line, around the name. */
+    const char *after;
+    const char *action;    /* Its word in XML. */
+    const char *attribute; /* Of a ticket; null for a node. */
+    int value; /* Of the attribute, or an enum mu_pcmk_node_event. */
+} events[] = {
+    {'u', "Bringing node ", " online", "Online", NULL, MU_PCMK_NODE_UP},
+    {'d', "Taking node ", " offline", "Offline", NULL, MU_PCMK_NODE_DOWN},
+    {'f', "Failing node ", "", "Failing", NULL, MU_PCMK_NODE_FAILED},
+    {'g', "Granting ticket ", "", "Granting", "granted", true},
+    {'r', "Revoking ticket ", "", "Revoking", "granted", false},
+    {'b', "Making ticket ", " standby", "Standby", "standby", true},
+    {'e', "Activating ticket ", "", "Activating", "standby", false},
 };
 
-static void
-state_print(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-            const struct call *call, bool is_first)
-{
-    const struct mu_classic_origin origin = {.now_ms = snapshot->now_ms};
-    struct mu_classic_view view = {.parts = MU_CLASSIC_NODES |
-                                            MU_CLASSIC_RESOURCES | call->parts,
-                                   .has_inactive = true};
-    struct mu_classic classic;
+struct run {
+    struct mu_tool *tool;
+    MU_VEC(const char *)
+    values[LETTERS_COUNT]; /* By option; "" without a value. */
+    MU_VEC(struct mu_pcmk_operation) failures;
+    const char
+        *source; /* -x, or "-"; null: the cluster, CIB_file or a shadow copy. */
+    bool is_quiet;
+    bool is_filtered;  /* ACLs hide a part of the CIB. */
+    bool is_separated; /* The next part needs an empty line first. */
+    int64_t now_ms;
     struct mu_text_buffer text;
+    struct mu_classic_page page;
+    struct mu_pcmk_simulation simulation;
+};
 
-    mu_classic_make(&classic, &tool->arena, snapshot,
-                    mu_sched_plan(&tool->arena, snapshot, MU_SCHED_STATE),
-                    &origin);
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_classic_text_write(&classic, &view, &text);
-    if (is_first && classic.disabled_count + classic.blocked_count > 0) {
-        mu_outlet_format("%" PRIu32 " of %" PRIu32
-                         " resource instances DISABLED and %" PRIu32
-                         " BLOCKED from further action due to failure\n\n",
-                         classic.disabled_count, classic.instances_count,
-                         classic.blocked_count);
+/* Tells whether any of the options 'letters' was given. */
+static bool
+has(const struct run *run, const char *letters)
+{
+    while (*letters && run->values[(size_t)*letters].count == 0) {
+        letters++;
     }
-    mu_outlet_format("%s:\n",
-                     is_first ? "Current cluster status"
-                              : "Revised Cluster Status");
-    for (const char *at = text.data; at && *at;) {
-        size_t length = strcspn(at, "\n");
-
-        mu_outlet_format("%s%.*s\n",
-                         length == 0  ? ""
-                         : *at == ' ' ? "  "
-                                      : "  * ",
-                         (int)length, at);
-        at += length + (at[length] == '\n');
-    }
-    (void)puts("");
+    return *letters != '\0';
 }
 
+/* Returns the last value of an option, or null. */
 static const char *
-score_text(struct mu_arena *arena, int32_t score)
+value_of(const struct run *run, char letter)
 {
-    return score >= MU_SCORE_INFINITY ? "INFINITY"
-           : score <= -MU_SCORE_INFINITY
-               ? "-INFINITY"
-               : mu_text_make(arena, "%" PRId32, score);
+    size_t count = run->values[(size_t)letter].count;
+
+    return count > 0 ? run->values[(size_t)letter].items[count - 1] : NULL;
 }
 
+/* Opens a part of the output, after an empty line unless it is the first. */
 static void
-scores_print(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-             const struct mu_plan *plan)
+part_open(struct run *run, const char *heading, const char *tag,
+          const char *const *pairs)
 {
-    for (uint32_t i = 0; i < plan->scores_count; i++) {
-        const struct mu_plan_score *one = &plan->scores[i];
-        const char *node = one->node == MU_PLAN_NONE
-                               ? "none"
-                               : snapshot->status->nodes[one->node].name;
-
-        mu_outlet_format(one->kind == MU_SCORE_PROMOTION
-                             ? "%s promotion score on %s: %s\n"
-                             : "pcmk__primitive_assign: %s allocation score on "
-                               "%s: %s\n",
-                         one->instance, node,
-                         score_text(&tool->arena, one->score));
+    if (run->is_separated) {
+        mu_classic_page_note(&run->page, "");
     }
+    mu_classic_page_open(run->simulation.page, heading, tag, pairs);
+    mu_classic_page_show(run->simulation.page);
 }
 
-/* The value of 'name' in the blocks that count now; 0 when none sets it. */
-static int32_t
-amount_of(const struct mu_config_blocks *blocks, int64_t now_ms,
-          const char *name)
-{
-    const struct mu_rule_input input = {.now_ms = now_ms};
-
-    for (uint32_t i = 0; i < blocks->count; i++) {
-        const struct mu_config_block *block = &blocks->blocks[i];
-        struct mu_instant next = MU_INSTANT_NEVER;
-        uint32_t at = 0;
-        int32_t value;
-
-        while (at < block->pairs_count &&
-               strcmp(block->pairs[at].name, name) != 0) {
-            at++;
-        }
-        if (at < block->pairs_count &&
-            mu_rule_is_true(block->rule, &input, &next) &&
-            mu_text_parse_score(block->pairs[at].value, &value) == 0) {
-            return value;
-        }
-    }
-    return 0;
-}
-
-/* How much of 'name' is taken on a node after the plan. */
-static int32_t
-amount_used(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-            uint32_t node, const char *name)
-{
-    int32_t used = 0;
-
-    for (uint32_t i = 0; i < plan->after_count; i++) {
-        const struct mu_plan_placement *one = &plan->after[i];
-
-        if (one->node == node && one->primitive != MU_PLAN_NONE) {
-            used += amount_of(
-                &snapshot->config->resources[one->primitive].utilization,
-                snapshot->now_ms, name);
-        }
-    }
-    return used;
-}
-
-/* What nodes have, less what runs there after the plan; null: all of it. */
-static void
-capacity_print(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
-{
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const struct mu_status_node *node = &snapshot->status->nodes[i];
-        const struct mu_config_blocks *own =
-            node->config_node == MU_CONFIG_NONE
-                ? NULL
-                : &snapshot->config->nodes[node->config_node].utilization;
-        const struct mu_config_block *first =
-            own && own->count > 0 ? own->blocks : NULL;
-
-        mu_outlet_format("%s: %s capacity:", plan ? "Remaining" : "Original",
-                         node->name);
-        for (uint32_t j = 0; first && j < first->pairs_count; j++) {
-            const char *name = first->pairs[j].name;
-
-            mu_outlet_format(
-                " %s=%" PRId32, name,
-                amount_of(own, snapshot->now_ms, name) -
-                    (plan ? amount_used(snapshot, plan, i, name) : 0));
-        }
-        (void)puts("");
-    }
-}
-
-static void
-summary_print(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-              const struct mu_plan *plan)
+static struct mu_span
+xml_of(struct run *run)
 {
     struct mu_text_buffer text;
 
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_summary_write(snapshot, plan, &text);
-    mu_outlet_print(text.data);
+    mu_text_buffer_init(&text, &run->tool->arena);
+    mu_doc_write_line(mu_doc_root(run->simulation.doc), &text);
+    return (struct mu_span){(const unsigned char *)text.data, text.length};
 }
 
-/* What happens first, in words. */
+/* Says at which time the simulation runs, unless that is now. */
 static void
-events_print(const struct call *call)
+time_write(struct run *run)
 {
-    static const char *const words[][2] = {
-        ['u'] = {"Bringing node ", " online"},
-        ['d'] = {"Taking node ", " offline"},
-        ['f'] = {"Failing node ", ""},
-        ['i'] = {"Injecting ", " into the configuration"},
-        ['q'] = {"Setting quorum: ", ""},
-        ['w'] = {"Setting watchdog: ", ""},
-        ['t'] = {"Setting effective cluster time: ", ""},
-        ['g'] = {"Granting ticket ", ""},
-        ['r'] = {"Revoking ticket ", ""},
-        ['b'] = {"Making ticket ", " standby"},
-        ['e'] = {"Activating ticket ", ""}};
+    struct mu_arena *arena = &run->tool->arena;
+    const char *utc = mu_classic_words_utc(arena, run->now_ms);
 
-    if (call->events > 0) {
-        (void)puts("Performing Requested Modifications:");
+    if (has(run, "t")) {
+        mu_classic_page_note(run->simulation.page,
+                             mu_text_make(arena,
+                                          "Setting effective cluster time: %s",
+                                          value_of(run, 't')));
+    } else if (mu_doc_get(mu_doc_root(run->simulation.doc), "execution-date")) {
+        mu_classic_page_note(
+            run->simulation.page,
+            mu_text_make(arena, "Using the original execution date of: %s",
+                         utc));
     }
-    for (unsigned i = 0; i < call->events; i++) {
-        mu_outlet_format("  * %s%s%s\n", words[call->letters[i]][0],
-                         call->names[i], words[call->letters[i]][1]);
-    }
-    (void)fputs(call->events > 0 ? "\n" : "", stdout);
 }
 
 static void
-actions_print(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+notices_write(struct run *run, const struct mu_classic *classic)
 {
-    (void)puts("\nExecuting Cluster Transition:");
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *action = &plan->actions[i];
-        const char *task =
-            action->op_name && action->task != MU_TASK_CANCEL
-                ? action->op_name
-                : mu_plan_task_name(action->task);
-        const char *node = action->node == MU_PLAN_NONE
-                               ? ""
-                               : snapshot->status->nodes[action->node].name;
-
-        if (action->kind == MU_ACTION_PSEUDO) {
-            mu_outlet_format("  * Pseudo action:   %s\n",
-                             action->name ? action->name : task);
-        } else if (!action->resource) {
-            mu_outlet_format("  * Fencing %s (%s)\n", node, task);
-        } else if (action->interval_ms > 0) {
-            mu_outlet_format("  * Resource action: %-15s %s=%" PRId64
-                             " on %s\n",
-                             action->resource, task, action->interval_ms, node);
-        } else {
-            mu_outlet_format("  * Resource action: %-15s %s on %s\n",
-                             action->resource, task, node);
-        }
+    if (classic->snapshot->config->options.maintenance_mode) {
+        mu_classic_write_maintenance(classic, &run->page);
+        run->is_separated = true;
     }
-    (void)puts("");
+    if (classic->disabled_count + classic->blocked_count > 0) {
+        mu_classic_page_note(
+            &run->page,
+            mu_text_make(&run->tool->arena,
+                         "%s%" PRIu32 " of %" PRIu32
+                         " resource instances DISABLED and %" PRIu32
+                         " BLOCKED from further action due to failure",
+                         run->is_separated ? "\n" : "", classic->disabled_count,
+                         classic->instances_count, classic->blocked_count));
+        run->is_separated = true;
+    }
 }
 
 static int
-file_write(const char *path, const struct mu_text_buffer *text)
+status_write(struct run *run, bool is_first)
 {
-    int error = mu_tool_write_over(path, text->data, text->length);
+    struct mu_classic_origin origin = {.now_ms = run->now_ms,
+                                       .xml = xml_of(run)};
+    const struct mu_classic_view view = {
+        .parts =
+            MU_CLASSIC_NODES | MU_CLASSIC_RESOURCES |
+            (has(run, "A") ? MU_CLASSIC_ATTRIBUTES : 0) |
+            (has(run, "c") ? MU_CLASSIC_FAILCOUNTS | MU_CLASSIC_FAILURES : 0),
+        .has_inactive = true,
+        .has_failure_details = true,
+        .hides_pending = !is_first};
+    struct mu_errbuf err = {.text = ""};
+    struct mu_classic classic;
 
-    if (error) {
-        (void)fprintf(stderr, "crm_simulate: %s: cannot be written: %s\n", path,
-                      strerror(-error));
-        return MU_PCMK_CANNOT_CREATE;
+    if (run->is_quiet) {
+        return MU_PCMK_OK;
     }
+    if (mu_classic_run_make(&run->tool->arena, &origin, &classic, &err)) {
+        return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "%s", err.text);
+    }
+    time_write(run);
+    if (is_first) {
+        notices_write(run, &classic);
+    }
+    part_open(run,
+              is_first ? "Current cluster status" : "Revised Cluster Status",
+              is_first ? "cluster_status" : "revised_cluster_status", NULL);
+    run->page.has_section = false;
+    mu_classic_write(&classic, &view, &run->page);
+    (void)mu_classic_page_close(&run->page);
+    run->is_separated = true;
     return MU_PCMK_OK;
 }
 
-/* The configuration with the status of 'snapshot' (null: its own). */
 static int
-cib_write(struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
-          const char *path)
+snapshot_read(struct run *run, struct mu_snapshot **ret_snapshot)
 {
-    struct mu_doc *doc = mu_doc_copy(edit->doc);
-    const struct mu_doc_element *old =
-        mu_doc_first_named(mu_doc_root(doc), "status");
-    struct mu_text_buffer text;
-    struct mu_doc *status;
-    int code;
+    struct mu_errbuf err = {.text = ""};
 
-    mu_text_buffer_init(&text, &edit->tool->arena);
-    if (snapshot) {
-        mu_cib_status_write(snapshot->status, 0, &text);
-        if (mu_doc_parse(
-                (struct mu_span){(const unsigned char *)text.data, text.length},
-                &status, NULL) == 0) {
-            mu_doc_remove(mu_doc_edit(doc, old));
-            mu_doc_append(mu_doc_edit(doc, mu_doc_root(doc)),
-                          mu_doc_make_copy(doc, mu_doc_root(status)));
-            mu_doc_free(status);
-        }
-        mu_text_buffer_init(&text, &edit->tool->arena);
+    if (mu_read_cib(&run->tool->arena, xml_of(run), run->now_ms,
+                    MU_CONFIG_LENIENT, ret_snapshot, &err)) {
+        return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "%s", err.text);
     }
-    mu_doc_write_file(doc, &text);
-    code = file_write(path, &text);
-    mu_doc_free(doc);
+    (*ret_snapshot)->now_ms = run->now_ms;
+    return MU_PCMK_OK;
+}
+
+static int
+node_refuse(struct run *run, const char *node)
+{
+    return mu_pcmk_result_error(run->tool, MU_PCMK_NOT_THERE,
+                                "node \"%s\" not found; --node-up adds a node",
+                                node);
+}
+
+static int
+spec_parse(struct run *run, const char *spec,
+           struct mu_pcmk_operation *ret_operation)
+{
+    if (mu_pcmk_inject_parse(&run->tool->arena, spec, ret_operation)) {
+        return MU_PCMK_OK;
+    }
+    mu_pcmk_result_complain(
+        run->tool,
+        "Invalid operation spec: %s. Use RESOURCE_TASK_INTERVAL@NODE=RC", spec);
+    return MU_PCMK_NOT_THERE;
+}
+
+static bool
+is_in_unique_clone(const struct mu_config *config, uint32_t index)
+{
+    const struct mu_params_context top = {
+        .config = config, .resource = mu_config_outermost(config, index)};
+
+    return config->resources[top.resource].kind == MU_RESOURCE_CLONE &&
+           mu_params_is_unique(&top);
+}
+
+static int
+operation_inject(struct run *run, const struct mu_config *config,
+                 const char *spec)
+{
+    struct mu_arena *arena = &run->tool->arena;
+    struct mu_pcmk_operation operation;
+    uint32_t index;
+    int code = spec_parse(run, spec, &operation);
+
+    if (code) {
+        return code;
+    }
+    mu_classic_page_add(
+        run->simulation.page,
+        mu_text_make(arena, "Injecting %s into the configuration", spec),
+        "inject_spec", MU_CLASSIC_PAIRS("spec", spec));
+    index = mu_config_find_resource(
+        config, mu_arena_strndup(arena, operation.resource,
+                                 strcspn(operation.resource, ":")));
+    if (index == MU_CONFIG_NONE ||
+        config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
+        (!strchr(operation.resource, ':') &&
+         is_in_unique_clone(config, index))) {
+        mu_pcmk_result_complain(run->tool, "Invalid resource name: %s",
+                                operation.resource);
+        return MU_PCMK_NOT_THERE;
+    }
+    operation.class_name = config->resources[index].class_name;
+    operation.provider = config->resources[index].provider;
+    operation.type = config->resources[index].type;
+    operation.reason = "Simulated action result";
+    return mu_pcmk_inject_result(&run->simulation, &operation, true)
+               ? MU_PCMK_OK
+               : node_refuse(run, operation.node);
+}
+
+static int
+event_inject(struct run *run, const struct event *event, const char *name)
+{
+    mu_classic_page_add(run->simulation.page,
+                        mu_text_make(&run->tool->arena, "%s%s%s", event->before,
+                                     name, event->after),
+                        event->attribute ? "modify_ticket" : "modify_node",
+                        MU_CLASSIC_PAIRS("action", event->action,
+                                         event->attribute ? "ticket" : "node",
+                                         name));
+    if (event->attribute) {
+        mu_pcmk_inject_ticket(&run->simulation, name, event->attribute,
+                              event->value);
+        return MU_PCMK_OK;
+    }
+    return mu_pcmk_inject_node(&run->simulation, name,
+                               (enum mu_pcmk_node_event)event->value)
+               ? MU_PCMK_OK
+               : node_refuse(run, name);
+}
+
+static void
+settings_inject(struct run *run)
+{
+    struct mu_pcmk_simulation *simulation = &run->simulation;
+    const char *quorum = value_of(run, 'q');
+    const char *watchdog = value_of(run, 'w');
+
+    part_open(run, "Performing Requested Modifications", "modifications",
+              MU_CLASSIC_PAIRS("quorum", quorum, "watchdog", watchdog));
+    if (quorum) {
+        mu_classic_page_add(
+            simulation->page,
+            mu_text_make(simulation->arena, "Setting quorum: %s", quorum), NULL,
+            NULL);
+        mu_pcmk_inject_quorum(simulation, quorum);
+    }
+    if (watchdog) {
+        mu_classic_page_add(
+            simulation->page,
+            mu_text_make(simulation->arena, "Setting watchdog: %s", watchdog),
+            NULL, NULL);
+        mu_pcmk_inject_watchdog(simulation, watchdog);
+    }
+}
+
+static int
+events_inject(struct run *run)
+{
+    struct mu_snapshot *snapshot = NULL;
+    int code = snapshot_read(run, &snapshot);
+
+    if (code) {
+        return code;
+    }
+    settings_inject(run);
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+        size_t letter = (size_t)events[i].letter;
+
+        for (size_t j = 0; j < run->values[letter].count && !code; j++) {
+            code = event_inject(run, &events[i], run->values[letter].items[j]);
+        }
+    }
+    for (size_t i = 0; i < run->values['i'].count && !code; i++) {
+        code =
+            operation_inject(run, snapshot->config, run->values['i'].items[i]);
+    }
+    (void)mu_classic_page_close(run->simulation.page);
+    time_write(run);
+    run->is_separated = true;
     return code;
 }
 
-/* The files that were asked for: before and after, graph and picture. */
+/* 'code' is the exit code of a failure. */
 static int
-files_write(struct mu_cib_edit *edit, const struct call *call,
-            const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-            const struct mu_snapshot *after)
+file_write(struct run *run, const char *path, const struct mu_text_buffer *text,
+           int code)
 {
-    struct mu_arena *arena = &edit->tool->arena;
-    int code = call->files[0] ? cib_write(edit, snapshot, call->files[0]) : 0;
+    int error = mu_tool_write_over(path, text->data, text->length);
+
+    return error ? mu_pcmk_result_error(run->tool, code,
+                                        "Could not create '%s': %s", path,
+                                        strerror(-error))
+                 : MU_PCMK_OK;
+}
+
+/* Writes the CIB as it is now, unless 'path' is null. */
+static int
+cib_write(struct run *run, const char *path)
+{
     struct mu_text_buffer text;
 
-    if (!code && call->files[1]) {
-        code = cib_write(edit, after, call->files[1]);
+    if (!path) {
+        return MU_PCMK_OK;
     }
-    if (!code && call->files[2]) {
+    mu_text_buffer_init(&text, &run->tool->arena);
+    mu_doc_write_file(run->simulation.doc, &text);
+    return file_write(run, path, &text, MU_PCMK_CANNOT_CREATE);
+}
+
+static int
+graphs_write(struct run *run, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan)
+{
+    struct mu_arena *arena = &run->tool->arena;
+    struct mu_text_buffer text;
+    int code = MU_PCMK_OK;
+
+    if (has(run, "G")) {
         struct mu_doc *graph = mu_pcmk_graph_make(arena, snapshot, plan);
 
         mu_text_buffer_init(&text, arena);
         mu_doc_write_pretty(mu_doc_root(graph), 0, &text);
-        code = file_write(call->files[2], &text);
+        code = file_write(run, value_of(run, 'G'), &text, EXIT_IO);
         mu_doc_free(graph);
     }
-    if (!code && call->files[3]) {
+    if (!code && has(run, "D")) {
         mu_text_buffer_init(&text, arena);
         mu_pcmk_graph_draw(snapshot, plan, &text);
-        code = file_write(call->files[3], &text);
+        code = file_write(run, value_of(run, 'D'), &text, EXIT_IO);
     }
     return code;
 }
 
-/* What happens to a node or ticket, or how things are. Null when the words make
- * no sense. */
-static struct mu_snapshot *
-event_apply(struct mu_arena *arena, struct mu_snapshot *snapshot, int letter,
-            const char *name)
+static void
+scores_write(struct run *run, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan)
 {
-    struct mu_config *config;
-    uint32_t node = 0;
-    bool is_true;
-    bool is_wall;
-    int64_t when_s;
+    static const char *const names[][2] = {
+        {"Allocation Scores", "allocations"},
+        {"Utilization Information", "utilizations"},
+        {"Allocation Scores and Utilization Information",
+         "allocations_utilizations"}};
+    const char *const *name =
+        names[has(run, "U") + (has(run, "U") && has(run, "s"))];
+    struct mu_classic_page *page = run->simulation.page;
 
-    switch (letter) {
-    case 'q':
-        if (mu_text_parse_bool(name, &is_true)) {
-            return NULL;
-        }
-        snapshot->is_quorate = is_true;
-        return snapshot;
-    case 'w':
-        if (mu_text_parse_bool(name, &is_true)) {
-            return NULL;
-        }
-        config = mu_arena_copy(arena, snapshot->config, sizeof(*config));
-        config->options.have_watchdog = is_true;
-        snapshot->config = config;
-        return snapshot;
-    case 't':
-        if (mu_rule_date_parse(name, &when_s, &is_wall)) {
-            return NULL;
-        }
-        snapshot->now_ms = when_s * 1000;
-        return snapshot;
-    case 'i':
-        return mu_pcmk_inject(arena, snapshot, name);
-    case 'g':
-        return mu_happen_ticket(arena, snapshot, name, "grant");
-    case 'r':
-        return mu_happen_ticket(arena, snapshot, name, "revoke");
-    case 'b':
-        return mu_happen_ticket(arena, snapshot, name, "standby");
-    case 'e':
-        return mu_happen_ticket(arena, snapshot, name, "activate");
-    default:
-        break;
-    }
-    while (node < snapshot->status->nodes_count &&
-           strcmp(snapshot->status->nodes[node].name, name) != 0) {
-        node++;
-    }
-    if (node == snapshot->status->nodes_count) {
-        return NULL;
-    }
-    return letter == 'u'   ? mu_happen_node_joined(arena, snapshot, node)
-           : letter == 'd' ? mu_happen_node_down(arena, snapshot, node)
-                           : mu_happen_node_lost(arena, snapshot, node);
+    /* They are wanted with --quiet, too. */
+    run->simulation.page = &run->page;
+    part_open(run, name[0], name[1], NULL);
+    mu_pcmk_scores_write(snapshot, plan, has(run, "s"), has(run, "U"),
+                         &run->page);
+    (void)mu_classic_page_close(&run->page);
+    run->simulation.page = page;
+    run->is_separated = true;
 }
 
 static int
-simulate(struct mu_cib_edit *edit, const struct call *call)
+plan_run(struct run *run)
 {
-    struct mu_arena *arena = &edit->tool->arena;
-    struct mu_errbuf err = {.text = ""};
-    struct mu_snapshot *snapshot;
-    struct mu_snapshot *after = NULL;
+    struct mu_classic_page *page = run->simulation.page;
+    struct mu_snapshot *snapshot = NULL;
     const struct mu_plan *plan;
+    int code = snapshot_read(run, &snapshot);
 
-    if (mu_read_cib(arena, mu_cib_edit_before(edit), mu_tool_now_ms(),
-                    MU_CONFIG_LENIENT, &snapshot, &err)) {
-        (void)fprintf(stderr, "crm_simulate: %s\n", err.text);
-        return MU_PCMK_INVALID;
+    if (code) {
+        return code;
     }
-    snapshot->now_ms = mu_tool_now_ms();
-    if (!call->is_quiet) {
-        state_print(edit->tool, snapshot, call, true);
-        events_print(call);
+    plan = mu_sched_plan(&run->tool->arena, snapshot,
+                         MU_SCHED_OUTLINE | MU_SCHED_SCORES | MU_SCHED_REASONS);
+    if (has(run, "sU")) {
+        scores_write(run, snapshot, plan);
     }
-    for (unsigned i = 0; i < call->events; i++) {
-        snapshot =
-            event_apply(arena, snapshot, call->letters[i], call->names[i]);
-        if (!snapshot) {
-            (void)fprintf(stderr,
-                          "crm_simulate: -%c %s: there is no such node, "
-                          "or it is no value for that\n",
-                          call->letters[i], call->names[i]);
-            return MU_PCMK_NOT_THERE;
-        }
+    code = graphs_write(run, snapshot, plan);
+    if (!code && !run->is_quiet) {
+        part_open(run, "Transition Summary", "actions", NULL);
+        mu_pcmk_summary_write(snapshot, plan, page);
+        (void)mu_classic_page_close(page);
     }
-    plan = mu_sched_plan(arena, snapshot, call->flags);
-    if (call->has_utilization) {
-        capacity_print(snapshot, NULL);
+    if (code || !has(run, "SXF")) {
+        return code;
     }
-    scores_print(edit->tool, snapshot, plan);
-    if (call->has_utilization) {
-        capacity_print(snapshot, plan);
+    part_open(run, "Executing Cluster Transition", "transition", NULL);
+    mu_pcmk_execute(&run->simulation, snapshot, plan, run->failures.items,
+                    run->failures.count);
+    (void)mu_classic_page_close(page);
+    return status_write(run, false);
+}
+
+/* A shadow copy keeps the changes even without --in-place. */
+static int
+results_write(struct run *run)
+{
+    const char *shadow = getenv("CIB_shadow");
+    bool is_kept = has(run, "X") || (shadow && *shadow && !run->source);
+    int code = cib_write(run, value_of(run, 'O'));
+
+    if (code || !is_kept || !run->simulation.has_changed) {
+        return code;
     }
-    if (!call->is_quiet) {
-        summary_print(edit->tool, snapshot, plan);
+    if (run->is_filtered) {
+        return mu_pcmk_result_error(
+            run->tool, MU_PCMK_NO_RIGHT,
+            "cannot store the result: %s; use --save-output",
+            mu_cib_file_text(MU_CIB_FILE_DENIED));
     }
-    if (call->is_carried_out) {
-        after = call->failure ? mu_pcmk_inject_carry(arena, snapshot, plan,
-                                                     call->failure)
-                              : mu_happen_plan(arena, snapshot, plan);
-        if (!after) {
-            (void)fprintf(stderr,
-                          "crm_simulate: --op-fail %s: is no "
-                          "RESOURCE_TASK_INTERVAL@NODE=RC, or there is no such "
-                          "node\n",
-                          call->failure);
-            return MU_PCMK_NOT_THERE;
-        }
-    }
-    if (after && !call->is_quiet) {
-        actions_print(snapshot, plan);
-        state_print(edit->tool, after, call, false);
-    }
-    return files_write(edit, call, snapshot, plan, after);
+    return cib_write(run, run->source ? run->source : run->tool->file);
 }
 
 static int
-words_read(struct mu_tool *tool, int argc, char **argv, struct call *call)
+simulate(struct run *run)
 {
-    static const char file_letters[] = "IOGD";
-    int c;
+    struct mu_doc_element *cib =
+        mu_doc_edit(run->simulation.doc, mu_doc_root(run->simulation.doc));
+    int64_t date_s = mu_cib_update_counter(cib, "execution-date", 0);
+    int code;
 
-    while (
-        (c = getopt_long(argc, argv, "RSXAcsUju:d:f:i:F:t:q:w:g:r:b:e:I:O:G:D:aP:N:Lx:pVQ",
-                         mu_pcmk_simulate_options, NULL)) != -1) {
-        const char *file = strchr(file_letters, c);
+    if (!mu_doc_first_named(cib, "status")) {
+        (void)mu_doc_add(cib, "status");
+    }
+    if (!has(run, "t") && date_s > 0 && date_s < INT64_MAX / 1000) {
+        run->now_ms = date_s * 1000;
+    }
+    code = status_write(run, true);
+    if (!code && has(run, "udfigrbeqw")) {
+        code = events_inject(run);
+    }
+    code = code ? code : cib_write(run, value_of(run, 'I'));
+    /* Agents read the summary of a running cluster without asking for it. */
+    if (!code && (has(run, "RSXFsUGD") || (!run->source && !run->tool->file))) {
+        code = plan_run(run);
+    }
+    return code ? code : results_write(run);
+}
 
-        if (c == '?') {
+static int
+cluster_read(struct run *run)
+{
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(run->tool, true, &edit);
+
+    if (code == MU_CIB_FILE_MISSING) {
+        return mu_pcmk_result_error(
+            run->tool, MU_PCMK_NO_INPUT,
+            "CIB query failed: Input file not available");
+    }
+    if (code) {
+        return mu_cib_file_text(code)
+                   ? mu_pcmk_result_error(run->tool, mu_pcmk_exit_of(code),
+                                          "CIB query failed: %s",
+                                          mu_cib_file_text(code))
+                   : mu_pcmk_exit_of(code);
+    }
+    run->simulation.doc = mu_doc_copy(edit.doc);
+    run->is_filtered = edit.seen != NULL;
+    mu_cib_edit_close(&edit);
+    return MU_PCMK_OK;
+}
+
+/* Without a source option, the CIB comes from standard input if that has any.
+ */
+static int
+input_read(struct run *run)
+{
+    const char *path = run->source                             ? run->source
+                       : has(run, "L") || isatty(STDIN_FILENO) ? NULL
+                                                               : "-";
+    struct mu_errbuf err = {.text = ""};
+    size_t size = 0;
+    char *text = NULL;
+
+    if (path && mu_tool_read_text(run->tool, path, &text, &size)) {
+        return MU_PCMK_NO_INPUT;
+    }
+    if (!run->source && size == 0) {
+        return cluster_read(run);
+    }
+    run->source = path;
+    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
+                     &run->simulation.doc, &err)) {
+        return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID,
+                                    "cannot read \"%s\": %s", path, err.text);
+    }
+    return MU_PCMK_OK;
+}
+
+static int
+options_check(struct run *run)
+{
+    struct mu_tool *tool = run->tool;
+    struct mu_pcmk_date date;
+    bool flag;
+    int code = MU_PCMK_OK;
+
+    for (const char *letter = "qw"; *letter; letter++) {
+        if (value_of(run, *letter) &&
+            mu_text_parse_bool(value_of(run, *letter), &flag)) {
+            return mu_pcmk_result_error(
+                tool, MU_PCMK_NOT_THERE,
+                "invalid value \"%s\" for -%c; use true or false",
+                value_of(run, *letter), *letter);
+        }
+    }
+    if (has(run, "t") &&
+        !mu_pcmk_date_parse(&tool->arena, value_of(run, 't'), &date)) {
+        return mu_pcmk_result_error(
+            tool, MU_PCMK_NOT_THERE,
+            "invalid value \"%s\" for --set-datetime; use ISO 8601",
+            value_of(run, 't'));
+    }
+    run->now_ms = has(run, "t") ? date.at_s * 1000 : mu_tool_now_ms();
+    for (size_t i = 0; i < run->values['F'].count && !code; i++) {
+        code = spec_parse(run, run->values['F'].items[i],
+                          mu_vec_add(&tool->arena, &run->failures));
+    }
+    return code;
+}
+
+static int
+options_read(struct run *run, int argc, char **argv)
+{
+    struct mu_tool *tool = run->tool;
+    int letter;
+
+    while ((letter = mu_pcmk_result_getopt(tool, argc, argv,
+                                           mu_pcmk_simulate_options)) != -1) {
+        if (letter == '?') {
             return MU_PCMK_USAGE;
         }
-        if (file) {
-            call->files[file - file_letters] = optarg;
-        } else if (strchr("udfitqwgrbe", c)) {
-            call->letters[call->events] = c;
-            call->names[call->events++] = optarg;
-        } else if (c == 'F' && call->failure) {
-            (void)fprintf(stderr, "crm_simulate: --op-fail: one at a time\n");
-            return MU_PCMK_USAGE;
-        } else if (c == 'F') {
-            call->failure = optarg;
-        } else if (c == 'P') {
-            call->folder = optarg;
-        } else if (c == 'N' && (mu_text_parse_int64(optarg, &call->repeats) ||
-                                call->repeats < 1)) {
-            (void)fprintf(stderr, "crm_simulate: --repeat %s: is no number\n",
-                          optarg);
-            return MU_PCMK_USAGE;
-        } else if (c == 'x' || c == 'p') {
-            tool->file = c == 'x' ? optarg : "-";
+        *mu_vec_add(&tool->arena, &run->values[letter]) = optarg ? optarg : "";
+        if (strchr("xpL", letter)) {
+            run->source = letter == 'x' ? optarg : letter == 'p' ? "-" : NULL;
         }
-        call->is_carried_out |= c == 'S' || c == 'X';
-        call->is_in_place |= c == 'X';
-        call->is_quiet |= c == 'Q';
-        call->has_utilization |= c == 'U';
-        call->flags |= c == 's' ? MU_SCHED_SCORES : 0;
-        call->parts |= c == 'A'   ? MU_CLASSIC_ATTRIBUTES
-                       : c == 'c' ? MU_CLASSIC_FAILCOUNTS
-                                  : 0;
     }
     if (optind < argc) {
-        (void)fprintf(stderr, "crm_simulate: %s: is no option\n", argv[optind]);
-        return MU_PCMK_USAGE;
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "unexpected argument \"%s\"", argv[optind]);
     }
-    if (call->repeats > 0 && !call->folder) {
-        (void)fprintf(stderr, "crm_simulate: --repeat: goes with --profile\n");
-        return MU_PCMK_USAGE;
+    if (has(run, "N") && !has(run, "P")) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "--repeat requires --profile");
     }
-    if (call->files[1] && !call->is_carried_out) {
-        (void)fprintf(stderr, "crm_simulate: --save-output: goes with "
-                              "--simulate: there is nothing to save yet\n");
-        return MU_PCMK_USAGE;
+    return options_check(run);
+}
+
+static int
+profile(struct run *run)
+{
+    int64_t repeats = 1;
+
+    if (has(run, "N") &&
+        (mu_text_parse_int64(value_of(run, 'N'), &repeats) || repeats < 1)) {
+        return mu_pcmk_result_error(
+            run->tool, MU_PCMK_USAGE,
+            "invalid value \"%s\" for --repeat; use a number above 0",
+            value_of(run, 'N'));
     }
-    if (call->failure && !call->is_carried_out) {
-        (void)fprintf(stderr, "crm_simulate: --op-fail: goes with --simulate\n");
-        return MU_PCMK_USAGE;
+    if (mu_pcmk_result_wants_xml()) {
+        return mu_pcmk_result_error(
+            run->tool, MU_PCMK_USAGE,
+            "--profile has no XML output; use --output-as=text");
     }
-    if (call->is_in_place && (!tool->file || strcmp(tool->file, "-") == 0)) {
-        (void)fprintf(stderr, "crm_simulate: --in-place: needs --xml-file\n");
-        return MU_PCMK_USAGE;
-    }
-    call->files[1] = call->is_in_place ? tool->file : call->files[1];
-    return MU_PCMK_OK;
+    return mu_pcmk_profile_run(run->tool, value_of(run, 'P'), repeats);
+}
+
+/* Scores come without headings, but those of a running cluster keep them:
+ * agents look for "Transition Summary:" in the output of -Ls. */
+static enum mu_classic_form
+form_of(const struct run *run)
+{
+    bool is_live = !run->source && !run->tool->file;
+
+    return mu_pcmk_result_wants_xml() ? MU_CLASSIC_XML
+           : has(run, "sU") && !is_live && !mu_pcmk_result_is_fancy()
+               ? MU_CLASSIC_PLAIN
+               : MU_CLASSIC_FANCY;
 }
 
 int
 mu_pcmk_simulate_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {
-        .letters = mu_arena_new(&tool->arena, int, (size_t)argc),
-        .names = mu_arena_new(&tool->arena, const char *, (size_t)argc)};
-    struct mu_cib_edit edit;
-    int code = words_read(tool, argc, argv, &call);
+    struct run *run = mu_arena_new(&tool->arena, struct run, 1);
+    struct mu_text_buffer unseen;
+    struct mu_classic_page muted = {.text = &unseen};
+    int code;
 
-    if (code) {
-        return code;
+    run->tool = tool;
+    code = options_read(run, argc, argv);
+    if (code || has(run, "P")) {
+        return code ? code : profile(run);
     }
-    if (call.folder) {
-        return mu_pcmk_profile_run(tool, call.folder,
-                                   call.repeats > 0 ? call.repeats : 1);
+    run->is_quiet = has(run, "Q") && !mu_pcmk_result_wants_xml();
+    run->simulation =
+        (struct mu_pcmk_simulation){.arena = &tool->arena,
+                                    .page = run->is_quiet ? &muted : &run->page,
+                                    .now_s = mu_tool_now_ms() / 1000,
+                                    .adds_nodes = has(run, "u")};
+    code = input_read(run);
+    if (!code && has(run, "X") &&
+        (run->source ? strcmp(run->source, "-") == 0 : !tool->file)) {
+        code = mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "--in-place requires --xml-file");
     }
-    code = mu_pcmk_exit_of(mu_cib_edit_open(tool, true, &edit));
-    if (!code) {
-        code = simulate(&edit, &call);
-        mu_cib_edit_close(&edit);
+    mu_text_buffer_init(&unseen, &tool->arena);
+    mu_text_buffer_init(&run->text, &tool->arena);
+    run->page = (struct mu_classic_page){.text = &run->text,
+                                         .form = form_of(run),
+                                         .indent = mu_pcmk_result_wants_xml()};
+    code = code ? code : simulate(run);
+    if (run->text.data) {
+        (mu_pcmk_result_wants_xml() ? mu_outlet_xml
+                                    : mu_outlet_print)(run->text.data);
     }
+    mu_doc_free(run->simulation.doc);
     return code;
 }

@@ -2,11 +2,12 @@
 #ifndef MU_TOOLS_PCMK_SIMULATE_H
 #define MU_TOOLS_PCMK_SIMULATE_H
 
-/* Pcmk simulate: a plan in the forms that crm_simulate has for files. */
+/* Pcmk simulate: a plan in the forms that crm_simulate has for it. */
 
 #include "doc/doc.h"
 #include "sched/plan.h"
 #include "tools/lib/tool.h"
+#include "tools/pcmk/classic_page.h"
 
 /* Returns the plan as a <transition_graph>; the caller frees it. */
 struct mu_doc *mu_pcmk_graph_make(struct mu_arena *arena,
@@ -18,10 +19,14 @@ void mu_pcmk_graph_draw(const struct mu_snapshot *snapshot,
                         const struct mu_plan *plan,
                         struct mu_text_buffer *text);
 
-/* Appends what it comes to for each resource and node. */
+/* Lists the fencings and changes of a plan made with MU_SCHED_OUTLINE. */
 void mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
-                           const struct mu_plan *plan,
-                           struct mu_text_buffer *text);
+                           const struct mu_plan *plan, struct mu_classic_page *page);
+
+/* Lists its scores, the utilization of nodes and resources, or both. */
+void mu_pcmk_scores_write(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                          bool has_scores, bool has_utilization,
+                          struct mu_classic_page *page);
 
 /* Plans for every situation in a folder, each so many times, and prints how
  * long that took. Returns an exit code. */

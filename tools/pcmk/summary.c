@@ -1,149 +1,204 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a plan comes to for each resource, as crm_simulate sums it up: one line
- * for a move, not its stop and its start. */
+/* The transition summary of crm_simulate. */
 
 #include <string.h>
 
-#include "base/vec.h"
+#include "model/names.h"
 #include "tools/pcmk/simulate.h"
 
-struct row {
-    const char *word;
-    const char *name;
-    const char *what; /* Roles and nodes. */
-};
+enum { WIDTH_MIN = 5 };
 
 struct summary {
     struct mu_arena *arena;
     const struct mu_snapshot *snapshot;
-    const struct mu_plan *plan;
-    MU_VEC(struct row) rows;
+    struct mu_classic_page *page;
+    int name_width;
+    int detail_width;
+};
+
+/* Roles and nodes of a change: the text, and the same as XML attributes. */
+struct detail {
+    const char *text;
+    const char *pairs[8];
 };
 
 static const char *
-name_of(const struct mu_action *action)
+node_name(const struct summary *summary, uint32_t node)
 {
-    return action->instance ? action->instance : action->resource;
+    return node == MU_PLAN_NONE ? NULL
+                                : summary->snapshot->status->nodes[node].name;
 }
 
-/* Another action on what 'action' is about, or null. */
-static const struct mu_action *
-find(const struct summary *summary, const struct mu_action *action,
-     enum mu_task task)
+static struct detail
+detail_make(const struct summary *summary, const struct mu_plan_change *change)
 {
-    for (uint32_t i = 0; i < summary->plan->actions_count; i++) {
-        const struct mu_action *other = &summary->plan->actions[i];
+    struct mu_arena *arena = summary->arena;
+    const char *from = node_name(summary, change->from);
+    const char *to = node_name(summary, change->to);
+    const char *role = mu_names_role(change->role);
+    const char *next = mu_names_role(change->next_role);
+    bool has_roles =
+        change->role > MU_ROLE_STARTED || change->next_role == MU_ROLE_PROMOTED;
+    bool stays = change->from == change->to;
 
-        if (other->task == task && other->node != MU_PLAN_NONE &&
-            name_of(other) && strcmp(name_of(other), name_of(action)) == 0) {
-            return other;
-        }
+    if (!from && has_roles) {
+        return (struct detail){
+            mu_text_make(arena, "%s -> %s %s", role, next, to),
+            {"role", role, "next-role", next, "dest", to}};
+    }
+    if (!from) {
+        return (struct detail){to, {"node", to}};
+    }
+    if (!to || (stays && change->role == change->next_role)) {
+        return (struct detail){
+            has_roles ? mu_text_make(arena, "%s %s", role, from) : from,
+            {"role", has_roles ? role : NULL, to ? "source" : "node", from}};
+    }
+    if (change->role == change->next_role) {
+        return (struct detail){
+            mu_text_make(arena, "%s -> %s%s%s", from, to, has_roles ? " " : "",
+                         has_roles ? role : ""),
+            {"source", from, "dest", to, "role", has_roles ? role : NULL}};
+    }
+    if (stays) {
+        return (struct detail){
+            mu_text_make(arena, "%s -> %s %s", role, next, from),
+            {"role", role, "next-role", next, "source", from}};
+    }
+    return (struct detail){
+        mu_text_make(arena, "%s %s -> %s %s", role, from, next, to),
+        {"role", role, "source", from, "next-role", next, "dest", to}};
+}
+
+static const char *
+reason_of(struct mu_arena *arena, const struct mu_plan_change *change)
+{
+    switch (change->cause) {
+    case MU_CAUSE_NONE:
+        break;
+    case MU_CAUSE_NO_NODE:
+        return "node availability";
+    case MU_CAUSE_QUORUM:
+        return "no quorum";
+    case MU_CAUSE_FREEZE:
+        return "quorum freeze";
+    case MU_CAUSE_DEFINITION:
+        return "resource definition change";
+    case MU_CAUSE_REQUIRED:
+        return mu_text_make(arena, "required %s %s", change->other,
+                            change->other_task);
+    case MU_CAUSE_UNRUNNABLE:
+        return mu_text_make(arena, "unrunnable %s %s", change->other,
+                            change->other_task);
+    case MU_CAUSE_COLOCATION:
+        return mu_text_make(arena, "colocation with %s", change->other);
     }
     return NULL;
 }
 
+static void
+change_write(struct summary *summary, const struct mu_plan_change *change)
+{
+    static const char *const words[][2] = {
+        [MU_OUTLINE_START] = {"Start", "start"},
+        [MU_OUTLINE_STOP] = {"Stop", "stop"},
+        [MU_OUTLINE_MOVE] = {"Move", "move"},
+        [MU_OUTLINE_RESTART] = {"Restart", "restart"},
+        [MU_OUTLINE_RECOVER] = {"Recover", "recover"},
+        [MU_OUTLINE_MIGRATE] = {"Migrate", "migrate"},
+        [MU_OUTLINE_RELOAD] = {"Reload", "reload"},
+        [MU_OUTLINE_PROMOTE] = {"Promote", "promote"},
+        [MU_OUTLINE_DEMOTE] = {"Demote", "demote"},
+        [MU_OUTLINE_REPROMOTE] = {"Re-promote", "re-promote"},
+    };
+    const struct detail detail = detail_make(summary, change);
+    const char *reason = reason_of(summary->arena, change);
+    const char *pairs[17] = {"action", words[change->kind][1], "resource",
+                             change->instance};
+    const char *remark =
+        reason ? mu_text_make(summary->arena, "  due to %s%s", reason,
+                              change->is_blocked ? " (blocked)" : "")
+        : change->is_blocked ? "  blocked"
+                             : "";
+    size_t count = 4;
+
+    for (size_t i = 0; i < 8 && detail.pairs[i]; i += 2) {
+        pairs[count++] = detail.pairs[i];
+        pairs[count++] = detail.pairs[i + 1];
+    }
+    pairs[count++] = "reason";
+    pairs[count++] = reason;
+    pairs[count++] = "blocked";
+    pairs[count] = change->is_blocked ? "true" : NULL;
+    mu_classic_page_add(summary->page,
+                        mu_text_make(summary->arena, "%-8s   %-*s   ( %*s )%s",
+                                     words[change->kind][0],
+                                     summary->name_width, change->instance,
+                                     summary->detail_width, detail.text,
+                                     remark),
+                        "rsc_action", pairs);
+}
+
+/* Returns Pacemaker's words for why a node is fenced, where it has fixed ones.
+ */
 static const char *
-node_of(const struct summary *summary, const struct mu_action *action)
+fence_reason(const char *cause)
 {
-    return summary->snapshot->status->nodes[action->node].name;
-}
+    static const char *const words[][2] = {
+        {"it is no longer part of the cluster",
+         "peer is no longer part of the cluster"},
+        {"it has not joined since the cluster started", "node is unclean"},
+        {"its daemon is no longer there",
+         "peer process is no longer available"},
+        {"fencing was requested", "termination was requested"},
+        {"its partition does not have quorum", "cluster does not have quorum"},
+    };
 
-static void
-row_add(struct summary *summary, const char *word,
-        const struct mu_action *action, const char *before)
-{
-    *mu_vec_add(summary->arena, &summary->rows) = (struct row){
-        word, name_of(action),
-        mu_text_make(summary->arena, "%s%s", before, node_of(summary, action))};
-}
-
-static void
-start_add(struct summary *summary, const struct mu_action *action)
-{
-    const struct mu_action *stop = find(summary, action, MU_TASK_STOP);
-
-    if (!stop && find(summary, action, MU_TASK_PROMOTE)) {
-        row_add(summary, "Promote", action, "Stopped -> Promoted ");
-    } else if (!stop || stop->node == action->node) {
-        row_add(summary, stop ? "Restart" : "Start", action, "");
-    } else {
-        row_add(summary, "Move", action,
-                mu_text_make(summary->arena, "%s -> ", node_of(summary, stop)));
+    for (size_t i = 0; cause && i < sizeof(words) / sizeof(words[0]); i++) {
+        if (strcmp(cause, words[i][0]) == 0) {
+            return words[i][1];
+        }
     }
-}
-
-static void
-resource_add(struct summary *summary, const struct mu_action *action)
-{
-    const struct mu_action *to = find(summary, action, MU_TASK_MIGRATE_FROM);
-    const struct mu_action *start = find(summary, action, MU_TASK_START);
-
-    if (action->task == MU_TASK_MIGRATE_TO && to) {
-        row_add(
-            summary, "Migrate", to,
-            mu_text_make(summary->arena, "%s -> ", node_of(summary, action)));
-    } else if (action->task == MU_TASK_START && !to) {
-        start_add(summary, action);
-    } else if (action->task == MU_TASK_STOP && !to && !start) {
-        row_add(summary, "Stop", action,
-                find(summary, action, MU_TASK_DEMOTE) ? "Promoted " : "");
-    } else if (action->task == MU_TASK_PROMOTE && !start) {
-        row_add(summary, "Promote", action, "Unpromoted -> Promoted ");
-    } else if (action->task == MU_TASK_DEMOTE &&
-               !find(summary, action, MU_TASK_STOP)) {
-        row_add(summary, "Demote", action, "Promoted -> Unpromoted ");
-    } else if (action->task == MU_TASK_RELOAD_AGENT) {
-        row_add(summary, "Reload", action, "");
-    }
-}
-
-/* What is about a node as a whole comes first. */
-static void
-node_write(const struct summary *summary, const struct mu_action *action,
-           struct mu_text_buffer *text)
-{
-    const char *word = action->task == MU_TASK_FENCE_REBOOT ? "Fence (reboot)"
-                       : action->task == MU_TASK_FENCE_OFF  ? "Fence (off)"
-                       : action->task == MU_TASK_FENCE_ON   ? "Fence (on)"
-                       : action->task == MU_TASK_SHUTDOWN   ? "Shutdown"
-                                                            : NULL;
-
-    if (word) {
-        mu_text_buffer_add(text, "  * %s %s\n", word, node_of(summary, action));
-    }
+    return cause ? cause : "node is unclean";
 }
 
 void
 mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
-                      const struct mu_plan *plan, struct mu_text_buffer *text)
+                      const struct mu_plan *plan, struct mu_classic_page *page)
 {
-    struct summary summary = {
-        .arena = text->arena, .snapshot = snapshot, .plan = plan};
-    size_t name_width = 7;
-    size_t what_width = 0;
+    struct summary summary = {page->text->arena, snapshot, page, WIDTH_MIN,
+                              WIDTH_MIN};
 
-    mu_text_buffer_add(text, "Transition Summary:\n");
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *action = &plan->actions[i];
+    for (uint32_t i = plan->actions_count; i > 0; i--) {
+        const struct mu_action *action = &plan->actions[i - 1];
+        const char *node = node_name(&summary, action->node);
+        const char *task;
+        const char *reason;
 
-        if (action->node != MU_PLAN_NONE && action->resource) {
-            resource_add(&summary, action);
-        } else if (action->node != MU_PLAN_NONE) {
-            node_write(&summary, action, text);
+        if (action->kind != MU_ACTION_FENCE) {
+            continue;
         }
+        task = mu_text_make(summary.arena, "Fence (%s)",
+                            mu_plan_task_name(action->task));
+        reason =
+            fence_reason(action->task == MU_TASK_FENCE_ON
+                             ? action->cause
+                             : plan->nodes_before[action->node].unclean_cause);
+        mu_classic_page_add(
+            page, mu_text_make(summary.arena, "%s %s '%s'", task, node, reason),
+            "node_action",
+            MU_CLASSIC_PAIRS("task", task, "node", node, "reason", reason));
     }
-    for (size_t i = 0; i < summary.rows.count; i++) {
-        size_t name = strlen(summary.rows.items[i].name);
-        size_t what = strlen(summary.rows.items[i].what);
+    for (uint32_t i = 0; i < plan->changes_count; i++) {
+        int name = (int)strlen(plan->changes[i].instance);
+        int detail = (int)strlen(detail_make(&summary, &plan->changes[i]).text);
 
-        name_width = name > name_width ? name : name_width;
-        what_width = what > what_width ? what : what_width;
+        summary.name_width =
+            name > summary.name_width ? name + 2 : summary.name_width;
+        summary.detail_width =
+            detail > summary.detail_width ? detail : summary.detail_width;
     }
-    for (size_t i = 0; i < summary.rows.count; i++) {
-        const struct row *row = &summary.rows.items[i];
-
-        mu_text_buffer_add(text, "  * %-10s %-*s ( %*s )\n", row->word,
-                           (int)name_width, row->name, (int)what_width,
-                           row->what);
+    for (uint32_t i = 0; i < plan->changes_count; i++) {
+        change_write(&summary, &plan->changes[i]);
     }
 }

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Classic primitive: the line and the element of one primitive. */
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "model/names.h"
+#include "model/peer_words.h"
+#include "tools/pcmk/classic_writer.h"
+
+/* Returns the word for the operation in flight, or null. */
+static const char *
+pending_word(const struct mu_classic_writer *writer,
+             const struct mu_tree_item *item)
+{
+    const char *word = mu_classic_words_pending(item->pending);
+
+    return writer->view.hides_pending || word == item->pending ? NULL : word;
+}
+
+static bool
+is_monitoring(const struct mu_classic_writer *writer,
+              const struct mu_tree_item *item)
+{
+    return mu_text_equal_or_null(pending_word(writer, item), "Monitoring");
+}
+
+/* Returns the role, or the operation that is changing it. */
+static const char *
+state_of(const struct mu_classic_writer *writer,
+         const struct mu_tree_item *item)
+{
+    const char *word = pending_word(writer, item);
+
+    return word && !is_monitoring(writer, item) ? word
+                                                : mu_names_role(item->role);
+}
+
+static void
+flags_write(const struct mu_classic_writer *writer,
+            const struct mu_tree_item *item, uint32_t node,
+            struct mu_text_buffer *text)
+{
+    const struct mu_plan_node *host =
+        node == MU_CONFIG_NONE ? NULL
+                               : &writer->classic->plan->nodes_before[node];
+    const char *flags[] = {
+        host && !host->is_online && host->is_unclean ? "UNCLEAN" : NULL,
+        host && node == item->locked_to ? "LOCKED" : NULL,
+        is_monitoring(writer, item) ? "Monitoring" : NULL,
+        item->target == MU_ROLE_STOPPED ? "disabled"
+        : item->target == MU_ROLE_UNPROMOTED && item->is_promotable
+            ? mu_text_make(writer->arena, "target-role:%s", item->wanted)
+            : NULL,
+        item->is_blocked    ? "blocked"
+        : !item->is_managed ? "unmanaged"
+                            : NULL,
+        item->is_failure_ignored ? "failure ignored" : NULL,
+    };
+
+    mu_text_buffer_add(
+        text, "%s",
+        mu_classic_words_flags(writer->arena, flags,
+                               sizeof(flags) / sizeof(flags[0])));
+}
+
+const char *
+mu_classic_primitive_line(const struct mu_classic_writer *writer,
+                          const struct mu_tree_item *item, const char *name,
+                          uint32_t node)
+{
+    const struct mu_classic *classic = writer->classic;
+    bool has_one_place = !writer->view.is_placeless && item->nodes_count <= 1;
+    const struct mu_status_op *probe;
+    struct mu_text_buffer text;
+
+    node = !has_one_place           ? MU_CONFIG_NONE
+           : node == MU_CONFIG_NONE ? item->locked_to
+                                    : node;
+    probe = item->role == MU_ROLE_STOPPED
+                ? mu_classic_failed_probe(classic, item->id, node)
+                : NULL;
+    mu_text_buffer_init(&text, writer->arena);
+    mu_text_buffer_add(
+        &text, "%s\t(%s):\t%s %s%s", name, item->agent,
+        item->is_removed ? " ORPHANED" : "",
+        item->is_failed ? "FAILED" : state_of(writer, item),
+        item->is_failed && item->role == MU_ROLE_PROMOTED ? " Promoted" : "");
+    if (node != MU_CONFIG_NONE) {
+        mu_text_buffer_add(&text, " %s", mu_classic_node_name(classic, node));
+    }
+    if (probe) {
+        mu_text_buffer_add(&text, " (%s) ", mu_peer_words_rc(probe->rc));
+    }
+    flags_write(writer, item, node, &text);
+    if (!has_one_place && item->index != MU_CONFIG_NONE &&
+        classic->descriptions[item->index]) {
+        mu_text_buffer_add(&text, " %s", classic->descriptions[item->index]);
+    }
+    for (uint32_t i = 0;
+         !has_one_place && !writer->view.is_placeless && i < item->nodes_count;
+         i++) {
+        mu_text_buffer_add(&text, "%s %s%s", i == 0 ? " [" : "",
+                           mu_classic_node_name(classic, item->nodes[i]),
+                           i + 1 == item->nodes_count ? " ]" : "");
+    }
+    return text.data;
+}
+
+static void
+element_write(const struct mu_classic_writer *writer,
+              const struct mu_tree_item *item)
+{
+    const struct mu_classic *classic = writer->classic;
+
+    mu_classic_page_open(
+        writer->page, NULL, "resource",
+        MU_CLASSIC_PAIRS(
+            "id", item->id, "resource_agent", item->agent, "role",
+            state_of(writer, item), "target_role", item->wanted, "active",
+            mu_classic_truth(item->nodes_count > 0), "orphaned",
+            mu_classic_truth(item->is_removed), "blocked",
+            mu_classic_truth(item->is_blocked), "managed",
+            mu_classic_truth(item->is_managed), "failed",
+            mu_classic_truth(item->is_failed), "failure_ignored",
+            mu_classic_truth(item->is_failure_ignored), "nodes_running_on",
+            mu_classic_number(writer->arena, item->nodes_count), "pending",
+            is_monitoring(writer, item) ? "Monitoring" : NULL, "locked_to",
+            item->locked_to == MU_CONFIG_NONE
+                ? NULL
+                : mu_classic_node_name(classic, item->locked_to)));
+    mu_classic_page_show(writer->page);
+    for (uint32_t i = 0; i < item->nodes_count; i++) {
+        const struct mu_status_node *node =
+            &classic->snapshot->status->nodes[item->nodes[i]];
+
+        mu_classic_page_add(
+            writer->page, NULL, "node",
+            MU_CLASSIC_PAIRS(
+                "name", node->name, "id", node->id ? node->id : node->name,
+                "cached",
+                mu_classic_truth(
+                    classic->plan->nodes_before[item->nodes[i]].is_online)));
+    }
+    (void)mu_classic_page_close(writer->page);
+}
+
+static const char *
+own_line(const struct mu_classic_writer *writer,
+         const struct mu_tree_item *item)
+{
+    return mu_classic_primitive_line(writer, item, item->id,
+                                     item->nodes_count > 0 ? item->nodes[0]
+                                     : item->pending       ? item->pending_node
+                                                           : MU_CONFIG_NONE);
+}
+
+void
+mu_classic_primitive_write(const struct mu_classic_writer *writer,
+                           const struct mu_tree_item *item)
+{
+    if (!mu_classic_filter_is_related(writer, item)) {
+        return;
+    }
+    if (writer->is_xml) {
+        element_write(writer, item);
+    } else if (writer->view.has_implicit ||
+               !mu_classic_remote_container(writer->classic, item)) {
+        mu_classic_page_add(writer->page, own_line(writer, item), NULL, NULL);
+    }
+}
+
+void
+mu_classic_resources_write_state(const struct mu_classic *classic,
+                                 const struct mu_tree_item *item,
+                                 bool has_places, struct mu_text_buffer *text)
+{
+    const struct mu_classic_writer writer = mu_classic_filter_begin(
+        classic, &(struct mu_classic_view){.is_placeless = !has_places}, NULL);
+
+    mu_text_buffer_add(text, "%s", own_line(&writer, item));
+}
+
+/* Writes the lines for 'count' primitives of one agent. */
+static void
+agent_write(const struct mu_classic_writer *writer,
+            const struct mu_tree_item *const *items, size_t count,
+            bool has_totals)
+{
+    uint32_t nodes_count = writer->classic->snapshot->status->nodes_count;
+    unsigned *active =
+        mu_arena_new(writer->arena, unsigned, (size_t)nodes_count + 1);
+    const char *total =
+        has_totals ? mu_text_make(writer->arena, "/%zu", count) : "";
+    bool is_active = false;
+
+    for (size_t i = 0; i < count; i++) {
+        for (uint32_t j = 0; j < items[i]->nodes_count; j++) {
+            active[items[i]->nodes[j]]++;
+            is_active = true;
+        }
+    }
+    for (uint32_t i = 0; i < nodes_count; i++) {
+        if (active[i] > 0) {
+            mu_classic_page_add(
+                writer->page,
+                mu_text_make(writer->arena, "%u%s\t(%s):\tActive %s", active[i],
+                             total, items[0]->agent,
+                             writer->view.is_placeless
+                                 ? ""
+                                 : mu_classic_node_name(writer->classic, i)),
+                NULL, NULL);
+        }
+    }
+    if (!is_active && has_totals) {
+        mu_classic_page_add(writer->page,
+                            mu_text_make(writer->arena, "0%s\t(%s):\tActive",
+                                         total, items[0]->agent),
+                            NULL, NULL);
+    }
+}
+
+static int
+agent_cmp(const void *a, const void *b)
+{
+    return strcmp((*(const struct mu_tree_item *const *)a)->agent,
+                  (*(const struct mu_tree_item *const *)b)->agent);
+}
+
+void
+mu_classic_primitive_write_counts(const struct mu_classic_writer *writer,
+                                  const struct mu_tree_item *const *items,
+                                  size_t count, bool has_totals)
+{
+    const struct mu_tree_item **sorted =
+        mu_arena_new(writer->arena, const struct mu_tree_item *, count + 1);
+    size_t kept = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct mu_tree_item *item = items[i];
+
+        if (item->kind == MU_RESOURCE_PRIMITIVE &&
+            (mu_classic_filter_has_id(writer, item->id) ||
+             (item->parent &&
+              mu_classic_filter_has_id(
+                  writer,
+                  mu_classic_filter_id(writer->classic, item->parent))))) {
+            sorted[kept++] = item;
+        }
+    }
+    qsort((void *)sorted, kept, sizeof(const struct mu_tree_item *), agent_cmp);
+    for (size_t begin = 0, end = 1; begin < kept; end++) {
+        if (end == kept || agent_cmp(&sorted[begin], &sorted[end]) != 0) {
+            agent_write(writer, &sorted[begin], end - begin, has_totals);
+            begin = end;
+        }
+    }
+}
