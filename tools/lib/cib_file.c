@@ -226,8 +226,13 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
         }
     }
     for (unsigned i = 0; i < mu_doc_attributes_count(edited); i++) {
-        mu_doc_set(to, mu_doc_attribute_name(edited, i),
-                   mu_doc_attribute_value(edited, i));
+        const char *name = mu_doc_attribute_name(edited, i);
+        const char *value = mu_doc_attribute_value(edited, i);
+
+        /* An earlier commit may have advanced the version in 'to'. */
+        if (!seen || !mu_text_equal_or_null(mu_doc_get(seen, name), value)) {
+            mu_doc_set(to, name, value);
+        }
     }
     for (const struct mu_doc_element *one = seen ? mu_doc_first(seen) : NULL;
          one; one = mu_doc_next(one)) {

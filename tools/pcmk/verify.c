@@ -58,13 +58,9 @@ source_read(struct mu_tool *tool, const struct call *call,
 
     if (call->is_live) {
         code = mu_cib_edit_open(tool, false, &edit);
-        if (code == MU_CIB_FILE_DENIED) {
+        if (mu_cib_file_text(code)) {
             return fail(MU_PCMK_NO_INPUT,
                         "CIB query failed: ", "Input file not available");
-        }
-        if (mu_cib_file_text(code)) {
-            return fail(mu_pcmk_exit_of(code),
-                        "CIB query failed: ", mu_cib_file_text(code));
         }
         *ret_doc = code ? NULL : mu_doc_copy(edit.doc);
         mu_cib_edit_close(&edit);
