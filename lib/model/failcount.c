@@ -80,7 +80,8 @@ is_counted(const struct mu_failcount_failure *failure, bool *ret_is_fatal)
 
     *ret_is_fatal = is_stop || (is_start && failure->is_start_fatal);
     return is_start || is_stop || failure->op.interval_ms > 0 ||
-           strcmp(name, "promote") == 0 || strcmp(name, "demote") == 0;
+           strcmp(name, "promote") == 0 || strcmp(name, "demote") == 0 ||
+           strcmp(name, "asyncmon") == 0;
 }
 
 bool
