@@ -20,7 +20,7 @@ SECTIONS = ("all all attributes bans bans:cli counts dc default failcounts failu
 
 def format_words(rng: random.Random) -> list[str]:
     kind = rng.choices(["default", "text", "xml", "legacy", "simple", "html", "file"], [50, 8, 30, 5, 3, 2, 2])[0]
-    html = ["--output-as=html", *rng.choice([[], ["--html-title=Status"], ["--html-stylesheet=style.css"]])]
+    html = ["--output-as=html", *rng.sample(["--html-title=Status", "--html-stylesheet=style.css"], rng.randrange(2))]
     return {"default": [], "xml": option(rng, "", "output-as", "xml"), "legacy": option(rng, "X", "as-xml"),
             "text": rng.choice([["--output-as=text"], ["--output-as=text", "--text-fancy"],
                                 option(rng, "N", "disable-ncurses")]),

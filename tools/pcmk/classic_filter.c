@@ -95,10 +95,10 @@ mu_classic_filter_begin(const struct mu_classic *classic,
         .items.is_set = view->only_item && strcmp(view->only_item, "*") != 0,
     };
 
-    if (writer.nodes.is_set) {
+    if (view->only_node && writer.nodes.is_set) {
         nodes_resolve(&writer, view->only_node);
     }
-    if (writer.items.is_set) {
+    if (view->only_item && writer.items.is_set) {
         items_resolve(&writer, view->only_item);
     }
     return writer;

@@ -517,8 +517,7 @@ bundle_arrange(struct mu_classic *classic, struct mu_tree_item *item)
         for (size_t j = 0; j < MU_CLASSIC_PARTS_COUNT; j++) {
             if (replica.parts[j]) {
                 replica.parts[j]->parent = item;
-                /* NOLINTNEXTLINE(bugprone-sizeof-expression): a list of
-                 * pointers. */
+                /* NOLINTNEXTLINE(bugprone-sizeof-expression) */
                 *mu_vec_add(arena, &item->children) = replica.parts[j];
             }
         }

@@ -370,8 +370,11 @@ history_get(struct mu_doc_element *state,
         part_get(state, "lrm", mu_doc_get(state, "id")), "lrm_resources", NULL);
     const char *instance =
         operation->action ? operation->action->instance : NULL;
-    bool is_numbered = instance && mu_doc_first_with(histories, "lrm_resource",
-                                                     "id", instance);
+    bool is_numbered =
+        instance &&
+        mu_doc_first_with(histories, "lrm_resource", "id", instance) &&
+        !mu_doc_first_with(histories, "lrm_resource", "id",
+                           operation->resource);
 
     return child_get(histories, "lrm_resource",
                      is_numbered ? instance : operation->resource);

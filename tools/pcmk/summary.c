@@ -142,7 +142,7 @@ change_write(struct summary *summary, const struct mu_plan_change *change)
 /* Returns Pacemaker's words for why a node is fenced, where it has fixed ones.
  */
 static const char *
-fence_reason(const char *cause)
+fence_reason(struct mu_arena *arena, const char *cause)
 {
     static const char *const words[][2] = {
         {"it is no longer part of the cluster",
@@ -158,6 +158,10 @@ fence_reason(const char *cause)
         if (strcmp(cause, words[i][0]) == 0) {
             return words[i][1];
         }
+    }
+    if (cause && strstr(cause, ": ")) {
+        return mu_arena_strndup(arena, cause,
+                                (size_t)(strstr(cause, ": ") - cause));
     }
     return cause ? cause : "node is unclean";
 }
@@ -181,7 +185,8 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
         task = mu_text_make(summary.arena, "Fence (%s)",
                             mu_plan_task_name(action->task));
         reason =
-            fence_reason(action->task == MU_TASK_FENCE_ON
+            fence_reason(summary.arena,
+                         action->task == MU_TASK_FENCE_ON
                              ? action->cause
                              : plan->nodes_before[action->node].unclean_cause);
         mu_classic_page_add(
