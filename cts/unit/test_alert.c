@@ -493,6 +493,19 @@ START_TEST(a_sender_that_leaves_hands_its_incidents_over)
 }
 END_TEST
 
+START_TEST(a_cluster_that_stops_reports_a_failure_and_no_lost_quorum)
+{
+    incident_setup(OURS, "enabled", "true");
+    for (uint32_t id = OURS; id <= THIRD; id++) {
+        mu_state_get_node(&state, id)->state = MU_NODE_STATE_LEAVING;
+    }
+    state.is_quorate = false;
+    fail_monitor();
+    ck_assert_uint_eq(after(100, &busy_stand) + after(GATHER_MS, &busy_stand), 1);
+    assert_report("failure:web", "begin", "warning");
+}
+END_TEST
+
 START_TEST(a_member_of_release_0_2_is_no_sender)
 {
     incident_setup(OTHER, "enabled", "true");
@@ -575,6 +588,7 @@ main(void)
     tcase_add_test(tcase, the_loss_of_the_sender_is_one_incident);
     tcase_add_test(tcase, a_successor_ends_the_incident_of_a_lost_sender);
     tcase_add_test(tcase, a_sender_that_leaves_hands_its_incidents_over);
+    tcase_add_test(tcase, a_cluster_that_stops_reports_a_failure_and_no_lost_quorum);
     tcase_add_test(tcase, a_member_of_release_0_2_is_no_sender);
     tcase_add_test(tcase, a_lesser_fault_outlasts_its_incident);
     tcase_add_test(tcase, repeated_failures_are_one_incident);

@@ -52,6 +52,32 @@ has_quorum(const struct mu_state *state)
     return state->is_quorate || state->config->options.quorum_policy == MU_QUORUM_IGNORE;
 }
 
+/* Members of an earlier level report every event themselves, and no incidents. */
+static uint32_t
+choose_owner(const struct mu_state *state, bool must_be_active)
+{
+    const struct mu_state_node *best = NULL;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_state_node *node =
+            mu_state_find_node(state, state->members[i].node_id);
+
+        if (node && (node->state == MU_NODE_STATE_ACTIVE || !must_be_active) &&
+            state->members[i].feature_level >= MU_FEATURE_INCIDENTS &&
+            (!best || node->joined_view < best->joined_view)) {
+            best = node;
+        }
+    }
+    return best ? best->id : 0;
+}
+
+/* Counts only the members that can report incidents. */
+static bool
+has_active_member(const struct mu_state *state)
+{
+    return choose_owner(state, true) != 0;
+}
+
 /* Returns the fault if it is new and needs its text and facts, otherwise null. */
 static struct mu_alert_fault *
 raise_fault(struct update *update, enum mu_alert_fault_type type, const char *subject)
@@ -109,7 +135,8 @@ find_membership(struct update *update)
 {
     const struct mu_state *state = update->input->state;
 
-    if (state->had_quorum && !has_quorum(state)) {
+    /* The last nodes of a cluster that is being stopped lose quorum, too. */
+    if (state->had_quorum && !has_quorum(state) && has_active_member(state)) {
         raise_plain(update, MU_ALERT_FAULT_QUORUM, "lost", "the partition has no quorum");
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -284,25 +311,6 @@ find_faults(struct update *update)
 
 /* ---- Reporting ------------------------------------------------------------------ */
 
-/* Members of an earlier level report every event themselves, and no incidents. */
-static uint32_t
-choose_owner(const struct mu_state *state)
-{
-    const struct mu_state_node *best = NULL;
-
-    for (uint32_t i = 0; i < state->members_count; i++) {
-        const struct mu_state_node *node =
-            mu_state_find_node(state, state->members[i].node_id);
-
-        if (node && node->state == MU_NODE_STATE_ACTIVE &&
-            state->members[i].feature_level >= MU_FEATURE_INCIDENTS &&
-            (!best || node->joined_view < best->joined_view)) {
-            best = node;
-        }
-    }
-    return best ? best->id : 0;
-}
-
 /* A daemon that crashes and restarts keeps its incidents. A node that leaves hands them
  * over while it can still record that, so that it does not report them when it returns. */
 static void
@@ -318,7 +326,7 @@ replace_lost_owners(struct update *update)
             (!owner || owner->state == MU_NODE_STATE_DOWN ||
              owner->state == MU_NODE_STATE_LEAVING ||
              (owner->state == MU_NODE_STATE_UNCLEAN && has_quorum(state)))) {
-            fault->owner = choose_owner(state);
+            fault->owner = choose_owner(state, true);
         }
     }
 }
@@ -452,7 +460,9 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
         mu_text_buffer_add(&text, "; and %u more", count - NAMED_FAULTS_MAX);
     }
     lead->summary = mu_arena_strdup(update->arena, text.data);
-    lead->owner = choose_owner(update->input->state);
+    /* A stop can fail while all members are leaving. */
+    lead->owner =
+        choose_owner(update->input->state, has_active_member(update->input->state));
     report(update, lead, false,
            mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
 }
