@@ -259,6 +259,11 @@ static const char *const mask_cases[][2] = {
     {"https://[::1]/a?sig=x&b=y", "https://[::1]/a?sig=[removed]&b=[removed]"},
     {"curl 'https://h/ping/0123456789abcdef' -s", "curl 'https://h/ping/[removed]' -s"},
     {"host=db password='a b' port=1", "host=db password='[removed]' port=1"},
+    {"jdbc:sqlserver://h:1433;user=a;password=p@ss",
+     "jdbc:sqlserver://h:1433;user=a;password=[removed]"},
+    {"src=smb://h/share,ro,password=x -v", "src=smb://h/share,ro,password=[removed] -v"},
+    {"https://h/a?b=c;token=x", "https://h/a?b=[removed];token=[removed]"},
+    {"mongodb://a:1,b:2/db;ro", NULL},
     {"dump --password=x -v", "dump --password=[removed] -v"},
 };
 

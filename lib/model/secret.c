@@ -98,6 +98,33 @@ is_token(const char *from, const char *to)
            strcspn(from, DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ") < length;
 }
 
+/* Returns the first of 'stops' from 'from' on, or 'end'. */
+static const char *
+stop_find(const char *from, const char *end, const char *stops)
+{
+    while (from < end && !strchr(stops, *from)) {
+        from++;
+    }
+    return from;
+}
+
+/* A secret option can follow a URL, as in connection strings and mount options. */
+static const char *
+url_end_find(const char *authority)
+{
+    const char *end = authority + strcspn(authority, URL_END);
+    const char *at = stop_find(authority, end, ";,");
+
+    for (; at < end; at = stop_find(at + 1, end, ";,")) {
+        size_t length = strspn(at + 1, LETTERS DIGITS "-_");
+
+        if (at[1 + length] == '=' && mu_names_is_secret(at + 1, length)) {
+            break;
+        }
+    }
+    return at;
+}
+
 /* Masks the segments of a path and the values of a query. */
 static void
 path_mask(struct masker *masker, const char *path, const char *end)
@@ -110,7 +137,7 @@ path_mask(struct masker *masker, const char *path, const char *end)
         const char *equals;
 
         is_query = is_query || *at != '/';
-        at = from + strcspn(from, is_query ? "&#" URL_END : "/?#" URL_END);
+        at = stop_find(from, end, is_query ? "&#" : "/?#");
         equals = is_query ? memchr(from, '=', (size_t)(at - from)) : NULL;
         if (is_token(equals ? equals + 1 : from, at) ||
             (equals && mu_names_is_secret(from, (size_t)(equals - from)))) {
@@ -131,8 +158,8 @@ path_mask(struct masker *masker, const char *path, const char *end)
 static const char *
 url_mask(struct masker *masker, const char *authority)
 {
-    const char *end = authority + strcspn(authority, URL_END);
-    const char *host = authority + strcspn(authority, "/?#" URL_END);
+    const char *end = url_end_find(authority);
+    const char *host = stop_find(authority, end, "/?#");
     const char *colon = memchr(authority, ':', (size_t)(host - authority));
 
     /* A password can contain an unescaped slash; a port is a number. */
@@ -147,7 +174,7 @@ url_mask(struct masker *masker, const char *authority)
         remember(masker, colon && colon < host ? colon + 1 : host - 1, host - 1);
         hide(masker, authority, host - 1);
     }
-    path_mask(masker, host + strcspn(host, "/?#" URL_END), end);
+    path_mask(masker, stop_find(host, end, "/?#"), end);
     return end;
 }
 
