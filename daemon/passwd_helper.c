@@ -126,7 +126,8 @@ groups_print(FILE *out, const struct gid_set *set)
     return unnamed;
 }
 
-/* Prints the user's groups that are not in 'known'. False if a lookup fails. */
+/* Prints the user's groups that are not in 'known'. False if one has no name:
+ * an offline SSSD reports what it has not cached as not found. */
 static bool
 memberships_print(const char *name, gid_t primary, const struct gid_set *known)
 {
@@ -145,9 +146,8 @@ memberships_print(const char *name, gid_t primary, const struct gid_set *known)
         const struct group *group;
 
         if (!gid_find(known, gids[i])) {
-            errno = 0;
             group = getgrgid(gids[i]);
-            is_complete = group || is_not_found(errno);
+            is_complete = group != NULL;
             if (group) {
                 group_print(stdout, group);
             }

@@ -129,6 +129,7 @@ class Access(Users):
         self.addCleanup(self.lab.shell, "node1", f"rm -r {USERDB}")
         self.directory_add("user", "dora", 50001, gid=GROUP)
         self.directory_add("user", "finn", 50002, gid=GROUP)
+        self.directory_add("user", "gina", 50004, gid=50199)
         self.directory_add("group", "contractors", 50100)
         self.lab.shell("node1", f"cd {USERDB}; echo {{}} >finn:contractors.membership;"
                                 " mkfifo 50003.user; chmod -R a+rX .")
@@ -154,6 +155,7 @@ class Access(Users):
             self.assertIn("property", seen)
             self.assertNotIn("primitive web", seen)
         self.assertIn("no entry for gid 50199", ask(50001, 50199, "configure", "show"))
+        self.assertIn("which deny roles apply", ask(50004, GROUP, "configure", "show"))
 
         # Opening the FIFO blocks the lookup. Other users are served meanwhile.
         with concurrent.futures.ThreadPoolExecutor() as pool:
