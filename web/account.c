@@ -18,6 +18,7 @@
 
 #include "base/text.h"
 #include "daemon/clock.h"
+#include "daemon/ipc_peer.h"
 #include "tools/lib/muster_ipc.h"
 
 enum {
@@ -145,7 +146,8 @@ find_own_rights(void)
         free(text);
         return is_denied ? RIGHTS_NONE : RIGHTS_SOME;
     }
-    if (is_in_group("muster") || is_in_group("muster-view")) {
+    if (is_in_group(MU_IPC_PEER_CHANGE_GROUP) ||
+        is_in_group(MU_IPC_PEER_PACEMAKER_GROUP) || is_in_group(MU_IPC_PEER_VIEW_GROUP)) {
         return RIGHTS_SOME;
     }
     return error == -EACCES ? RIGHTS_NONE : RIGHTS_UNKNOWN;
@@ -231,7 +233,10 @@ mu_web_account_is_valid(struct mu_web_account *account)
     if (shadow && shadow->sp_expire >= 0 && shadow->sp_expire <= mu_clock_wall_ms() / DAY_MS) {
         return deny(account, "the account has expired");
     }
-    if (mu_instant_is_due(mu_instant_after(account->pam_checked, PAM_INTERVAL_MS),
+    /* PAM's account check makes pam_faillock forget failed logins, so it is repeated only
+     * for an account that has no local password to watch. */
+    if (account->hash[0] != '$' &&
+        mu_instant_is_due(mu_instant_after(account->pam_checked, PAM_INTERVAL_MS),
                           mu_clock_now()) &&
         !ask_pam(account, NULL)) {
         return deny(account, "PAM no longer accepts the account");

@@ -178,11 +178,16 @@ request(struct mu_web_watch *watch, const char *question)
     answer = json_loads(text, 0, NULL);
     result = json_incref(json_object_get(answer, "result"));
     if (!result) {
-        const char *why =
-            json_string_value(json_object_get(json_object_get(answer, "error"), "text"));
+        const json_t *refusal = json_object_get(answer, "error");
+        const char *why = json_string_value(json_object_get(refusal, "text"));
 
         mu_text_format(watch->trouble, sizeof(watch->trouble), "%s",
                        why ? why : "musterd gives no answer that can be read");
+        /* A connection keeps its identity, even one from a failed name service lookup. */
+        if (json_integer_value(json_object_get(refusal, "code")) == -EACCES) {
+            mu_muster_ipc_close(watch->ipc);
+            watch->ipc = NULL;
+        }
     }
     json_decref(answer);
     free(text);

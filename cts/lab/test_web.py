@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 import sys
+import time
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -31,6 +32,16 @@ role all write xpath:/cib
 acl_target anna all
 property enable-acl=true
 """
+DENIAL = """\
+role see read xpath:/cib
+role blind deny xpath://resources
+acl_target muster-web see
+acl_target carl see
+acl_group guests blind
+property enable-acl=true
+"""
+PAM_INTERVAL_S = 31
+SOCKET = "/run/muster/musterd.sock"
 # The first may change, the second look, the third does not belong here, and a role keeps
 # the last from what his group would let him do.
 PEOPLE = {"anna": "muster", "bert": "muster-view", "eve": "users", "carl": "muster"}
@@ -106,6 +117,11 @@ class Web(LabTest):
 
     def test_accounts(self):
         self.lab.wait(lambda: self.get("/health/local")[0] == 200, "node2 is healthy", 30)
+        self.lab.shell("node2", "sed -i '/^auth/i account required pam_faillock.so'"
+                                " /etc/pam.d/muster-web; mkdir -p /run/faillock")
+        session = f"X-Muster-Token: {self.log_in('carl', 4)[1]['token']}"
+        recheck = time.monotonic() + PAM_INTERVAL_S
+        self.lab.shell("node2", "head -c 64 /dev/zero >/run/faillock/carl")
         self.lab.shell("node2", f"echo 'root:{PASSWORD}' | chpasswd")
         refusal = self.log_in("anna", 3, "wrong")
         self.assertEqual(refusal[0], 403)
@@ -119,6 +135,37 @@ class Web(LabTest):
             self.assertIn("result", self.api("status", "-H", token)[1])
             self.lab.shell("node2", f"{change} u{i}")
             self.assertEqual(self.api("me" if i % 2 else "status", "-H", token)[0], 401, change)
+
+        self.check_haclient_without_daemon()
+        self.check_health_after_failed_lookup()
+        # A session does not make pam_faillock forget failed logins.
+        time.sleep(max(0, recheck - time.monotonic()))
+        self.assertEqual(self.api("me", "-H", session)[0], 200)
+        self.lab.run("node2", "test", "-s", "/run/faillock/carl")
+
+    def check_haclient_without_daemon(self):
+        self.lab.shell("node2", "groupadd -f haclient; useradd -G haclient hans;"
+                                f" echo 'hans:{PASSWORD}' | chpasswd")
+        self.lab.run("node2", "mv", SOCKET, f"{SOCKET}.away")
+        try:
+            self.assertEqual(self.log_in("hans", 5)[0], 200)
+        finally:
+            self.lab.run("node2", "mv", f"{SOCKET}.away", SOCKET)
+
+    def check_health_after_failed_lookup(self):
+        def health():
+            return self.lab.run("node2", "curl", "-s", "-w", "%{http_code}",
+                                "http://127.0.0.1:9665/health/local", check=False).stdout
+
+        self.good("configure", "load", "update", "-", text=DENIAL)
+        self.lab.shell("node2", "setsid setpriv --reuid=muster-web --regid=muster-view"
+                                " --groups=7777 muster-web --metrics 127.0.0.1:9665"
+                                " --page 127.0.0.1:7631 >/dev/null 2>&1 </dev/null &")
+        self.lab.wait(lambda: "gid 7777" in health(), "the lookup fails", 20)
+        self.lab.run("node2", "groupadd", "-g", "7777", "late")
+        self.lab.wait(lambda: health().endswith("200"), "the node is healthy", 20)
+        self.good("configure", "load", "update", "-", text="property enable-acl=false")
+        self.good("configure", "delete", "guests", "muster-web", "carl", "blind", "see")
 
     def test_story(self):
         self.good("configure", "load", "update", "-", text=CONFIGURATION)
