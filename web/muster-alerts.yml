@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: 'No partition has quorum; see muster-recovery(7).'
       - alert: MusterNodeUnclean
-        expr: min without (instance, status, type) (ha_cluster_pacemaker_nodes{status="unclean"}) == 1
+        expr: max without (instance, status, type) (ha_cluster_pacemaker_nodes{status="unclean"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 1
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -31,9 +31,14 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: 'No partition has quorum; see muster-recovery(7).'
-  - name: a successful fencing is no alert
+  - name: a successful fencing is no alert, and the lost node has no say
     interval: 1m
     input_series:
+      - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x30'}
+      - {series: 'ha_cluster_corosync_quorate{instance="b"}', values: '1x30'}
+      - {series: 'ha_cluster_corosync_quorate{instance="c"}', values: '0x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="c",node="c",status="unclean",type="member"}', values: '0x30'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="c",node="a",status="unclean",type="member"}', values: '1x30'}
       - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="c",status="unclean",type="member"}', values: '0 1 0x8 1x20'}
       - {series: 'ha_cluster_pacemaker_nodes{instance="b",node="c",status="unclean",type="member"}', values: '0 1 0x8 1x20'}
     alert_rule_test:
