@@ -57,6 +57,8 @@ struct kept {
     struct mu_state *state;
     uint32_t down_ids[MU_NODES_COUNT_MAX]; /* Nodes that are known to run nothing. */
     uint32_t down_count;
+    struct mu_ring_id ring; /* In which that was known. */
+    const char *boot_id;    /* Ring ids can repeat after a power loss. */
 };
 
 static struct mu_core_record
@@ -134,6 +136,9 @@ kept_visit(struct mu_archive *archive, struct kept *kept)
     mu_state_visit_kept(archive, kept->state);
     if (mu_archive_more(archive, kept->down_count > 0)) {
         ids_visit(archive, kept->down_ids, &kept->down_count);
+        mu_archive_u32(archive, &kept->ring.node);
+        mu_archive_u64(archive, &kept->ring.seq);
+        mu_archive_text(archive, &kept->boot_id);
     }
 }
 
@@ -337,8 +342,9 @@ mu_durable_load(struct mu_core *core)
 }
 
 /* Without this, a restart of the last daemon would fence a node on which an administrator
- * has stopped the cluster. A node outside the ring might have been forced to start, and a
- * newer promise might have had it as a member. */
+ * has stopped the cluster. The record holds only in the ring in which it was made: while
+ * this node was outside, the other might have been forced to start. And a newer promise
+ * might have had it as a member. */
 void
 mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply)
 {
@@ -348,8 +354,15 @@ mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply)
     uint32_t absent = 0;
 
     if (core->is_damaged || core->kept.size == 0 ||
-        !mu_body_decode(&core->scratch, core->kept, kept_visit, &kept)) {
+        !mu_body_decode(&core->scratch, core->kept, kept_visit, &kept) || kept.down_count == 0 ||
+        kept.ring.node != core->ring.node || kept.ring.seq != core->ring.seq ||
+        strcmp(kept.boot_id, core->boot_id) != 0) {
         return;
+    }
+    for (uint32_t i = 0; i < core->members_count; i++) {
+        if (!mu_state_find_member(state, core->members[i].node_id)) {
+            return; /* A daemon runs there, and is silent. */
+        }
     }
     for (uint32_t i = 0; i < core->hellos_count; i++) {
         if (core->hellos[i].body.promised_epoch > core->promised_epoch ||
@@ -361,7 +374,7 @@ mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply)
         const struct mu_state_node *node = mu_state_find_node(state, kept.down_ids[i]);
 
         if (node && node->state == MU_NODE_STATE_UNKNOWN &&
-            mu_view_has_ring_node(core, node->id) && !mu_view_find_hello(core, node->id)) {
+            mu_view_has_ring_node(core, node->id)) {
             kept.down_ids[absent++] = node->id;
         }
     }
@@ -447,6 +460,8 @@ kept_encode(struct mu_core *core)
     state.removed = removed.items;
     state.removed_count = removed.count;
     kept->state = &state;
+    kept->ring = core->ring;
+    kept->boot_id = core->boot_id;
     kept->down_count = down_list(&state, kept->down_ids);
     return mu_body_encode(&core->scratch, kept_visit, kept);
 }

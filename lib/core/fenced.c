@@ -2,7 +2,8 @@
 /* Fenced: what a node does that was fenced, or must be, and still runs.
  *
  * Its resources have been started elsewhere, so it stops them all at once and without a
- * plan. Invariant: the daemon exits with status 0 only if all of them have stopped. */
+ * plan. Invariant: the daemon exits with status 0 only if all configured resources have
+ * stopped. A resource that the others have deleted meanwhile is left running. */
 
 #include <string.h>
 
