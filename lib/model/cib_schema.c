@@ -78,8 +78,11 @@ mu_cib_schema_version(const char *name)
     if (!name || strcmp(name, "none") == 0) {
         return MU_CIB_SCHEMA_NONE;
     }
-    if (mu_names_is_among(name, "pacemaker-next pacemaker-3.10 pacemaker-4.0 "
-                                "pacemaker-4.1 pacemaker-4.2")) {
+    if (strcmp(name, "pacemaker-next") == 0) {
+        return MU_CIB_SCHEMA_NEXT;
+    }
+    if (mu_names_is_among(name, "pacemaker-3.10 pacemaker-4.0 pacemaker-4.1 "
+                                "pacemaker-4.2")) {
         return MU_CIB_SCHEMA_NEWER;
     }
     for (int version = MU_CIB_SCHEMA_FIRST; version;

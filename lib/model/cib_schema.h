@@ -22,8 +22,9 @@ enum {
     MU_CIB_SCHEMA_FIRST = 100,
     MU_CIB_SCHEMA_SUPPORTED = 300, /* Older ones are upgraded before use. */
     MU_CIB_SCHEMA_LATEST = 309,
-    MU_CIB_SCHEMA_NEWER = 1000, /* pacemaker-next, and later releases. */
-    MU_CIB_SCHEMA_NONE = 1001,  /* "none": nothing is checked. */
+    MU_CIB_SCHEMA_NEXT = 1000,
+    MU_CIB_SCHEMA_NEWER = 1001, /* Of later releases; only partly known. */
+    MU_CIB_SCHEMA_NONE = 1002,  /* "none": nothing is checked. */
 };
 
 /* Returns the version that 'name' stands for; null counts as "none". */
