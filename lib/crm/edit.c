@@ -10,7 +10,6 @@
 #include "crm/edit_private.h"
 #include "crm/refs.h"
 #include "crm/values.h"
-#include "model/rule_date.h"
 
 /* Where a new attribute goes: the ids of its set and of itself. */
 struct place {
@@ -517,8 +516,7 @@ place_begin(struct mu_edit *edit, const struct mu_edit_place *place,
         return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE,
                                NULL, "the end of a move or ban is no date");
     }
-    *ret_resource = mu_doc_get(
-        place->is_literal ? resource : mu_edit_topmost(resource), "id");
+    *ret_resource = mu_doc_get(mu_edit_topmost(resource), "id");
     return 0;
 }
 
@@ -649,8 +647,7 @@ int
 mu_edit_move(struct mu_doc *cib, const struct mu_edit_place *wanted,
              struct mu_report *report)
 {
-    const char *promotable =
-        wanted->is_literal ? NULL : mu_edit_promotable(cib, wanted->resource);
+    const char *promotable = mu_edit_promotable(cib, wanted->resource);
     struct mu_edit_place where = *wanted;
     const struct mu_edit_place *place = &where;
     struct mu_edit edit;
@@ -733,48 +730,6 @@ mu_edit_clear(struct mu_doc *cib, const char *resource, const char *node,
         if (promotable) {
             places_remove(&edit, promotable, node, true);
         }
-    }
-    return mu_edit_end(&edit, r);
-}
-
-/* Tells whether the rule of a preference or ban holds no more. */
-static bool
-has_ended(const struct mu_doc_element *location, int64_t now_ms)
-{
-    const struct mu_doc_element *rule = mu_doc_first_named(location, "rule");
-    const struct mu_doc_element *date =
-        rule ? mu_doc_first_with(rule, "date_expression", "operation", "lt")
-             : NULL;
-    const char *end = date ? mu_doc_get(date, "end") : NULL;
-    int64_t end_s;
-    bool is_wall;
-
-    return end && mu_rule_date_parse(end, &end_s, &is_wall) == 0 &&
-           end_s * 1000 <= now_ms;
-}
-
-int
-mu_edit_clear_ended(struct mu_doc *cib, const char *resource, const char *node,
-                    int64_t now_ms, struct mu_report *report)
-{
-    struct mu_edit edit;
-    struct mu_doc_element *constraints = NULL;
-    struct mu_doc_element *location;
-    int r = mu_edit_begin(&edit, cib, report);
-
-    if (r == 0) {
-        constraints = mu_workspace_section_find(&edit.workspace, "constraints");
-    }
-    location = constraints ? mu_doc_first(constraints) : NULL;
-    while (location) {
-        struct mu_doc_element *next = mu_doc_next(location);
-        const char *own = mu_doc_get(location, "rsc");
-
-        if (own && is_place_of(location, resource ? resource : own, node, true) &&
-            has_ended(location, now_ms)) {
-            mu_workspace_drop(&edit.workspace, location);
-        }
-        location = next;
     }
     return mu_edit_end(&edit, r);
 }

@@ -87,8 +87,6 @@ struct mu_edit_place {
     bool is_promoted;  /* Only where it would run in the promoted role. */
     bool is_once;      /* Move only: it is over as soon as the resource is
                           there; see model/override.h. */
-    bool is_literal;   /* As crm_resource does it: for this very resource, not
-                          what it is in, and for this role. */
 };
 
 /* Returns the id of the promotable clone that is the resource or is around it;
@@ -111,12 +109,6 @@ MU_NODISCARD int mu_edit_ban(struct mu_doc *cib,
  * is not null. Removing nothing is no error. */
 MU_NODISCARD int mu_edit_clear(struct mu_doc *cib, const char *resource,
                                const char *node, struct mu_report *report);
-
-/* Removes those that have ended by 'now_ms' of the wall clock; of one resource
- * or one node only when these are not null. */
-MU_NODISCARD int mu_edit_clear_ended(struct mu_doc *cib, const char *resource,
-                                     const char *node, int64_t now_ms,
-                                     struct mu_report *report);
 
 enum mu_edit_timed_kind {
     MU_EDIT_TIMED_MAINTENANCE, /* Of a resource, a node, or all. */

@@ -65,6 +65,24 @@ mu_pcmk_agents_standards(struct mu_tool *tool)
     return MU_PCMK_OK;
 }
 
+/* The OCF agents of one provider after those of the other. */
+static struct mu_agents_list
+ocf_list(struct mu_arena *arena)
+{
+    const struct mu_agents_list providers = mu_agents_providers(arena);
+    MU_VEC(const char *) names = {0};
+
+    for (size_t i = 0; i < providers.count; i++) {
+        const struct mu_agents_list types =
+            mu_agents_types(arena, "ocf", providers.names[i]);
+
+        for (size_t j = 0; j < types.count; j++) {
+            *mu_vec_add(arena, &names) = types.names[j];
+        }
+    }
+    return (struct mu_agents_list){names.items, names.count};
+}
+
 int
 mu_pcmk_agents_list(struct mu_tool *tool, const char *standard,
                     const char **ret_problem)
@@ -73,7 +91,9 @@ mu_pcmk_agents_list(struct mu_tool *tool, const char *standard,
     const char *name =
         mu_arena_strndup(&tool->arena, standard, strcspn(standard, ":"));
     const char *provider = colon && colon[1] ? colon + 1 : NULL;
-    struct mu_agents_list list = mu_agents_types(&tool->arena, name, provider);
+    struct mu_agents_list list = strcmp(name, "ocf") == 0 && !provider
+                                     ? ocf_list(&tool->arena)
+                                     : mu_agents_types(&tool->arena, name, provider);
 
     if (list.count == 0 || (strcmp(name, "systemd") == 0 && !has_systemd())) {
         *ret_problem = mu_text_make(

@@ -181,6 +181,24 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
     return whole;
 }
 
+/* What is not configured has the attributes of its history, if any. */
+static const struct mu_doc_element *
+orphan_make(struct mu_pcmk_look *look)
+{
+    const struct mu_doc_element *status =
+        mu_doc_first_named(mu_pcmk_look_cib(look), "status");
+    const struct mu_doc_element *history =
+        status ? mu_doc_find(status, look->item->name) : NULL;
+    struct mu_doc_element *element = mu_doc_make(look->doc, "primitive");
+
+    mu_doc_set(element, "id", look->item->name);
+    for (unsigned i = 0; history && i < mu_doc_attributes_count(history); i++) {
+        mu_doc_set(element, mu_doc_attribute_name(history, i),
+                   mu_doc_attribute_value(history, i));
+    }
+    return element;
+}
+
 /* Returns a copy of the element of the call's resource; an instance has its
  * number in it. */
 static const struct mu_doc_element *
@@ -196,9 +214,7 @@ element_make(struct mu_pcmk_look *look, bool is_raw)
     struct mu_doc_element *copy;
 
     if (!own) {
-        copy = mu_doc_make(look->doc, "primitive");
-        mu_doc_set(copy, "id", look->item->name);
-        return copy;
+        return orphan_make(look);
     }
     copy = template ? template_expand(look->doc, own, template)
                     : mu_doc_make_copy(look->doc, own);
@@ -216,7 +232,7 @@ element_make(struct mu_pcmk_look *look, bool is_raw)
 static void
 state_print(const struct mu_pcmk_look *look)
 {
-    const struct mu_classic_view view = {.has_inactive = true};
+    const struct mu_classic_view view = {.has_inactive = false};
     struct mu_tree_item item = *look->item;
     struct mu_tree_item *items[] = {&item};
     struct mu_classic classic = look->classic;
@@ -228,12 +244,12 @@ state_print(const struct mu_pcmk_look *look)
     mu_text_buffer_init(&text, look->arena);
     if (item.kind == MU_RESOURCE_PRIMITIVE) {
         mu_classic_resources_write_state(&classic, look->item, true, &text);
-    } else {
+    } else if (mu_pcmk_look_is_on(look->item, MU_CONFIG_NONE)) {
         mu_classic_resources_write(&classic, &view, &text);
     }
     for (char *line = text.data ? strtok_r(text.data, "\n", &rest) : NULL; line;
          line = strtok_r(NULL, "\n", &rest)) {
-        if (line[strlen(line) - 1] != ':' && !strstr(line, "* Stopped")) {
+        if (line[strlen(line) - 1] != ':') {
             mu_outlet_line(line + strspn(line, " *"));
         }
     }
@@ -255,7 +271,10 @@ mu_pcmk_query_xml(struct mu_pcmk_look *look)
         mu_outlet_xml(element.data);
         return MU_PCMK_OK;
     }
-    mu_classic_xml_write_item(&look->classic, look->item, 2, &inner);
+    if (look->item->kind != MU_RESOURCE_GROUP ||
+        mu_pcmk_look_is_on(look->item, MU_CONFIG_NONE)) {
+        mu_classic_xml_write_item(&look->classic, look->item, 2, &inner);
+    }
     mu_text_buffer_add(&inner, "%s",
                        mu_pcmk_xml_cdata(look->arena, 2, "xml", element.data));
     mu_outlet_xml(

@@ -126,22 +126,64 @@ mu_pcmk_why_check(struct mu_pcmk_look *look, const struct mu_tree_item *item)
     }
 }
 
-/* With a node and no resource, the question is about what runs there. */
-static bool
-is_asked(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+struct subject {
+    const struct mu_tree_item *item;
+};
+
+struct subjects {
+    MU_VEC(struct subject) all;
+};
+
+/* Adds the instances with the history 'id' that are active on the call's node.
+ */
+static void
+running_add(const struct mu_pcmk_look *look, const char *id,
+            struct subjects *subjects)
 {
-    return look->item ? item == look->item
-           : look->node == MU_CONFIG_NONE
-               ? !item->parent
-               : item->kind == MU_RESOURCE_PRIMITIVE &&
-                     mu_pcmk_look_is_on(item, look->node);
+    const struct mu_tree *tree = &look->classic.tree;
+
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        const struct mu_tree_item *one = tree->instances[i];
+
+        if (mu_text_equal_or_null(one->resource, id) &&
+            mu_pcmk_look_is_on(one, look->node)) {
+            mu_vec_add(look->arena, &subjects->all)->item = one;
+        }
+    }
+}
+
+/* With a node and no resource, the question is about what runs there, in the
+ * order of its history. */
+static struct subjects
+subjects_find(struct mu_pcmk_look *look, const char *node)
+{
+    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_doc_element *state;
+    struct subjects subjects = {0};
+
+    if (look->item) {
+        mu_vec_add(look->arena, &subjects.all)->item = look->item;
+        return subjects;
+    }
+    for (size_t i = 0; i < tree->items.count && !node; i++) {
+        mu_vec_add(look->arena, &subjects.all)->item = tree->items.items[i];
+    }
+    state = node ? mu_doc_first_named(mu_pcmk_look_cib(look), "status") : NULL;
+    state =
+        state ? mu_doc_first_with(state, "node_state", "uname", node) : NULL;
+    for (const struct mu_doc_element *one = state; one;
+         one = mu_doc_walk(one, state)) {
+        if (mu_doc_is(one, "lrm_resource")) {
+            running_add(look, mu_doc_get(one, "id"), &subjects);
+        }
+    }
+    return subjects;
 }
 
 static void
-reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
+reasons_print_xml(const struct mu_pcmk_look *look, const char *node,
+                  const struct subjects *subjects)
 {
-    const struct mu_tree_item *one = NULL;
-    size_t at = 0;
     struct mu_text_buffer items;
 
     if (look->item) {
@@ -156,18 +198,17 @@ reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
         return;
     }
     mu_text_buffer_init(&items, look->arena);
-    while ((one = mu_pcmk_look_next(look, one, &at))) {
+    for (size_t i = 0; i < subjects->all.count; i++) {
+        const struct mu_tree_item *one = subjects->all.items[i].item;
         const char *running =
             mu_pcmk_look_is_on(one, look->node) ? "true" : "false";
 
-        if (is_asked(look, one)) {
-            mu_text_buffer_add(
-                &items, "%s",
-                mu_pcmk_xml_wrap(look->arena, 3, "resource",
-                                 (const char *[]){"id", one->name, "running",
-                                                  running, "host", node, NULL},
-                                 checks_xml(look, one, 4)));
-        }
+        mu_text_buffer_add(
+            &items, "%s",
+            mu_pcmk_xml_wrap(look->arena, 3, "resource",
+                             (const char *[]){"id", one->name, "running",
+                                              running, "host", node, NULL},
+                             checks_xml(look, one, 4)));
     }
     mu_outlet_xml(mu_pcmk_xml_wrap(
         look->arena, 1, "reason", NULL,
@@ -177,28 +218,26 @@ reasons_print_xml(const struct mu_pcmk_look *look, const char *node)
 int
 mu_pcmk_why_run(struct mu_pcmk_look *look)
 {
-    const struct mu_tree_item *one = NULL;
-    size_t at = 0;
     const char *node =
         look->call->node ? mu_pcmk_look_node(look, look->node) : NULL;
+    const struct subjects subjects = subjects_find(look, node);
 
     if (look->is_xml) {
-        reasons_print_xml(look, node);
+        reasons_print_xml(look, node, &subjects);
         return MU_PCMK_OK;
     }
     mu_pcmk_list_print(look->tool,
                        &(struct mu_pcmk_list){.title = "Resource Reasons"});
-    while ((one = mu_pcmk_look_next(look, one, &at))) {
+    for (size_t i = 0; i < subjects.all.count; i++) {
+        const struct mu_tree_item *one = subjects.all.items[i].item;
         struct mu_pcmk_list list = {.label = "reason"};
 
-        if (is_asked(look, one)) {
-            *mu_vec_add(look->arena, &list.items) = mu_text_make(
-                look->arena, "Resource %s is %srunning%s%s", one->name,
-                mu_pcmk_look_is_on(one, look->node) ? "" : "not ",
-                node ? " on host " : "", node ? node : "");
-            mu_pcmk_list_print(look->tool, &list);
-            checks_print(look, one, 1);
-        }
+        *mu_vec_add(look->arena, &list.items) =
+            mu_text_make(look->arena, "Resource %s is %srunning%s%s", one->name,
+                         mu_pcmk_look_is_on(one, look->node) ? "" : "not ",
+                         node ? " on host " : "", node ? node : "");
+        mu_pcmk_list_print(look->tool, &list);
+        checks_print(look, one, 1);
     }
     return MU_PCMK_OK;
 }

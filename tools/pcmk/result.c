@@ -26,19 +26,6 @@ static struct {
     bool is_framed; /* The root element is open. */
 } result = {.format = "text"};
 
-bool
-mu_pcmk_result_is_xml(const struct mu_tool *tool, const char *output,
-                      int *ret_code)
-{
-    *ret_code = MU_PCMK_OK;
-    if (output && strcmp(output, "xml") != 0 && strcmp(output, "text") != 0) {
-        (void)fprintf(stderr, "%s: --output-as=%s: there are text and xml\n",
-                      tool->program, output);
-        *ret_code = MU_PCMK_USAGE;
-    }
-    return output && strcmp(output, "xml") == 0;
-}
-
 /* Appends <TAG and its attributes. */
 static void
 head_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
@@ -62,6 +49,19 @@ mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth,
     mu_text_buffer_append(text, ">", 1);
 }
 
+/* Unlike an attribute, content keeps its newlines, tabs and quotes. */
+static void
+content_add(struct mu_text_buffer *text, const char *content)
+{
+    for (; *content; content++) {
+        if (strchr("<>&", *content)) {
+            mu_doc_write_value((char[]){*content, '\0'}, text);
+        } else {
+            mu_text_buffer_append(text, content, 1);
+        }
+    }
+}
+
 void
 mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
                    const char *const *pairs, const char *content)
@@ -69,8 +69,7 @@ mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
     head_add(text, depth, tag, pairs);
     if (content) {
         mu_text_buffer_append(text, ">", 1);
-        mu_doc_write_value(mu_text_clean(text->arena, content, MU_TEXT_LINES),
-                           text);
+        content_add(text, mu_text_clean(text->arena, content, MU_TEXT_LINES));
         mu_text_buffer_add(text, "</%s>\n", tag);
     } else {
         mu_text_buffer_add(text, "/>\n");
@@ -111,8 +110,8 @@ mu_pcmk_result_begin(struct mu_tool *tool)
     (void)puts("");
 }
 
-int
-mu_pcmk_result_end(struct mu_tool *tool, int code)
+static int
+frame_close(struct mu_tool *tool, int code)
 {
     const char *status[] = {"code", mu_text_make(&tool->arena, "%d", code),
                             "message", mu_pcmk_exit_words(code), NULL};
@@ -384,5 +383,5 @@ mu_pcmk_result_finish(struct mu_tool *tool, int code)
         (code == MU_PCMK_USAGE || result.stop_code != MU_PCMK_USAGE)) {
         code = result.stop_code;
     }
-    return mu_pcmk_result_end(tool, code);
+    return frame_close(tool, code);
 }

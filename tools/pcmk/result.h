@@ -84,17 +84,8 @@ void mu_pcmk_result_print(struct mu_tool *tool, const char *tag,
 void mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv);
 int mu_pcmk_result_finish(struct mu_tool *tool, int code);
 
-/* For commands that call getopt_long() themselves. */
-
-/* Tells whether 'output', the value of --output-as or null, means XML. Says so
- * on standard error, and sets '*ret_code', when it is no form at all. */
-bool mu_pcmk_result_is_xml(const struct mu_tool *tool, const char *output,
-                           int *ret_code);
-
-/* Prints the beginning, and the end with 'code', which it returns. Between them
- * there are elements of depth 1. */
+/* Opens the root element, for a command that calls getopt_long() itself. */
 void mu_pcmk_result_begin(struct mu_tool *tool);
-int mu_pcmk_result_end(struct mu_tool *tool, int code);
 
 /* Appends <TAG NAME="VALUE">, without a newline: 'pairs' are names and values,
  * ended by a null name; null values are left out. */
