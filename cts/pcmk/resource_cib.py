@@ -97,8 +97,8 @@ def colocation_add(rng: random.Random, constraints: ET.Element, ident: str) -> N
             element.set("node-attribute", "rack")
         return
     for number, part in enumerate(rng.choice([[names[:3]], [names[:2], names[2:]]])):
-        block = add(element, "resource_set", f"{ident}-{number}",
-                    **rng.choice([{}, {}, {"sequential": "false"}, {"ordering": "listed"}]))
+        kinds: list[dict[str, str]] = [{}, {}, {"sequential": "false"}, {"ordering": "listed"}]
+        block = add(element, "resource_set", f"{ident}-{number}", **rng.choice(kinds))
         for name in part:
             add(block, "resource_ref", name)
 
@@ -108,7 +108,8 @@ def history_add(rng: random.Random, lrm: ET.Element, ident: str, state: str) -> 
     history = add(lrm, "lrm_resource", ident, **{"class": "ocf", "provider": "pacemaker",
                                                  "type": "Stateful" if ident == "pg" else "Dummy"})
     good = 8 if state == "promote" else 0
-    entries = [("last_0", "start" if state == "failed" else state, 0, 7 if state == "monitor" else 0, None)]
+    entries: list[tuple[str, str, int, int, int | None]] = [
+        ("last_0", "start" if state == "failed" else state, 0, 7 if state == "monitor" else 0, None)]
     if state in ("start", "promote") and rng.random() < 0.6:
         entries.append(("monitor_10000", "monitor", 10000, good, None))
     if state == "failed":
@@ -144,10 +145,11 @@ def status_add(rng: random.Random, status: ET.Element) -> None:
             for ident in names if rng.random() < 0.7 else []:
                 history_add(rng, lrm, ident, "promote" if ident == "pg" and places["dbs"] == node else "start")
     tickets = ET.SubElement(status, "tickets")
+    states: list[dict[str, str]] = [
+        {"granted": "true", "last__granted": "1600000000"}, {"granted": "false", "standby": "true"},
+        {"granted": "true", "owner": "1", "expires": "1600000600", "term": "4"}, {}]
     for ident in rng.sample(TICKETS, rng.randint(0, 3)):
-        add(tickets, "ticket_state", ident, **rng.choice([
-            {"granted": "true", "last__granted": "1600000000"}, {"granted": "false", "standby": "true"},
-            {"granted": "true", "owner": "1", "expires": "1600000600", "term": "4"}, {}]))
+        add(tickets, "ticket_state", ident, **rng.choice(states))
 
 
 def extras_add(rng: random.Random, cib: ET.Element) -> None:
