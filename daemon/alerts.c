@@ -22,6 +22,7 @@ enum {
                            meanwhile is kept together. */
     SEEN_DELAY_MS = 1000, /* What nobody wants to hear of can wait: if it is seen
                              again, nobody is told again. */
+    WAIT_CHECK_MS = 5000, /* While the node cannot start the cluster. */
     BOOK_SLACK = 1 << 20, /* Bytes of dead rows before they are swept out. */
     BOOK_SIZE_MAX = 64 << 20,
 };
@@ -284,6 +285,25 @@ mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
     keep_seen(alerts, alerts->book.runs_count > before);
     return mu_instant_min(mu_alert_next(&alerts->book.seen),
                           mu_alert_incident_next(&alerts->book.incidents, moment.now));
+}
+
+struct mu_instant
+mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
+               const struct mu_zone *zone)
+{
+    const struct mu_alert_moment moment = moment_make(core, zone);
+    const struct mu_state *state = mu_core_get_state(core);
+    uint32_t before = alerts->book.runs_count;
+
+    if (!state->config || state->config->alerts_count == 0) {
+        return MU_INSTANT_NEVER;
+    }
+    mu_arena_reset(&alerts->scratch);
+    lost_tell(alerts, mu_alert_book_wait(&alerts->book, state,
+                                         mu_core_list_awaited(core, &alerts->scratch),
+                                         &moment, &alerts->scratch));
+    keep_seen(alerts, alerts->book.runs_count > before);
+    return mu_instant_after(moment.now, WAIT_CHECK_MS);
 }
 
 struct mu_instant

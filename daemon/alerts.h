@@ -59,6 +59,10 @@ struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_co
                                     const struct mu_zone *zone,
                                     const struct mu_alert_stand *stand);
 
+/* Replaces mu_alerts_compare() while the node is not active. */
+struct mu_instant mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
+                                 const struct mu_zone *zone);
+
 /* Runs the alert 'id' (null: all) for each recipient. Returns how many runs there
  * will be. */
 uint32_t mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,

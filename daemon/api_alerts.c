@@ -15,7 +15,8 @@ mu_api_alerts_begin(struct mu_api *api, uint64_t client, const char *id,
     uint32_t count;
 
     if (!api->host.alert_test || !core ||
-        mu_core_get_phase(core) != MU_CORE_ACTIVE) {
+        (mu_core_get_phase(core) != MU_CORE_ACTIVE &&
+         !mu_core_list_awaited(core, &api->scratch))) {
         mu_errbuf_set(err, "this node has not received the state of the cluster "
                            "yet; try again in a moment");
         return -EAGAIN;

@@ -1086,6 +1086,8 @@ on_stand(void *user)
 
         arm_by(&driver->stand, mu_alerts_compare(driver->alerts, driver->core,
                                                  &driver->zone, &stand));
+    } else {
+        arm_by(&driver->stand, mu_alerts_wait(driver->alerts, driver->core, &driver->zone));
     }
 }
 

@@ -395,7 +395,10 @@ incident_setup(uint32_t oldest, const char *option, const char *value)
 {
     const char *xml = mu_text_make(
         &scratch,
-        "<configuration><crm_config/><nodes/><resources/><constraints/><alerts>"
+        "<configuration><crm_config/><nodes/><resources>"
+        "<primitive id='web' class='ocf' provider='heartbeat' type='Dummy'>"
+        "<instance_attributes id='i'><nvpair id='j' name='passwd' value='MARK-configured'/>"
+        "</instance_attributes></primitive></resources><constraints/><alerts>"
         "<alert id='a' path='/usr/share/muster/alerts/mail'><meta_attributes id='m'>"
         "<nvpair id='n' name='%s' value='%s'/></meta_attributes></alert>"
         "</alerts></configuration>",
@@ -425,7 +428,7 @@ set_node(uint32_t id, enum mu_node_state to)
     mu_state_get_node(&state, id)->joined_view = 3;
 }
 
-static void
+static struct mu_state_history *
 fail_monitor(void)
 {
     struct mu_state_history *row = mu_state_put_history(
@@ -440,6 +443,7 @@ fail_monitor(void)
     row->rc = 7;
     row->exit_reason = "";
     row->call_id = state.next_call_id++;
+    return row;
 }
 
 static void
@@ -565,6 +569,77 @@ START_TEST(every_event_is_available_on_request)
 }
 END_TEST
 
+static void
+assert_no_secret(void)
+{
+    for (uint32_t i = 0; i < book.runs_count; i++) {
+        for (uint32_t k = 0; k < book.runs[i].env_count; k++) {
+            const struct mu_pair *pair = &book.runs[i].env[k];
+
+            ck_assert_msg(!strstr(pair->value, "MARK"), "%s=%s", pair->name, pair->value);
+        }
+    }
+}
+
+START_TEST(an_exit_reason_is_sent_without_secrets)
+{
+    incident_setup(OURS, "enabled", "true");
+    fail_monitor()->exit_reason =
+        "MARK-configured refused by postgres://u:MARK1@h/db password=MARK2";
+    ck_assert_uint_eq(after(100, &idle_stand), 1);
+    ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_summary"), "refused by postgres://"));
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_no_secret();
+}
+END_TEST
+
+/* Returns how many messages 'node_id' sends after waiting for another 'ms'. */
+static uint32_t
+wait_for(uint32_t node_id, const char *awaited, int64_t ms)
+{
+    uint32_t before = book.runs_count;
+    struct mu_alert_moment moment = {node_id, (int64_t)NOON_MS * 1000, &zone, now};
+
+    now = moment.now = mu_instant_after(now, ms);
+    ck_assert_uint_eq(mu_alert_book_wait(&book, &state, awaited, &moment, &scratch), 0);
+    ck_assert_int_eq(mu_alert_book_decode(&book, mu_alert_book_encode(&book, &scratch)), 0);
+    return book.runs_count - before;
+}
+
+START_TEST(a_cold_start_that_waits_is_one_incident)
+{
+    incident_setup(OTHER, "enabled", "true");
+    ck_assert_uint_eq(wait_for(OURS, "them, third", 0), 0);
+    ck_assert_uint_eq(wait_for(OURS, "third", 60000), 1);
+    assert_report("quorum:start", "begin", "critical");
+    ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_summary"), "waiting for third"));
+    ck_assert_uint_eq(wait_for(OURS, "third", 3600000), 0);
+    state.is_quorate = state.had_quorum = false;
+    ck_assert_uint_eq(after(100, &idle_stand) + after(QUIET_MS, &idle_stand), 0);
+    state.is_quorate = true;
+    ck_assert_uint_eq(after(100, &idle_stand) + after(QUIET_MS, &idle_stand), 1);
+    assert_report("quorum:start", "end", "critical");
+}
+END_TEST
+
+START_TEST(a_normal_cold_start_is_silent)
+{
+    incident_setup(OURS, "enabled", "true");
+    ck_assert_uint_eq(wait_for(OURS, "them", 0), 0);
+    ck_assert_uint_eq(wait_for(OURS, "them", 59999), 0);
+    ck_assert_uint_eq(after(100, &idle_stand) + after(3600000, &idle_stand), 0);
+}
+END_TEST
+
+START_TEST(only_the_first_waiting_node_reports)
+{
+    incident_setup(OURS, "enabled", "true");
+    ck_assert_uint_eq(wait_for(OTHER, "third", 0), 0);
+    ck_assert_uint_eq(wait_for(OTHER, "third", 60000), 0);
+    ck_assert_uint_eq(wait_for(OTHER, "us, third", 1), 1);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -594,6 +669,10 @@ main(void)
     tcase_add_test(tcase, repeated_failures_are_one_incident);
     tcase_add_test(tcase, a_cluster_that_stays_busy_reports_in_time);
     tcase_add_test(tcase, every_event_is_available_on_request);
+    tcase_add_test(tcase, an_exit_reason_is_sent_without_secrets);
+    tcase_add_test(tcase, a_cold_start_that_waits_is_one_incident);
+    tcase_add_test(tcase, a_normal_cold_start_is_silent);
+    tcase_add_test(tcase, only_the_first_waiting_node_reports);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

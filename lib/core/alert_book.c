@@ -8,7 +8,9 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/moment_text.h"
+#include "model/names.h"
 #include "model/rule.h"
+#include "model/secret.h"
 
 enum { FORMAT_VERSION = 1, TIMEOUT_MS = 30000 };
 
@@ -25,6 +27,9 @@ struct telling {
     struct mu_arena *scratch;
     uint32_t lost;
     bool is_test; /* Passes the filters of every recipient. */
+    const struct mu_config *config;
+    bool has_secrets; /* They are collected when the first message needs them. */
+    mu_secret_values secrets;
 };
 
 static const char *const severity_names[MU_ALERT_SEVERITIES_COUNT] = {
@@ -152,6 +157,42 @@ timeout_of(const char *text)
                : TIMEOUT_MS;
 }
 
+static void
+collect_secrets(struct telling *telling, const struct mu_config_blocks *params)
+{
+    for (uint32_t i = 0; i < params->count; i++) {
+        for (uint32_t k = 0; k < params->blocks[i].pairs_count; k++) {
+            const struct mu_pair *pair = &params->blocks[i].pairs[k];
+
+            if (pair->value && mu_names_is_secret(pair->name, strlen(pair->name))) {
+                mu_secret_values_add(telling->scratch, &telling->secrets, pair->value);
+            }
+        }
+    }
+}
+
+/* Alerts leave the cluster, and free text can quote an agent or its parameters. */
+static const char *
+mask_fact(struct telling *telling, const struct mu_pair *fact)
+{
+    const char *attribute = telling->event->attribute;
+
+    if (!mu_names_is_among(fact->name, "desc summary attribute_value")) {
+        return fact->value;
+    }
+    if (attribute && *fact->value && mu_names_is_secret(attribute, strlen(attribute))) {
+        return MU_NAMES_HIDDEN;
+    }
+    for (uint32_t i = 0; !telling->has_secrets && i < telling->config->resources_count; i++) {
+        collect_secrets(telling, &telling->config->resources[i].params);
+    }
+    telling->has_secrets = true;
+    return mu_secret_mask(
+        telling->scratch,
+        mu_secret_values_mask(telling->scratch, &telling->secrets, fact->value),
+        MU_SECRET_URL_TOKENS);
+}
+
 static bool
 is_own_agent(const char *path)
 {
@@ -215,7 +256,7 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
              mu_text_make(telling->scratch, "%llu",
                           (unsigned long long)book->sequence));
     for (uint32_t i = 0; i < event->facts_count; i++) {
-        fact_add(arena, &env, event->facts[i].name, event->facts[i].value);
+        fact_add(arena, &env, event->facts[i].name, mask_fact(telling, &event->facts[i]));
     }
     time_add(telling, &env,
              mu_config_lookup(&recipient->meta, "timestamp-format", &input,
@@ -250,6 +291,7 @@ static uint32_t
 events_tell(struct telling *telling, const struct mu_state *state,
             struct mu_alert_events events)
 {
+    telling->config = state->config;
     for (uint32_t i = 0; i < events.count; i++) {
         telling->event = &events.items[i];
         telling->book->sequence++;
@@ -278,6 +320,19 @@ mu_alert_book_compare(struct mu_alert_book *book, const struct mu_state *state,
                       mu_alert_compare(&book->seen, stand, moment->now, scratch));
     return events_tell(&telling, state,
                        mu_alert_incident_update(&book->incidents, &input, stand, scratch));
+}
+
+uint32_t
+mu_alert_book_wait(struct mu_alert_book *book, const struct mu_state *state,
+                   const char *awaited, const struct mu_alert_moment *moment,
+                   struct mu_arena *scratch)
+{
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
+    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+
+    return events_tell(&telling, state,
+                       mu_alert_incident_wait(&book->incidents, &input, awaited, scratch));
 }
 
 uint32_t
@@ -316,7 +371,12 @@ mu_alert_book_test(struct mu_alert_book *book, const struct mu_state *state,
         .kind = MU_ALERT_NODE,
         .facts = facts,
         .facts_count = sizeof(facts) / sizeof(facts[0])};
-    struct telling telling = {book, &event, moment, scratch, 0, true};
+    struct telling telling = {.book = book,
+                              .event = &event,
+                              .moment = moment,
+                              .scratch = scratch,
+                              .is_test = true,
+                              .config = state->config};
     uint32_t before = book->runs_count;
 
     book->sequence++;

@@ -64,6 +64,11 @@ uint32_t mu_alert_book_compare(struct mu_alert_book *book,
                                const struct mu_alert_moment *moment,
                                struct mu_arena *scratch);
 
+/* The same for a node that cannot start the cluster; see mu_alert_incident_wait(). */
+uint32_t mu_alert_book_wait(struct mu_alert_book *book, const struct mu_state *state,
+                            const char *awaited, const struct mu_alert_moment *moment,
+                            struct mu_arena *scratch);
+
 /* Adds the runs of a test: each recipient of the alert 'id' (null: of all) is told
  * that the node of 'moment' is a member, which it is. Returns how many there are. */
 uint32_t mu_alert_book_test(struct mu_alert_book *book,

@@ -15,6 +15,8 @@ enum {
     QUIET_MS = 5 * 1000,
     /* A hazard that appears so soon after a node's loss is attributed to that loss. */
     AFTERMATH_MS = 60 * 1000,
+    /* How long the nodes may take to boot before a cold start is an outage. */
+    START_MS = 60 * 1000,
     NAMED_FAULTS_MAX = 5,
     NODE = 1U << MU_ALERT_NODE,
     FENCING = 1U << MU_ALERT_FENCING,
@@ -50,6 +52,28 @@ static bool
 has_quorum(const struct mu_state *state)
 {
     return state->is_quorate || state->config->options.quorum_policy == MU_QUORUM_IGNORE;
+}
+
+static const char start_subject[] = "start";
+
+static bool
+is_start(const struct mu_alert_fault *fault)
+{
+    return fault->type == MU_ALERT_FAULT_QUORUM && strcmp(fault->subject, start_subject) == 0;
+}
+
+/* A wait that has not been reported is no fault once it is over. */
+static void
+forget_short_wait(struct mu_alert_incidents *all)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        if (!is_start(&all->faults[i]) || *all->faults[i].incident) {
+            all->faults[kept++] = all->faults[i];
+        }
+    }
+    all->faults_count = kept;
 }
 
 /* Members of an earlier level report every event themselves, and no incidents. */
@@ -276,6 +300,9 @@ lasts(const struct update *update, const struct mu_alert_fault *fault)
 {
     const struct mu_state_node *node;
 
+    if (is_start(fault)) {
+        return !has_quorum(update->input->state);
+    }
     if (fault->type == MU_ALERT_FAULT_OPERATION) {
         return update->stand->vacant_count > 0 || is_down(update, fault->subject);
     }
@@ -322,7 +349,7 @@ replace_lost_owners(struct update *update)
         struct mu_alert_fault *fault = &update->incidents->faults[i];
         const struct mu_state_node *owner = mu_state_find_node(state, fault->owner);
 
-        if (*fault->summary &&
+        if (*fault->summary && !is_start(fault) &&
             (!owner || owner->state == MU_NODE_STATE_DOWN ||
              owner->state == MU_NODE_STATE_LEAVING ||
              (owner->state == MU_NODE_STATE_UNCLEAN && has_quorum(state)))) {
@@ -461,8 +488,9 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
     }
     lead->summary = mu_arena_strdup(update->arena, text.data);
     /* A stop can fail while all members are leaving. */
-    lead->owner =
-        choose_owner(update->input->state, has_active_member(update->input->state));
+    lead->owner = is_start(lead) ? update->input->node_id
+                                 : choose_owner(update->input->state,
+                                                has_active_member(update->input->state));
     report(update, lead, false,
            mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
 }
@@ -564,6 +592,7 @@ mu_alert_incident_record(struct mu_alert_incidents *incidents,
     struct update update = {incidents, input, NULL, input->seen->arena, scratch, {0}};
 
     if (track(incidents, input->state)) {
+        forget_short_wait(incidents);
         find_membership(&update);
         replace_lost_owners(&update);
     }
@@ -580,6 +609,7 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
     if (!track(incidents, input->state)) {
         return (struct mu_alert_events){0};
     }
+    forget_short_wait(incidents);
     find_faults(&update);
     replace_lost_owners(&update);
     if (!stand->is_busy) {
@@ -589,6 +619,53 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
     lead = choose_lead(&update);
     if (lead) {
         begin_incident(&update, lead);
+    }
+    return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
+}
+
+static bool
+is_first_waiting(const struct update *update, const char *awaited)
+{
+    const struct mu_state *state = update->input->state;
+    const char *list = mu_text_make(update->scratch, ", %s,", awaited);
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->id < update->input->node_id &&
+            !strstr(list, mu_text_make(update->scratch, ", %s,", node->name))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct mu_alert_events
+mu_alert_incident_wait(struct mu_alert_incidents *incidents,
+                       const struct mu_alert_incident_input *input, const char *awaited,
+                       struct mu_arena *scratch)
+{
+    struct update update = {incidents, input, NULL, input->seen->arena, scratch, {0}};
+    const struct mu_state_node *node = mu_state_find_node(input->state, input->node_id);
+    const char *text;
+
+    if (!awaited || !node || !track(incidents, input->state)) {
+        return (struct mu_alert_events){0};
+    }
+    text = mu_text_make(scratch,
+                        "%s cannot start the cluster and runs no service: it is waiting for %s",
+                        node->name, *awaited ? awaited : "quorum or an intact state disk");
+    raise_plain(&update, MU_ALERT_FAULT_QUORUM, start_subject, text);
+    for (uint32_t i = 0; i < incidents->faults_count; i++) {
+        struct mu_alert_fault *one = &incidents->faults[i];
+        const struct mu_pair facts[] = {{"desc", text}, {"node", node->name}};
+
+        if (is_start(one) && !*one->incident && is_first_waiting(&update, awaited) &&
+            mu_instant_is_due(mu_instant_after(one->since, START_MS), input->now)) {
+            describe(&update, one, text,
+                     (struct mu_alert_event){.facts = facts, .facts_count = 2});
+            begin_incident(&update, one);
+        }
     }
     return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
 }

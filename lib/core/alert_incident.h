@@ -69,6 +69,14 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
                          const struct mu_alert_incident_input *input,
                          const struct mu_alert_stand *stand, struct mu_arena *scratch);
 
+/* For a node that cannot start the cluster: begins an incident once it has waited for a
+ * minute. 'awaited' is as mu_core_list_awaited() returns it. Of the nodes that wait
+ * together only the first reports it, and only that node knows of it. */
+struct mu_alert_events mu_alert_incident_wait(struct mu_alert_incidents *incidents,
+                                              const struct mu_alert_incident_input *input,
+                                              const char *awaited,
+                                              struct mu_arena *scratch);
+
 /* Returns the next time after 'now' at which an update is due without any change. */
 struct mu_instant mu_alert_incident_next(const struct mu_alert_incidents *incidents,
                                          struct mu_instant now);
