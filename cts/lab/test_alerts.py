@@ -218,6 +218,18 @@ alert hook {prefix}/share/muster/alerts/webhook to "http://127.0.0.1:8099/"
         self.assertEqual(self.messages(), [(f"node:{lost}", "begin", "warning", True),
                                            (f"node:{lost}", "end", "warning", False),
                                            ("service:broken", "begin", "critical", True)])
+        self.check_waiting_node()
+
+    def check_waiting_node(self):
+        """After a power loss it uses its stored alerts, and is not unclean itself."""
+        for node in self.lab.nodes:
+            self.lab.cut(node)
+        self.lab.boot("node1")
+        self.listen("node1")
+        self.lab.wait(lambda: "waiting for node2" in self.lab.run(
+            "node1", "muster", "status", check=False).stdout, "node1 waits")
+        self.assertIn("told", self.good("alert", "test"))
+        self.assertIn('{node="node1",type="member",status="unclean"} 0', self.good("metrics"))
 
 
 class Many(LabTest):

@@ -389,6 +389,18 @@ class Metrics(OnFile):
                  "</node_state>", attribute + "</node_state>")
              + "</status></cib>")
 
+    def test_no_attribute_shows_a_secret(self):
+        pairs = {"api_token": "MARK1", "dsn": "host=db password=MARK2",
+                 "url": "https://me:MARK3@db/?key=MARK4", "rack": "7"}
+        other = self.write("secret.xml", self.start.replace('<nvpair id="p"', "".join(
+            f'<nvpair id="{name}" name="{name}" value="{value}"/>'
+            for name, value in pairs.items()) + '<nvpair id="p"'))
+        os.replace(other, self.path)
+        text = self.good("metrics")
+        self.assertNotIn("MARK", text)
+        self.assertIn('name="api_token",value="[removed]"', text)
+        self.assertIn('name="rack",value="7"', text)
+
     def test_names_are_those_of_the_exporter(self):
         lines = self.good("metrics").splitlines()
         self.assertEqual(lines[-1], "# EOF")

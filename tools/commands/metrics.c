@@ -11,9 +11,11 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/names.h"
+#include "model/secret.h"
 #include "tools/commands/commands.h"
 #include "tools/lib/classic_run.h"
 #include "tools/lib/client.h"
+#include "tools/lib/field.h"
 #include "tools/lib/metrics_live.h"
 #include "tools/lib/outlet.h"
 
@@ -62,6 +64,8 @@ static const struct family families[METRICS_COUNT] = {
 
 struct metrics {
     struct mu_text_buffer samples[METRICS_COUNT];
+    struct mu_text_buffer live;
+    json_t *status; /* The daemon's; null for a file. */
 };
 
 struct label {
@@ -92,19 +96,35 @@ add(struct metrics *metrics, enum metric metric, const struct label *labels,
     }
 }
 
+/* The CIB of a cluster that waits to start has no members, not even those that wait. */
+static bool
+is_starting(const json_t *status, const char *name)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        if (mu_field_is(json_array_get(nodes, i), "name", name)) {
+            return mu_field_text(json_object_get(status, "cluster"), "waiting_for") &&
+                   mu_field_is(json_array_get(nodes, i), "state", "pending");
+        }
+    }
+    return false;
+}
+
 static void
 add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t node)
 {
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
     const struct mu_plan_node *is = &classic->plan->nodes_before[node];
+    bool is_waiting = is_starting(metrics->status, one->name);
     const struct {
         const char *status;
         bool holds;
     } states[] = {{"online", is->is_online},
                   {"standby", is->is_standby},
-                  {"pending", is->is_pending},
+                  {"pending", is->is_pending || is_waiting},
                   {"standby_onfail", is->is_standby_on_fail},
-                  {"unclean", is->is_unclean},
+                  {"unclean", is->is_unclean && !is_waiting},
                   {"maintenance", is->is_in_maintenance},
                   {"shutdown", is->is_shutting_down},
                   {"expected_up", one->expected == MU_EXPECTED_MEMBER},
@@ -221,6 +241,17 @@ add_resources(struct metrics *metrics, const struct mu_classic *classic)
     }
 }
 
+/* Metrics are published, whoever has collected them. */
+static const char *
+mask_attribute(struct mu_arena *arena, const char *name, const char *value)
+{
+    if (mu_names_is_secret(name, strlen(name))) {
+        return MU_NAMES_HIDDEN;
+    }
+    return mu_secret_mask(arena, value ? value : "",
+                          strstr(name, "hook") ? MU_SECRET_URL_PATH : MU_SECRET_URL_TOKENS);
+}
+
 static void
 add_attributes(struct metrics *metrics, const struct mu_classic *classic, uint32_t node)
 {
@@ -231,7 +262,8 @@ add_attributes(struct metrics *metrics, const struct mu_classic *classic, uint32
         const struct label labels[] = {
             {"node", classic->snapshot->status->nodes[node].name},
             {"name", names[i]},
-            {"value", mu_classic_attribute(classic, node, names[i])},
+            {"value", mask_attribute(metrics->live.arena, names[i],
+                                     mu_classic_attribute(classic, node, names[i]))},
             {NULL, NULL}};
 
         add(metrics, NODE_ATTRIBUTES, labels, 1);
@@ -321,34 +353,30 @@ print(const struct metrics *metrics)
 
 /* What only a running cluster knows. Who may not see all of it gets what he may. */
 static int
-print_live(struct mu_tool *tool)
+add_live(struct mu_tool *tool, struct metrics *metrics)
 {
     struct mu_client_answer counts = {.takes_refusal = true};
     struct mu_client_answer status = {0};
     struct mu_muster_ipc *ipc;
-    struct mu_text_buffer text;
+    struct mu_text_buffer *text = &metrics->live;
     int code = mu_client_open(tool, &ipc);
 
     if (code) {
         return code;
     }
-    mu_text_buffer_init(&text, &tool->arena);
     code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "status"), ASK_MS,
                             &status);
     if (!code) {
-        mu_metrics_live_add_status(status.result, &text);
+        mu_metrics_live_add_status(status.result, text);
         (void)!mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "counts"),
                                 ASK_MS, &counts);
     }
     if (counts.result) {
-        mu_metrics_live_add_counts(counts.result, &text);
+        mu_metrics_live_add_counts(counts.result, text);
         mu_metrics_live_add_ring(json_object_get(counts.result, "corosync"),
-                                 status.result, &text);
+                                 status.result, text);
     }
-    if (text.data) {
-        mu_outlet_print(text.data);
-    }
-    json_decref(status.result);
+    metrics->status = status.result;
     json_decref(counts.result);
     mu_muster_ipc_close(ipc);
     return code;
@@ -372,14 +400,17 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
     for (unsigned i = 0; i < METRICS_COUNT; i++) {
         mu_text_buffer_init(&metrics->samples[i], &tool->arena);
     }
+    mu_text_buffer_init(&metrics->live, &tool->arena);
+    code = tool->file ? MU_TOOL_OK : add_live(tool, metrics);
     add_state(metrics, &classic);
     add_locations(metrics, classic.snapshot->config);
     if (classic.origin.changed_ms > 0) {
         add(metrics, CONFIG_LAST_CHANGE, NULL, classic.origin.changed_ms / 1000);
     }
     print(metrics);
-    code = tool->file ? MU_TOOL_OK : print_live(tool);
+    mu_outlet_print(metrics->live.data ? metrics->live.data : "");
     mu_outlet_print("# EOF\n");
+    json_decref(metrics->status);
     json_decref(answer);
     return code;
 }
