@@ -58,6 +58,18 @@ class FileTest(OnFile):
         self.assertIn("location l1 site 100: alpha", shown)
         self.assertIn('epoch="11"', self.content())
 
+    def test_typing_errors_in_roles_and_alerts_are_named(self):
+        self.good("configure", "primitive", "web", DUMMY)
+        self.assertEqual(self.run_tool(*"configure role r0 write meta:web".split()).stderr, "")
+        for line, warning in (
+                ("role r1 read xpath://primitive[", "invalid XPath"),
+                ("role r2 write meta:wbe", 'no primitive "wbe"'),
+                ("role r3 write location:bew", '"bew"'),
+                ("alert a1 /bin/true meta min_severity=critical", "probably min-severity"),
+                ("alert a2 /usr/share/muster/alerts/mail", "needs a recipient")):
+            self.assertIn(warning, self.run_tool("configure", *line.split()).stderr)
+            self.assertIn(warning, self.run_tool("configure", "verify").stderr)
+
     def test_called_as_crm_it_is_the_same(self):
         link = f"{self.folder}/crm"
         os.symlink(PROGRAM, link)

@@ -3,9 +3,12 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "crm/acl_paths.h"
+#include "doc/doc_path.h"
 #include "model/acl_root.h"
 #include "model/acl_tell.h"
+#include "model/names.h"
 
 static bool
 mentions_root(const struct mu_doc_element *element)
@@ -52,19 +55,64 @@ holder_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
     }
 }
 
+/* Returns the resource that a short name such as meta:ID lacks in 'cib', or null. */
+static const char *
+find_missing(struct mu_arena *arena, const struct mu_doc *cib, const char *word)
+{
+    const struct mu_doc_element *root = mu_doc_root(cib);
+    const char *colon = strchr(word, ':');
+    const char *kind = colon ? mu_arena_strndup(arena, word, (size_t)(colon - word)) : NULL;
+    const char *id;
+
+    if (!kind || !mu_names_is_among(kind, "meta params utilization location")) {
+        return NULL;
+    }
+    id = mu_arena_strndup(arena, colon + 1, strcspn(colon + 1, ":"));
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        if (mu_text_equal_or_null(mu_doc_get(one, "id"), id) &&
+            (mu_doc_is(one, "primitive") || strcmp(kind, "location") == 0)) {
+            return NULL;
+        }
+    }
+    return id;
+}
+
 static void
-role_check(const struct mu_doc_element *role, struct mu_report *report)
+xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struct mu_report *report)
+{
+    const char *quoted = mu_acl_paths_quote(report->arena, xpath);
+    const char *word = mu_acl_paths_compress(report->arena, xpath);
+    const char *missing = word ? find_missing(report->arena, cib, word) : NULL;
+    struct mu_errbuf err = {.text = ""};
+    struct mu_doc_path found;
+
+    if (quoted) {
+        mu_report_warning(report, NULL, role,
+                          "role \"%s\": the XPath %s matches nothing, because a value "
+                          "has no quotes; use xpath:\"%s\"",
+                          role, xpath, quoted);
+    } else if (missing) {
+        mu_report_warning(report, NULL, role,
+                          "role \"%s\": %s matches nothing, because there is no primitive "
+                          "\"%s\"; check the spelling",
+                          role, word, missing);
+    } else if (!word && mu_doc_path_find(cib, xpath, report->arena, &found, &err) < 0) {
+        mu_report_warning(report, NULL, role,
+                          "role \"%s\": invalid XPath %s (%s); until it is corrected it grants "
+                          "nothing, and as a deny it hides everything",
+                          role, xpath, err.text);
+    }
+}
+
+static void
+role_check(const struct mu_doc *cib, const struct mu_doc_element *role, struct mu_report *report)
 {
     for (const struct mu_doc_element *one = mu_doc_first(role); one;
          one = mu_doc_next(one)) {
         const char *xpath = mu_doc_get(one, "xpath");
-        const char *quoted = xpath ? mu_acl_paths_quote(report->arena, xpath) : NULL;
 
-        if (quoted && mu_doc_get(role, "id")) {
-            mu_report_warning(report, NULL, mu_doc_get(role, "id"),
-                              "role \"%s\": the XPath %s matches nothing, because a value "
-                              "has no quotes; use xpath:\"%s\"",
-                              mu_doc_get(role, "id"), xpath, quoted);
+        if (xpath && mu_doc_get(role, "id")) {
+            xpath_check(cib, mu_doc_get(role, "id"), xpath, report);
         }
     }
 }
@@ -80,7 +128,7 @@ mu_acl_check(const struct mu_doc *cib, struct mu_report *report)
     for (const struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
          one = mu_doc_next(one)) {
         if (mu_doc_is(one, "acl_role")) {
-            role_check(one, report);
+            role_check(cib, one, report);
         } else {
             holder_check(cib, one, report);
         }

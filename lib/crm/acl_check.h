@@ -9,7 +9,8 @@
 
 /* Warns of each user and group that is effectively root without having write access to
  * the whole configuration, unless its acl_target or acl_group, or one of its roles, has
- * "root" in its description. Also warns of XPath values without quotes. */
+ * "root" in its description. Also warns of invalid XPaths, of XPath values without quotes,
+ * and of short names for resources that do not exist. */
 void mu_acl_check(const struct mu_doc *cib, struct mu_report *report);
 
 #endif /* MU_CRM_ACL_CHECK_H */

@@ -1200,6 +1200,32 @@ fencing_check(struct verify *verify, const struct mu_doc_element *topology)
     }
 }
 
+static void
+alert_options_check(struct verify *verify, const struct mu_doc_element *set, const char *id)
+{
+    static const char *const known[] = {"enabled", "events", "min-severity", "timeout",
+                                        "timestamp-format"};
+
+    for (const struct mu_doc_element *pair = mu_doc_first_named(set, "nvpair"); pair;
+         pair = mu_doc_next_named(pair, "nvpair")) {
+        const char *name = mu_doc_get(pair, "name");
+        const char *nearest = NULL;
+        size_t count = sizeof(known) / sizeof(known[0]);
+        bool is_known = !name;
+
+        for (size_t i = 0; i < count && !is_known; i++) {
+            is_known = strcmp(name, known[i]) == 0;
+        }
+        if (!is_known) {
+            nearest = mu_report_nearest(name, known, count);
+            mu_report_warning(verify->report, NULL, id,
+                              "alert \"%.80s\": there is no option \"%.80s\"; %s%s", id, name,
+                              nearest ? "probably " : "see muster-alert(8)",
+                              nearest ? nearest : "");
+        }
+    }
+}
+
 /* 'owner' is an alert or one of its recipients. */
 static void
 alert_filters_check(struct verify *verify, const struct mu_doc_element *owner,
@@ -1216,6 +1242,7 @@ alert_filters_check(struct verify *verify, const struct mu_doc_element *owner,
 
     for (const struct mu_doc_element *set = mu_doc_first_named(owner, "meta_attributes");
          set; set = mu_doc_next_named(set, "meta_attributes")) {
+        alert_options_check(verify, set, id);
         for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
             const struct mu_doc_element *pair =
                 mu_doc_first_with(set, "nvpair", "name", options[i].name);
@@ -1239,8 +1266,10 @@ alert_filters_check(struct verify *verify, const struct mu_doc_element *owner,
 static void
 alert_check(struct verify *verify, struct mu_doc_element *object)
 {
+    static const char directory[] = "/muster/alerts/";
     const char *id = mu_doc_get(object, "id");
     const char *path = mu_doc_get(object, "path");
+    const char *agent = path ? strstr(path, directory) : NULL;
     const char *fault = path && verify->options->program
                             ? verify->options->program(verify->report->arena, path)
                             : NULL;
@@ -1248,6 +1277,13 @@ alert_check(struct verify *verify, struct mu_doc_element *object)
     if (fault) {
         mu_report_warning(verify->report, NULL, id,
                           "\"%.80s\" will tell nobody: %s", id ? id : "", fault);
+    }
+    if (agent && mu_names_is_among(agent + strlen(directory), "mail webhook") &&
+        !mu_doc_first_named(object, "recipient")) {
+        mu_report_warning(verify->report, NULL, id,
+                          "alert \"%.80s\" will send nothing, because its agent needs a "
+                          "recipient; add: to RECIPIENT",
+                          id ? id : "");
     }
     alert_filters_check(verify, object, id ? id : "");
     for (const struct mu_doc_element *one = mu_doc_first_named(object, "recipient"); one;
