@@ -140,7 +140,8 @@ find_own_rights(void)
     if (!error) {
         json_t *answer = json_loads(text, 0, NULL);
         const json_t *code = json_object_get(json_object_get(answer, "error"), "code");
-        bool is_denied = json_integer_value(code) == -EACCES;
+        /* A user who may only submit jobs gets EPERM. */
+        bool is_denied = json_integer_value(code) == -EACCES || json_integer_value(code) == -EPERM;
 
         json_decref(answer);
         free(text);
