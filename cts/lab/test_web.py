@@ -136,6 +136,9 @@ class Web(LabTest):
             self.lab.shell("node2", f"{change} u{i}")
             self.assertEqual(self.api("me" if i % 2 else "status", "-H", token)[0], 401, change)
 
+        self.lab.shell("node2", "groupadd -f muster-job; useradd -G muster-job joe;"
+                                f" echo 'joe:{PASSWORD}' | chpasswd")
+        self.assertEqual(self.log_in("joe", 6), refusal)
         self.check_haclient_without_daemon()
         self.check_health_after_failed_lookup()
         # A session does not make pam_faillock forget failed logins.
@@ -158,6 +161,11 @@ class Web(LabTest):
                                 "http://127.0.0.1:9665/health/local", check=False).stdout
 
         self.good("configure", "load", "update", "-", text=DENIAL)
+        findings = self.lab.run("node2", "muster", "check", check=False).stdout
+        findings = " ".join(findings.split())
+        self.assertIn('user "bert" has no access', findings)
+        self.assertIn('group "guests" does not exist', findings)
+        self.assertNotIn('"carl"', findings)
         self.lab.shell("node2", "setsid setpriv --reuid=muster-web --regid=muster-view"
                                 " --groups=7777 muster-web --metrics 127.0.0.1:9665"
                                 " --page 127.0.0.1:7631 >/dev/null 2>&1 </dev/null &")

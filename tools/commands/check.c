@@ -13,6 +13,7 @@
 #include "sched/sched.h"
 #include "tools/commands/access.h"
 #include "tools/commands/commands.h"
+#include "tools/lib/accounts.h"
 #include "tools/lib/cib_edit.h"
 #include "tools/lib/client.h"
 #include "tools/lib/field.h"
@@ -200,6 +201,7 @@ judge_language(struct check *check, const struct mu_doc *doc)
     struct mu_report report;
 
     (void)(mu_judge(&rules, doc, &options, &report) != 0);
+    mu_accounts_check(check->tool, doc, &report);
     for (size_t i = 0; i < report.count; i++) {
         mu_finding_add(&check->findings,
                        report.items[i].severity == MU_REPORT_ERROR
