@@ -450,8 +450,7 @@ commit_file(struct mu_cib_edit *edit)
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit->doc, &text);
-    error = (tool->keeps_file ? mu_tool_write_over : mu_tool_write_file)(
-        tool->file, text.data, text.length);
+    error = mu_tool_write_file(tool->file, text.data, text.length);
     if (error) {
         return mu_tool_fail(tool,
                             "%s: cannot be written: %s; nothing has changed",

@@ -57,7 +57,6 @@ struct mu_tool {
     bool is_following;   /* --follow */
     bool has_help;       /* --help */
     bool is_quiet;       /* -q: results only, no remarks. */
-    bool keeps_file;     /* Others have 'file' open: it is written over. */
     bool is_peer;        /* A command of Pacemaker's, which programs call. */
     bool is_refused;     /* Set when the daemon does not let this user in. */
     int64_t timeout_ms;  /* --timeout; -1: not given. */
