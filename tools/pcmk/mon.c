@@ -165,7 +165,6 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
     if (call.is_version) {
         return mu_pcmk_version(tool, argc, argv);
     }
-    tool->command = "crm_mon";
     mu_text_buffer_init(&request, &tool->arena);
     for (int i = 0; i < argc; i++) {
         mu_text_buffer_add(&request, strchr(argv[i], ' ') ? "%s'%s'" : "%s%s",
