@@ -175,6 +175,26 @@ class Access(Users):
         self.assertIn("in the role look", self.run_as("anna", *stop, group=group).stderr)
         self.assertEqual(self.run_as("bert", *stop, group=group).returncode, 0)
 
+    def test_cib_user_is_obeyed_or_refused(self):
+        self.good("configure", "load", "replace", "-", text=CONFIGURATION)
+        pcmk = self.lab.shell("node1", "dirname $(command -v muster)").strip() + "/../libexec/muster/pcmk"
+        query = [f"{pcmk}/cibadmin", "-Q"]
+        change = [f"{pcmk}/crm_attribute", "-n", "batch-limit", "-v", "7"]
+
+        def as_root(name, command):
+            return self.lab.run("node1", "env", f"CIB_user={name}", *command, check=False)
+
+        self.assertIn("anna may not", as_root("anna", change).stderr)
+        self.assertNotIn("batch-limit", self.good("configure", "show"))
+        seen = as_root("bert", query).stdout
+        self.assertIn("/run/web", seen)
+        self.assertNotIn("kept-secret", seen)
+        self.assertIn("kept-secret", as_root("hacluster", query).stdout)
+        self.assertIn("no such user", as_root("stranger", query).stderr)
+        self.assertIn("only root", self.run_as("bert", "env", "CIB_user=anna", *query).stderr)
+        self.assertEqual(self.run_as("bert", "env", "CIB_user=bert", *query).returncode, 0)
+        self.assertRegex(as_root("stranger", [f"{pcmk}/crm_mon", "-1"]).stderr, "^crm_mon: CIB_user=stranger")
+
     def test_operator_undoes_what_he_may_do(self):
         self.good("configure", "load", "replace", "-", text=CONFIGURATION + OPERATOR)
         self.addCleanup(self.good, "configure", "load", "replace", "-", text=CONFIGURATION)

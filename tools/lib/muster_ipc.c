@@ -5,7 +5,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <poll.h>
+#include <pwd.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -125,14 +127,53 @@ connect_to(struct mu_muster_ipc *ipc, const struct sockaddr_un *address,
     return 0;
 }
 
+static struct {
+    const char *name; /* Null: the caller. */
+    const char *origin;
+} acting;
+
+int
+mu_muster_ipc_become(const char *name)
+{
+    const struct passwd *user = getpwnam(name);
+    uid_t uid;
+    gid_t gid;
+
+    if (!user) {
+        return -ENOENT;
+    }
+    uid = user->pw_uid;
+    gid = user->pw_gid;
+    if (uid != geteuid() &&
+        (initgroups(name, gid) || setgid(gid) || setuid(uid))) {
+        return -EPERM;
+    }
+    acting.name = NULL;
+    return 0;
+}
+
+void
+mu_muster_ipc_act_as(const char *name, const char *origin)
+{
+    acting.name = name;
+    acting.origin = origin;
+}
+
 int
 mu_muster_ipc_open(const char *path, int64_t timeout_ms,
                    struct mu_muster_ipc **ret_ipc, struct mu_errbuf *err)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct mu_muster_ipc *ipc;
-    int error;
+    int error = acting.name ? mu_muster_ipc_become(acting.name) : 0;
 
+    if (error) {
+        mu_errbuf_set(err, "%s=%s: %s; unset it to act as yourself",
+                      acting.origin, acting.name,
+                      error == -ENOENT ? "there is no such user"
+                                       : "only root can act as another user");
+        return -EACCES;
+    }
     if (!path) {
         path = getenv("MUSTER_SOCKET");
     }

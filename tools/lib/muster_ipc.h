@@ -18,6 +18,15 @@
 
 struct mu_muster_ipc;
 
+/* Makes this process the user 'name' for good, with that user's groups.
+ * Returns 0, -ENOENT (no such user), or -EPERM (the caller is not root). */
+MU_NODISCARD int mu_muster_ipc_become(const char *name);
+
+/* Makes mu_muster_ipc_open() become the user 'name' first, or fail with -EACCES
+ * and a message that begins with 'origin'. Until then, files are read with the
+ * caller's rights. Both strings must outlive the connections. */
+void mu_muster_ipc_act_as(const char *name, const char *origin);
+
 /* Connects to the daemon; 'path' null means $MUSTER_SOCKET or the usual place.
  * 0, -ENOENT or -ECONNREFUSED (no daemon), -EACCES (not allowed),
  * -ETIMEDOUT, or another negative errno; 'err' says what to do next. */

@@ -3,8 +3,6 @@
 
 #include <errno.h>
 #include <getopt.h>
-#include <grp.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +13,7 @@
 #include "doc/doc_path.h"
 #include "model/names.h"
 #include "tools/lib/cib_file.h"
+#include "tools/lib/muster_ipc.h"
 #include "tools/lib/outlet.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
@@ -146,19 +145,18 @@ strike(struct mu_tool *tool, const struct mu_cib_request *request,
 static int
 user_become(const char *name)
 {
-    const struct passwd *user = getpwnam(name);
+    int error = mu_muster_ipc_become(name);
 
-    if (!user) {
+    if (error == -ENOENT) {
         (void)fprintf(stderr, "cibadmin: --user=%s: there is no such user\n",
                       name);
         return MU_PCMK_NO_USER;
     }
-    if (initgroups(name, user->pw_gid) || setgid(user->pw_gid) ||
-        setuid(user->pw_uid)) {
+    if (error) {
         (void)fprintf(stderr,
                       "cibadmin: --user=%s: %s; only root can ask for "
                       "others\n",
-                      name, strerror(errno));
+                      name, strerror(-error));
         return MU_PCMK_NO_RIGHT;
     }
     return MU_PCMK_OK;

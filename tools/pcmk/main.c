@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "model/names.h"
+#include "tools/lib/muster_ipc.h"
 #include "tools/lib/record.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
@@ -161,6 +162,18 @@ asks_help(const char *argument, const struct option *options)
            (strcmp(argument, "-h") == 0 && !options->name);
 }
 
+/* pcsd runs as root and names its user in CIB_user. To Pacemaker, hacluster is
+ * as privileged as root. */
+static void
+user_note(void)
+{
+    const char *user = getenv("CIB_user");
+
+    if (user && *user && !mu_names_is_among(user, "root hacluster")) {
+        mu_muster_ipc_act_as(user, "CIB_user");
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -183,6 +196,7 @@ main(int argc, char **argv)
             return MU_PCMK_NOT_THERE;
         }
     }
+    user_note();
     argv = mu_record_conceal(&tool.arena, argc, argv);
     mu_pcmk_result_start(&tool, argc, argv);
     tool.line = mu_record_line(&tool.arena, tool.program, argc - 1, argv + 1);
