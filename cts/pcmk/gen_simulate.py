@@ -2,6 +2,7 @@
 """Calls of crm_simulate."""
 
 import random
+import re
 
 from calls import Call, Sequence
 from cluster import Cluster, option
@@ -55,4 +56,11 @@ def call(rng: random.Random, cluster: Cluster, is_shadow: bool) -> Call:
 
 def generate(rng: random.Random) -> Sequence:
     cluster, is_shadow = Cluster(rng, is_cold=rng.random() < 0.5), rng.random() < 0.4
-    return Sequence(cluster.text(), [call(rng, cluster, is_shadow) for _ in range(4)], is_shadow)
+    calls = [call(rng, cluster, is_shadow) for _ in range(4)]
+    cib = cluster.text()
+    if rng.random() < 0.08:
+        schema = rng.choice(["none", "pacemaker-next", "pacemaker-9999.0", "pacemaker-1.2", "pacemaker-2.10"])
+        cib = re.sub(r'validate-with="[^"]*"', f'validate-with="{schema}"', cib)
+    if rng.random() < 0.02:
+        cib = cib.replace("<primitive ", '<primitive colour="red" ', 1)
+    return Sequence(cib, calls, is_shadow)

@@ -68,6 +68,18 @@ class OnShadow(unittest.TestCase):
         self.assertIsNotNone(ET.parse(self.top / "out.xml").find("status//lrm_rsc_op"))
         self.assertEqual(self.shadow.read_text(encoding="utf-8"), CIB)
 
+    def test_an_input_that_violates_its_schema_is_refused(self):
+        broken = CIB.replace("<constraints/>", '<constraints><rsc_order id="x" first="webs" first-action="break" '
+                                               'then="box"/></constraints>')
+        for text in broken, broken.replace("-3.9", "-1.2"), CIB.replace("-3.9", "-9999.0"):
+            (self.top / "in.xml").write_text(text, encoding="utf-8")
+            self.assertEqual(self.call("crm_simulate -x in.xml -S", code=78), "")
+
+    def test_an_input_that_claims_too_old_a_schema_is_upgraded(self):
+        (self.top / "in.xml").write_text(CIB.replace("-3.9", "-1.2"), encoding="utf-8")
+        self.call("crm_simulate -x in.xml -S -O out.xml")
+        self.assertEqual(ET.parse(self.top / "out.xml").getroot().get("validate-with"), "pacemaker-3.9")
+
     def test_an_invalid_event_changes_nothing(self):
         for event in "-d nowhere", "-i nothing_start_0@east=1", "-i nonsense", "-t never", "-q maybe":
             self.call(f"crm_simulate -LS -g ticket {event}", code=105)

@@ -149,6 +149,20 @@ mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
     return is_valid(tool, doc, err) || is_accepted_by_cluster(tool, doc);
 }
 
+void
+mu_cib_file_warn_unvalidated(const struct mu_doc *doc)
+{
+    static bool has_warned;
+
+    if (!has_warned && mu_cib_schema_of(doc) == MU_CIB_SCHEMA_NONE) {
+        has_warned = true;
+        (void)fputs(
+            "Schema validation of configuration is disabled (enabling is "
+            "encouraged and prevents common misconfigurations)\n",
+            stderr);
+    }
+}
+
 int
 mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc)
 {

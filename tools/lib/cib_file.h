@@ -46,6 +46,10 @@ struct mu_cib_access *mu_cib_file_access(struct mu_tool *tool,
 bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
                           struct mu_errbuf *err);
 
+/* Prints Pacemaker's warning if 'doc' has validate-with="none", at most once in
+ * a process. */
+void mu_cib_file_warn_unvalidated(const struct mu_doc *doc);
+
 /* Reads the tool's file without applying ACLs. The caller frees the document.
  * Fails (MISSING or INVALID) where Pacemaker "could not connect to the CIB". */
 MU_NODISCARD int mu_cib_file_load(struct mu_tool *tool,

@@ -8,7 +8,7 @@
 
 #include "base/time.h"
 #include "doc/doc.h"
-#include "tools/lib/cib_edit.h"
+#include "tools/lib/cib_file.h"
 #include "tools/lib/client.h"
 #include "tools/lib/outlet.h"
 #include "tools/lib/read_cib.h"
@@ -101,6 +101,7 @@ peer_file_read(struct mu_tool *tool, struct mu_classic_origin *origin,
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (!code) {
+        mu_cib_file_warn_unvalidated(edit.doc);
         code = make(tool, tool->file, mu_cib_edit_before(&edit), origin, classic);
         mu_cib_edit_close(&edit);
     }

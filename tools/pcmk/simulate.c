@@ -505,7 +505,10 @@ simulate(struct run *run)
     if (!has(run, "t") && date_s > 0 && date_s < INT64_MAX / 1000) {
         run->now_ms = date_s * 1000;
     }
-    code = status_write(run, true);
+    code = run->source || (run->tool->file && !run->is_filtered)
+               ? mu_pcmk_simulate_input_check(run->tool, run->simulation.doc)
+               : MU_PCMK_OK;
+    code = code ? code : status_write(run, true);
     if (!code && has(run, "udfigrbeqw")) {
         code = events_inject(run);
     }

@@ -9,6 +9,11 @@
 #include "tools/lib/tool.h"
 #include "tools/pcmk/classic_page.h"
 
+/* Upgrades 'doc' if its schema is older than 3.0, and validates it. Prints the
+ * problem, and returns an exit code. */
+MU_NODISCARD int mu_pcmk_simulate_input_check(struct mu_tool *tool,
+                                              struct mu_doc *doc);
+
 /* Returns the plan as a <transition_graph>; the caller frees it. */
 struct mu_doc *mu_pcmk_graph_make(struct mu_arena *arena,
                                   const struct mu_snapshot *snapshot,

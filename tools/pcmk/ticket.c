@@ -497,6 +497,7 @@ mu_pcmk_ticket_run(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return mu_pcmk_exit_of(code);
     }
+    mu_cib_file_warn_unvalidated(call.edit.doc);
     code = !call.what                ? state_change(&call)
            : call.what == 'C'        ? state_delete(&call)
            : call.what == 'G'        ? attribute_show(&call)

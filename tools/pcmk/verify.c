@@ -128,12 +128,7 @@ check(struct mu_tool *tool, struct mu_doc *doc,
                             "CIB did not pass schema validation");
         return;
     }
-    if (schema == MU_CIB_SCHEMA_NONE) {
-        (void)fputs(
-            "Schema validation of configuration is disabled (enabling is "
-            "encouraged and prevents common misconfigurations)\n",
-            stderr);
-    }
+    mu_cib_file_warn_unvalidated(doc);
     mu_pcmk_verify_rules(findings, doc);
     if (is_refused && !findings->has_error) {
         findings->has_error = true;
