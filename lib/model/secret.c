@@ -178,7 +178,7 @@ url_mask(struct masker *masker, const char *authority)
     return end;
 }
 
-/* 'value' follows the "=" of a secret name. Returns the end of the value. */
+/* 'value' follows a secret name or option. Returns the end of the value. */
 static const char *
 assignment_mask(struct masker *masker, const char *value)
 {
@@ -193,17 +193,33 @@ assignment_mask(struct masker *masker, const char *value)
     return end;
 }
 
+/* Returns the argument of a secret option ("--password VALUE") at 'word', or null. */
+static const char *
+argument_find(const char *word, size_t length)
+{
+    const char *value = word + length + strspn(word + length, " \t");
+
+    return *word == '-' && value > word + length && *value && *value != '-' &&
+                   strncmp(word, "--no-", strlen("--no-")) != 0 &&
+                   mu_names_is_secret(word, length)
+               ? value
+               : NULL;
+}
+
 static const char *
 text_mask(struct masker *masker, const char *text)
 {
     masker->copied = text;
     for (const char *at = text; *at;) {
         size_t length = strspn(at, LETTERS DIGITS "-_");
+        const char *argument = argument_find(at, length);
 
         if (length > 0 && strncmp(at + length, "://", 3) == 0) {
             at = url_mask(masker, at + length + 3);
         } else if (at[length] == '=' && mu_names_is_secret(at, length)) {
             at = assignment_mask(masker, at + length + 1);
+        } else if (argument) {
+            at = assignment_mask(masker, argument);
         } else {
             at += length > 0 ? length : 1;
         }
@@ -240,7 +256,7 @@ mu_secret_mask_attribute(struct mu_arena *arena, const struct mu_doc_element *el
         remember(&masker, value, value + strlen(value));
         return strcmp(value, MU_NAMES_HIDDEN) == 0 ? value : MU_NAMES_HIDDEN;
     }
-    if (!strpbrk(value, ":=") || strcmp(attribute, "xpath") == 0) {
+    if (!strpbrk(value, ":= \t") || strcmp(attribute, "xpath") == 0) {
         return value;
     }
     for (; element; element = mu_doc_parent(element)) {

@@ -5,8 +5,8 @@
 /* Finds secrets in the configuration and in free text, and masks them.
  *
  * A secret is the value of a name that mu_names_is_secret() accepts, also inside a longer
- * string ("host=db password=x"), and the credentials, the query values and the tokens in
- * the path of a URL. The URL of an alert is secret from its path on.
+ * string ("host=db password=x", "--password x"), and the credentials, the query values and
+ * the tokens in the path of a URL. The URL of an alert is secret from its path on.
  *
  * Invariant: masking a masked string changes nothing. */
 
