@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/acl_partial.h"
 #include "model/names.h"
 #include "show/acl_view.h"
 
@@ -83,7 +84,8 @@ mu_acl_view_is_clear(const struct mu_acl_view *view, const char *text, size_t si
     return view->is_open &&
            (view->is_writer ||
             (view->secrets.count == 0 && !memmem(text, size, xml, sizeof(xml) - 1) &&
-             !memmem(text, size, "://", 3) && !memchr(text, '=', size)));
+             !memmem(text, size, "://", 3) && !memchr(text, '=', size) &&
+             !memmem(text, size, " -", 2) && !memmem(text, size, "\"-", 2)));
 }
 
 /* Whether 'text' is more than one word: a password may well be the name of
@@ -209,6 +211,7 @@ xml_clean(struct mu_acl_view *view, const json_t *xml)
                         : view->cib,
                     doc, &view->user),
         &arena);
+    mu_acl_partial_adapt_history(&arena, doc, seen);
     status_clean(view, seen);
     mu_text_buffer_init(&text, &arena);
     mu_doc_write_pretty(mu_doc_root(seen), 0, &text);
@@ -274,6 +277,9 @@ object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
 
     if (!view->is_open) {
         message_clean(view, object);
+        if (json_is_string(json_object_get(object, "xml"))) {
+            (void)json_object_set_new(object, "partial", json_true());
+        }
     }
     json_object_foreach_safe(object, next, key, value)
     {

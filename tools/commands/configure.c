@@ -404,6 +404,9 @@ mu_muster_configure_verify(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    if (argc == 0) {
+        mu_cib_edit_prune(&edit);
+    }
     code = mu_cib_edit_validate(
         tool, tool->file ? tool->file : "the configuration", edit.doc);
     if (!code) {

@@ -207,6 +207,7 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    mu_cib_edit_prune(&edit);
     mu_cib_edit_close(&edit);
     jobs = mu_job_look_running(tool);
     code = mu_muster_simulate_live(

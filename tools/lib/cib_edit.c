@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/limits.h"
 #include "base/overlap.h"
+#include "model/acl_partial.h"
 #include "model/config.h"
 #include "tools/lib/cib_facts.h"
 #include "tools/lib/cib_file.h"
@@ -138,6 +139,7 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
         edit->before_size);
     edit->base = mu_arena_strdup(&tool->arena, mu_field_text(result, "base"));
     edit->has_status = with_status;
+    tool->is_partial = mu_field_is_true(result, "partial");
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
                                    mu_cib_edit_before(edit));
     if (mu_doc_parse(span_of(edit->before, edit->before_size), &edit->doc,
@@ -225,6 +227,29 @@ mu_cib_edit_open(struct mu_tool *tool, bool with_status,
     return tool->draft && mu_draft_is_open(tool, tool->draft)
                ? open_draft(tool, with_status, ret_edit)
                : open_target(tool, with_status, ret_edit);
+}
+
+void
+mu_cib_edit_warn_partial(const struct mu_tool *tool)
+{
+    if (tool->is_partial && !tool->is_peer) {
+        mu_tool_warn(tool, "your roles hide a part of the cluster, and this result ignores "
+                           "it; root gets the complete result");
+    }
+}
+
+void
+mu_cib_edit_prune(struct mu_cib_edit *edit)
+{
+    struct mu_span after;
+
+    if (edit->tool->is_partial) {
+        mu_acl_partial_prune(&edit->tool->arena, edit->doc);
+        after = mu_cib_edit_after(edit);
+        edit->before = (const char *)after.data;
+        edit->before_size = after.size;
+        mu_cib_edit_warn_partial(edit->tool);
+    }
 }
 
 void
@@ -536,7 +561,8 @@ commit_cluster(struct mu_cib_edit *edit)
         return code;
     }
     if (code == MU_TOOL_FAILED && answer.text) {
-        return mu_tool_fail(tool, "%s", answer.text);
+        code = mu_tool_fail(tool, "%s", answer.text);
+        return tool->is_peer && tool->is_refused ? (int)MU_CIB_FILE_DENIED : code;
     }
     if (code == MU_TOOL_OK) {
         const char *revision = mu_field_text(answer.result, "revision");

@@ -59,6 +59,13 @@ typedef int mu_cib_edit_change(struct mu_cib_edit *edit, void *context);
 MU_NODISCARD int mu_cib_edit_open(struct mu_tool *tool, bool with_status,
                                   struct mu_cib_edit *ret_edit);
 
+/* Warns that a result is incomplete, if ACLs hide a part of the CIB that was opened. */
+void mu_cib_edit_warn_partial(const struct mu_tool *tool);
+
+/* For commands that only read: removes what refers to hidden elements, from the document
+ * and its text, and warns as above. Do not commit 'edit' afterwards. */
+void mu_cib_edit_prune(struct mu_cib_edit *edit);
+
 /* Releases what open() got. */
 void mu_cib_edit_close(struct mu_cib_edit *edit);
 

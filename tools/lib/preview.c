@@ -72,6 +72,7 @@ mu_preview_show(const struct mu_cib_edit *edit)
         mu_text_buffer_add(&text, "the configuration stays as it is\n");
     }
     if (edit->has_status) {
+        mu_cib_edit_warn_partial(tool);
         plan = mu_snapshot_plan_change(tool, snapshot, before);
         alarm = mu_audit_run_alarm(tool, before, snapshot);
         if (answer) {

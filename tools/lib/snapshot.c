@@ -9,6 +9,7 @@
 #include "core/picture.h"
 #include "doc/doc.h"
 #include "foresee/rest.h"
+#include "model/acl_partial.h"
 #include "sched/sched.h"
 #include "tools/lib/cib_edit.h"
 #include "tools/lib/client.h"
@@ -71,6 +72,7 @@ get_cib(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot)
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (!code) {
+        mu_cib_edit_prune(&edit);
         code = read_cib(tool, "the configuration", edit.before,
                         edit.before_size, ret_snapshot);
         mu_cib_edit_close(&edit);
@@ -238,7 +240,15 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
         return MU_TOOL_OK;
     }
     mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_line(mu_doc_root(cib), &text);
+    if (tool->is_partial) {
+        struct mu_doc *pruned = mu_doc_copy(cib);
+
+        mu_acl_partial_prune(&tool->arena, pruned);
+        mu_doc_write_line(mu_doc_root(pruned), &text);
+        mu_doc_free(pruned);
+    } else {
+        mu_doc_write_line(mu_doc_root(cib), &text);
+    }
     return mu_read_cib(&tool->arena,
                        (struct mu_span){(const unsigned char *)text.data, text.length},
                        mu_tool_now_ms(), MU_CONFIG_STRICT, ret_snapshot, &err)

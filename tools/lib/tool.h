@@ -58,7 +58,8 @@ struct mu_tool {
     bool has_help;       /* --help */
     bool is_quiet;       /* -q: results only, no remarks. */
     bool is_peer;        /* A command of Pacemaker's, which programs call. */
-    bool is_refused;     /* Set when the daemon does not let this user in. */
+    bool is_refused;     /* Set when the daemon refuses this user. */
+    bool is_partial;     /* Set when ACLs hide a part of the cluster's CIB. */
     int64_t timeout_ms;  /* --timeout; -1: not given. */
     int rest_count;      /* So many of the words came after "--". */
     unsigned width;      /* Columns of the terminal. */
