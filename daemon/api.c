@@ -112,6 +112,14 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
+/* A survey without a name only collects facts about the nodes. */
+static bool
+needs_change_right(const struct mu_api_kind *kind, const json_t *request)
+{
+    return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
+                               json_is_string(json_object_get(request, "name")));
+}
+
 static void
 answer_request(struct mu_api *api, const struct mu_api_call *call)
 {
@@ -129,7 +137,7 @@ answer_request(struct mu_api *api, const struct mu_api_call *call)
                             "version?",
                       name);
         rc = -ENOSYS;
-    } else if (kind->is_change && !call->credentials->may_change) {
+    } else if (needs_change_right(kind, call->request) && !call->credentials->may_change) {
         mu_errbuf_set(&err, "%s may only look; changes are for root and the group "
                             "muster",
                       call->credentials->user);

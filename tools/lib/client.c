@@ -98,6 +98,7 @@ read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
         const char *said = mu_field_text(error, "text");
 
         answer->error = (int)json_integer_value(json_object_get(error, "code"));
+        tool->is_refused = answer->error == -EACCES || answer->error == -EPERM;
         answer->text = mu_arena_strdup(&tool->arena, said ? said : "refused");
         json_decref(json);
         return answer->takes_refusal ? MU_TOOL_FAILED
