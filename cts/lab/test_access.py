@@ -84,6 +84,10 @@ class Users(LabTest):
     def as_user(self, name, *words):
         return self.run_as(name, "muster", *words)
 
+    def pcmk_directory(self):
+        programs = self.lab.shell("node1", "dirname $(command -v muster)").strip()
+        return f"{programs}/../libexec/muster/pcmk"
+
     def refused(self, name, *words):
         done = self.as_user(name, *words)
         self.assertNotEqual(done.returncode, 0, words)
@@ -149,6 +153,7 @@ class Access(Users):
         self.assertIn("primitive web", ask(50001, GROUP, "configure", "show"))
         ask(50001, GROUP, "resource", "meta", "web", "set", "priority", "7")
         self.assertRegex(self.good("revisions"), "dora.*priority")
+        self.assertRegex(self.good("configure", "access"), "finn +sees all but web")
         # The deny role applies by the process's groups, and by the directory's members.
         for uid, groups in ((50001, 50100), (50002, GROUP)):
             seen = ask(uid, groups, "configure", "show")
@@ -291,8 +296,17 @@ class Access(Users):
             self.assertIn("web", done.stdout, words)
             self.assertNotIn("vault", done.stdout, words)
             self.assertNotIn("kept-secret", done.stdout, words)
-        done = self.as_user("bert", "resource", "stop", "web")
-        self.assertEqual(done.returncode, 0, done.stderr)
+        # Constraints of a hidden resource are no errors, and results say what they lack.
+        self.good("configure", "location", "near", "vault", "50:", "node1")
+        self.addCleanup(self.good, "configure", "delete", "near")
+        for line in ("--dry-run resource stop web", "verify", "why web", "simulate"):
+            done = self.as_user("bert", *line.split())
+            self.assertIn(done.returncode, (0, 4), f"{line}: {done.stderr}")
+            self.assertIn("your roles hide", done.stderr, line)
+            self.assertNotIn("vault", done.stdout + done.stderr, line)
+        for action in ("restart", "stop"):
+            done = self.as_user("bert", "resource", action, "web")
+            self.assertEqual(done.returncode, 0, done.stderr)
         self.settle()
         self.assertEqual(self.resource("web")["role"], "Stopped")
         self.assertEqual(self.resource("vault")["role"], "Started")
@@ -301,7 +315,11 @@ class Access(Users):
 
         # Who has no role sees nothing.
         self.refused("eve", "status", "--format", "json")
+        self.assertEqual(self.as_user("eve", "status").returncode, 1)
         self.refused("eve", "configure", "primitive", "x", DUMMY)
+        self.assertIn("including eve, carl", self.good("configure", "access"))
+        ban = f"{self.pcmk_directory()}/crm_resource -r web --ban -N node1"
+        self.assertEqual(self.run_as("anna", *ban.split()).returncode, 4)
 
         # Without the option all is as before.
         self.done("configure", "property", "enable-acl=false")
@@ -338,7 +356,7 @@ PLANTED = [
     "configure primitive power stonith:fence_lab params pcmk_host_list=node1"
     " password=Marker9 meta target-role=Stopped",
     "configure primitive nightly ocf:muster:schedule params when=03:00"
-    " 'command=dump --password=Marker10' meta target-role=Stopped",
+    " 'command=dump --password=Marker10 --token Marker18' meta target-role=Stopped",
     "node attribute node1 set api_key Marker11",
     "node status-attr node1 set auth_token Marker12",
     "node status-attr node1 set endpoint https://u:Marker13@h/",
@@ -372,8 +390,7 @@ class Secrets(Users):
                  for arguments in ("--full", "--format json", "db --full", "1 --format json")]
         lines += ["muster diff 0.1", "muster status --classic", "muster resource param db show"
                   " password", "muster job show 2", "muster job list --all"]
-        pcmk = self.lab.shell("node1", "dirname $(command -v muster)").strip()
-        pcmk += "/../libexec/muster/pcmk"
+        pcmk = self.pcmk_directory()
         lines += [f"{pcmk}/{call}" for call in PCMK_CALLS + self.lab.shell(
             "node1", f"ls {pcmk}").split()]
         return [shlex.split(line) for line in lines]
@@ -411,6 +428,12 @@ class Secrets(Users):
         self.assertIn("Marker6", self.configuration())
 
         viewer = self.outputs_of("carl", VIEW_GROUP)
+        # A masked parameter is not a changed one.
+        for words in (["why", "db"], ["simulate"]):
+            done = self.run_as("carl", "muster", *words, group=VIEW_GROUP)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertNotRegex(done.stdout, "changed|reload|stop +db")
+        self.assertIn("1 of 1 nodes answered", viewer["muster check --full"])
         self.assertIn("https://[removed]@127.0.0.1:9/[removed]",
                       viewer["muster configure show --full"])
         self.assertIn("Hidden3", viewer["muster history --full"])
@@ -431,6 +454,9 @@ class Secrets(Users):
         limited = self.outputs_of("bert", GROUP)
         self.assertIn("primitive db", limited["muster configure show --full"])
         self.assert_absent("(?:Marker|Hidden)", limited)
+        done = self.as_user("bert", "--dry-run", "resource", "stop", "web")
+        self.assertRegex(done.stdout, "stop +web")
+        self.assertNotRegex(done.stdout, "(stop|reload.*) +db")
 
         # A configuration with masked values can be loaded, and loses nothing.
         before = self.configuration()

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "model/acl.h"
+#include "model/acl_partial.h"
 #include "model/acl_root.h"
 #include "model/acl_tell.h"
 #include "model/secret.h"
@@ -247,7 +248,46 @@ END_TEST
 START_TEST(write_access_to_missing_elements_is_shown)
 {
     ck_assert_str_eq(mu_acl_tell(&arena, read_doc(WRITER("//rsc_location"))).items[0].text,
-                     "sees nothing; changes nothing; may create //rsc_location");
+                     "sees nothing; may create and change //rsc_location");
+}
+END_TEST
+
+START_TEST(access_follows_the_groups_of_accounts)
+{
+    static const struct mu_acl_account items[] = {{{"anna", "night\n"}, true, true},
+                                                  {{"bert", ""}, false, false},
+                                                  {{"dora", "night\n"}, true, false},
+                                                  {{"hank", ""}, true, true},
+                                                  {{"hacluster", ""}, true, true}};
+    const struct mu_acl_lines lines =
+        mu_acl_tell_accounts(&arena, read_doc(standard), &(struct mu_acl_accounts){items, 5});
+
+    ck_assert_uint_eq(lines.count, 6);
+    ck_assert_str_eq(lines.items[0].text, "sees all but nodes, wp; changes nothing");
+    ck_assert_ptr_nonnull(strstr(lines.items[1].text, "is refused"));
+    ck_assert_ptr_nonnull(strstr(lines.items[2].text, "is no user"));
+    ck_assert_str_eq(lines.items[4].who, "dora");
+    ck_assert_ptr_nonnull(strstr(lines.items[5].text, "see nothing, including hank;"));
+}
+END_TEST
+
+START_TEST(references_to_hidden_elements_are_pruned)
+{
+    const struct mu_doc_element *root = mu_doc_root(read_doc(
+        "<cib><configuration><resources>" DB "<clone id='gone1'/></resources><constraints>"
+        "<rsc_location id='kept1' rsc='db'/><rsc_location id='gone2' rsc='gone1'/>"
+        "<rsc_order id='gone3'><resource_set id='s'><resource_ref id='hid'/></resource_set>"
+        "</rsc_order><rsc_colocation id='gone4' rsc='db' with-rsc='hid'/></constraints>"
+        "<tags><tag id='kept2'><obj_ref id='hid'/><obj_ref id='db'/></tag></tags>"
+        "<fencing-topology><fencing-level id='gone5' devices='db,hid'/></fencing-topology>"
+        "</configuration></cib>"));
+    struct mu_text_buffer text;
+
+    mu_acl_partial_prune(&arena, docs[0]);
+    mu_text_buffer_init(&text, &arena);
+    mu_doc_write_line(root, &text);
+    ck_assert_msg(!strstr(text.data, "gone") && !strstr(text.data, "hid"), "%s", text.data);
+    ck_assert(mu_doc_find(root, "kept1") && mu_doc_find(root, "kept2"));
 }
 END_TEST
 
@@ -264,6 +304,9 @@ static const char *const mask_cases[][2] = {
     {"src=smb://h/share,ro,password=x -v", "src=smb://h/share,ro,password=[removed] -v"},
     {"https://h/a?b=c;token=x", "https://h/a?b=[removed];token=[removed]"},
     {"mongodb://a:1,b:2/db;ro", NULL},
+    {"dump --password x -v", "dump --password [removed] -v"},
+    {"dump -token  'a b' c", "dump -token  '[removed]' c"},
+    {"dump --password --no-password db; the password is wrong", NULL},
     {"dump --password=x -v", "dump --password=[removed] -v"},
 };
 
@@ -295,6 +338,8 @@ main(void)
     tcase_add_test(tcase, people_read_who_may_do_what);
     tcase_add_test(tcase, a_password_is_for_those_who_may_change_it);
     tcase_add_test(tcase, write_access_to_missing_elements_is_shown);
+    tcase_add_test(tcase, access_follows_the_groups_of_accounts);
+    tcase_add_test(tcase, references_to_hidden_elements_are_pruned);
     tcase_add_loop_test(tcase, root_access_is_found, 0,
                         sizeof(root_cases) / sizeof(root_cases[0]));
     tcase_add_loop_test(tcase, secrets_in_text_are_masked, 0,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/acl_tell.h"
 
+#include <string.h>
+
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -85,6 +87,10 @@ user_tell(struct mu_arena *arena, const struct mu_doc *cib,
             names_add(access == MU_ACL_WRITE ? &changed : &unchanged, one);
         }
     }
+    if (unmatched && whole != MU_ACL_WRITE && changed.count == 0) {
+        return mu_text_make(arena, "sees %s; may create and change %s",
+                            extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen), unmatched);
+    }
     return mu_text_make(arena, "sees %s; changes %s%s%s",
                         extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
                         extent(arena, whole == MU_ACL_WRITE, &changed, &unchanged),
@@ -119,8 +125,8 @@ static struct mu_acl_line
 line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
     struct mu_acl_line line = {
-        .who = mu_text_make(arena, "%s%s%s", *user->groups ? "group " : "", user->groups,
-                            user->name),
+        .who = *user->name ? mu_arena_strdup(arena, user->name)
+                           : mu_text_make(arena, "group %s", user->groups),
         .text = user_tell(arena, cib, user),
         .root = mu_acl_root_reason(arena, cib, user)};
 
@@ -130,8 +136,63 @@ line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_
     return line;
 }
 
+static struct mu_acl_line
+account_line_make(struct mu_arena *arena, const struct mu_doc *cib,
+                  const struct mu_acl_user *user, const struct mu_acl_accounts *accounts)
+{
+    const struct mu_acl_account *account = NULL;
+    const char *limit = NULL;
+    struct mu_acl_line line;
+
+    for (size_t i = 0; i < accounts->count; i++) {
+        if (strcmp(accounts->items[i].user.name, user->name) == 0) {
+            account = &accounts->items[i];
+        }
+    }
+    line = line_make(arena, cib, account ? &account->user : user);
+    if (!account) {
+        limit = "is no user on this node; otherwise";
+    } else if (!account->may_read) {
+        limit = "is refused; as a member of muster or haclient";
+    } else if (!account->may_change && !strstr(line.text, "; changes nothing")) {
+        limit = "may only read; as a member of muster or haclient";
+    }
+    line.text = limit ? mu_text_make(arena, "%s: %s", limit, line.text) : line.text;
+    return line;
+}
+
+static bool
+has_group_role(const struct mu_doc_element *acls, const struct mu_acl_user *user)
+{
+    for (const struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
+         one = mu_doc_next(one)) {
+        struct mu_acl_user holder;
+
+        if (mu_acl_tell_user(one, &holder) && *holder.groups &&
+            mu_acl_is_member(user, holder.groups)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *
+others_tell(struct mu_arena *arena, bool is_asked, const char *without_role)
+{
+    if (!is_asked) {
+        return mu_text_make(arena,
+                            "enable-acl is false, so these roles have no effect: the "
+                            "groups muster and haclient are effectively root%s%s",
+                            without_role ? "; with ACLs these would see nothing: " : "",
+                            without_role ? without_role : "");
+    }
+    return mu_text_make(arena, "see nothing%s%s; root and hacluster may do everything",
+                        without_role ? ", including " : "", without_role ? without_role : "");
+}
+
 struct mu_acl_lines
-mu_acl_tell(struct mu_arena *arena, const struct mu_doc *cib)
+mu_acl_tell_accounts(struct mu_arena *arena, const struct mu_doc *cib,
+                     const struct mu_acl_accounts *accounts)
 {
     const struct mu_acl_user somebody = {"", ""};
     const struct mu_doc_element *configuration =
@@ -142,21 +203,46 @@ mu_acl_tell(struct mu_arena *arena, const struct mu_doc *cib)
     bool is_asked = mu_acl_is_asked(cib, &somebody);
     struct mu_doc *whole = with_status(cib);
     MU_VEC(struct mu_acl_line) lines = {0};
+    struct names without_role;
 
+    names_init(&without_role, arena);
+    (void)mu_index_add(&without_role.known, "root", 0);
+    (void)mu_index_add(&without_role.known, "hacluster", 0);
     for (; one; one = mu_doc_next(one)) {
         struct mu_acl_user user;
 
         if (mu_acl_tell_user(one, &user)) {
-            *mu_vec_add(arena, &lines) = line_make(arena, whole, &user);
+            (void)mu_index_add(&without_role.known, user.name, 0);
+            *mu_vec_add(arena, &lines) = accounts && *user.name
+                                             ? account_line_make(arena, whole, &user, accounts)
+                                             : line_make(arena, whole, &user);
+        }
+    }
+    for (size_t i = 0; accounts && i < accounts->count; i++) {
+        const struct mu_acl_user *user = &accounts->items[i].user;
+
+        if (!mu_index_add(&without_role.known, user->name, 0)) {
+            continue;
+        }
+        if (has_group_role(acls, user)) {
+            *mu_vec_add(arena, &lines) = account_line_make(arena, whole, user, accounts);
+        } else {
+            mu_text_buffer_add(&without_role.text, "%s%s",
+                               without_role.count++ > 0 ? ", " : "", user->name);
         }
     }
     mu_doc_free(whole);
     if (is_asked || lines.count > 0) {
         *mu_vec_add(arena, &lines) = (struct mu_acl_line){
             .who = "others",
-            .text = is_asked ? "see nothing; root and hacluster may do everything"
-                             : "enable-acl is false, so these roles have no effect: the "
-                               "groups muster and haclient are effectively root"};
+            .text = others_tell(arena, is_asked,
+                                without_role.count > 0 ? without_role.text.data : NULL)};
     }
     return (struct mu_acl_lines){lines.items, (uint32_t)lines.count};
+}
+
+struct mu_acl_lines
+mu_acl_tell(struct mu_arena *arena, const struct mu_doc *cib)
+{
+    return mu_acl_tell_accounts(arena, cib, NULL);
 }

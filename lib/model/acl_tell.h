@@ -29,4 +29,21 @@ bool mu_acl_tell_user(const struct mu_doc_element *holder, struct mu_acl_user *r
  * limits nobody and speaks of nobody. */
 struct mu_acl_lines mu_acl_tell(struct mu_arena *arena, const struct mu_doc *cib);
 
+/* An account as the name service knows it. */
+struct mu_acl_account {
+    struct mu_acl_user user;
+    bool may_read;   /* Its groups let it use the daemon. */
+    bool may_change; /* They also let it ask for changes. */
+};
+
+struct mu_acl_accounts {
+    const struct mu_acl_account *items;
+    size_t count;
+};
+
+/* The same with the roles and the rights that users have through their groups. 'accounts'
+ * has the existing users that 'cib' names, and the members of the daemon's groups. */
+struct mu_acl_lines mu_acl_tell_accounts(struct mu_arena *arena, const struct mu_doc *cib,
+                                         const struct mu_acl_accounts *accounts);
+
 #endif /* MU_MODEL_ACL_TELL_H */
