@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints what a fence agent would be told: fence_call ACTION NAME=VALUE...
  * and for how many nodes at once; or after how many seconds all devices are
- * asked again, by an option of the cluster: fence_call every NAME=VALUE */
+ * asked again, by an option of the cluster: fence_call every NAME=VALUE
+ * That also prints how many scheduler inputs the daemon keeps; cts/lab/test_pcmk_files.py
+ * checks the files. */
 
 #include <stdio.h>
 #include <string.h>
@@ -35,8 +37,9 @@ interval_print(struct mu_arena *arena, const char *option)
         mu_config_read(arena, doc, MU_CONFIG_STRICT, &config, &err) < 0) {
         return 1;
     }
-    (void)printf("%lld s\n",
-                 (long long)mu_device_check_interval_ms(config) / 1000);
+    (void)printf("%lld s, %lld inputs\n",
+                 (long long)mu_device_check_interval_ms(config) / 1000,
+                 (long long)config->options.inputs_max);
     mu_doc_free(doc);
     return 0;
 }

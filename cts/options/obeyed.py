@@ -35,6 +35,7 @@ CALLS = {"pcmk_%s_action": ["off", "pcmk_off_action=cut"],
          "pcmk_host_argument": ["off", "pcmk_host_argument=uuid"],
          "pcmk_action_limit": ["off", "pcmk_action_limit=3"],
          "enable-acl": ["asked", "enable-acl=true"],
+         "pe-input-series-max": ["every", "pe-input-series-max=7"],
          "fencing-check-interval": ["every", "fencing-check-interval=5min"]}
 
 OPERATIONS = r"<op\b[^>]*/>|<op\b.*?</op>|<op_defaults>.*?</op_defaults>"
