@@ -335,7 +335,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         judge_language(check, edit.doc);
         mu_finding_merge(&view, &check->findings);
         mu_finding_sort(&check->findings);
-        check->access = mu_acl_tell(&tool->arena, edit.doc);
+        check->access = mu_access_lines(tool, edit.doc);
         write_findings(check);
         code = check->findings.list.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
     }
