@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "crm/acl_check.h"
 #include "crm/agent_check.h"
+#include "crm/alert_check.h"
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
 #include "crm/role_check.h"
@@ -1201,98 +1202,6 @@ fencing_check(struct verify *verify, const struct mu_doc_element *topology)
 }
 
 static void
-alert_options_check(struct verify *verify, const struct mu_doc_element *set, const char *id)
-{
-    static const char *const known[] = {"enabled", "events", "min-severity", "timeout",
-                                        "timestamp-format"};
-
-    for (const struct mu_doc_element *pair = mu_doc_first_named(set, "nvpair"); pair;
-         pair = mu_doc_next_named(pair, "nvpair")) {
-        const char *name = mu_doc_get(pair, "name");
-        const char *nearest = NULL;
-        size_t count = sizeof(known) / sizeof(known[0]);
-        bool is_known = !name;
-
-        for (size_t i = 0; i < count && !is_known; i++) {
-            is_known = strcmp(name, known[i]) == 0;
-        }
-        if (!is_known) {
-            nearest = mu_report_nearest(name, known, count);
-            mu_report_warning(verify->report, NULL, id,
-                              "alert \"%.80s\": there is no option \"%.80s\"; %s%s", id, name,
-                              nearest ? "probably " : "see muster-alert(8)",
-                              nearest ? nearest : "");
-        }
-    }
-}
-
-/* 'owner' is an alert or one of its recipients. */
-static void
-alert_filters_check(struct verify *verify, const struct mu_doc_element *owner,
-                    const char *id)
-{
-    static const struct {
-        const char *name;
-        const char *values[4];
-        const char *expected;
-    } options[] = {
-        {"events", {"incidents", "all"}, "incidents or all"},
-        {"min-severity", {"info", "warning", "critical"}, "info, warning or critical"},
-    };
-
-    for (const struct mu_doc_element *set = mu_doc_first_named(owner, "meta_attributes");
-         set; set = mu_doc_next_named(set, "meta_attributes")) {
-        alert_options_check(verify, set, id);
-        for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
-            const struct mu_doc_element *pair =
-                mu_doc_first_with(set, "nvpair", "name", options[i].name);
-            const char *value = pair ? mu_doc_get(pair, "value") : NULL;
-            const char *const *known = options[i].values;
-
-            while (value && *known && strcmp(*known, value) != 0) {
-                known++;
-            }
-            if (!*known) {
-                verify->is_wrong |=
-                    mu_report_error(verify->report, MU_REPORT_REASON_VALUE, NULL,
-                                    "alert \"%.80s\": invalid value \"%.80s\" for %s; "
-                                    "expected %s",
-                                    id, value, options[i].name, options[i].expected) < 0;
-            }
-        }
-    }
-}
-
-static void
-alert_check(struct verify *verify, struct mu_doc_element *object)
-{
-    static const char directory[] = "/muster/alerts/";
-    const char *id = mu_doc_get(object, "id");
-    const char *path = mu_doc_get(object, "path");
-    const char *agent = path ? strstr(path, directory) : NULL;
-    const char *fault = path && verify->options->program
-                            ? verify->options->program(verify->report->arena, path)
-                            : NULL;
-
-    if (fault) {
-        mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\" will tell nobody: %s", id ? id : "", fault);
-    }
-    if (agent && mu_names_is_among(agent + strlen(directory), "mail webhook") &&
-        !mu_doc_first_named(object, "recipient")) {
-        mu_report_warning(verify->report, NULL, id,
-                          "alert \"%.80s\" will send nothing, because its agent needs a "
-                          "recipient; add: to RECIPIENT",
-                          id ? id : "");
-    }
-    alert_filters_check(verify, object, id ? id : "");
-    for (const struct mu_doc_element *one = mu_doc_first_named(object, "recipient"); one;
-         one = mu_doc_next_named(one, "recipient")) {
-        alert_filters_check(verify, one, id ? id : "");
-    }
-}
-
-static void
 object_check(struct verify *verify, struct mu_doc_element *object)
 {
     enum mu_kind kind = mu_kinds_of(object);
@@ -1318,7 +1227,7 @@ object_check(struct verify *verify, struct mu_doc_element *object)
     } else if (kind == MU_KIND_FENCING) {
         fencing_check(verify, object);
     } else if (kind == MU_KIND_ALERT) {
-        alert_check(verify, object);
+        verify->is_wrong |= mu_alert_check(object, verify->options->program, verify->report) < 0;
     } else if (mu_kinds_is_options(kind)) {
         meta_check(verify, object,
                    kind == MU_KIND_PROPERTY      ? MU_SCOPE_CLUSTER
