@@ -318,6 +318,10 @@ class Access(Users):
         self.assertEqual(self.as_user("eve", "status").returncode, 1)
         self.refused("eve", "configure", "primitive", "x", DUMMY)
         self.assertIn("including eve, carl", self.good("configure", "access"))
+        self.assertIn('user "eve" has no access', self.tool("verify").stderr)
+        done = self.done("configure", "acl_target", "ana", "look")
+        self.assertIn('user "ana" does not exist', done.stderr)
+        self.good("configure", "delete", "ana")
         ban = f"{self.pcmk_directory()}/crm_resource -r web --ban -N node1"
         self.assertEqual(self.run_as("anna", *ban.split()).returncode, 4)
 

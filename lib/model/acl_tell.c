@@ -150,7 +150,9 @@ account_line_make(struct mu_arena *arena, const struct mu_doc *cib,
         }
     }
     line = line_make(arena, cib, account ? &account->user : user);
-    if (!account) {
+    if (strcmp(user->name, "root") == 0 || strcmp(user->name, "hacluster") == 0) {
+        limit = "may do everything, because ACLs do not apply; the roles say";
+    } else if (!account) {
         limit = "is no user on this node; otherwise";
     } else if (!account->may_read) {
         limit = "is refused; as a member of muster or haclient";

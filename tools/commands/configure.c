@@ -16,6 +16,7 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/json_result.h"
 #include "tools/commands/xml_merge.h"
+#include "tools/lib/accounts.h"
 #include "tools/lib/agents.h"
 #include "tools/lib/begin.h"
 #include "tools/lib/judge.h"
@@ -107,6 +108,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     if (kind == MU_KIND_NONE || kind == MU_KIND_NODE || !name) {
         return MU_TOOL_OK;
     }
+    mu_accounts_warn_new(tool, mu_cib_edit_before(edit), edit->doc);
     is_wrong =
         mu_judge(&rules, edit->doc, &options, &report) != 0 && !tool->is_forced;
     for (size_t i = 0; i < report.count; i++) {
@@ -372,6 +374,7 @@ verify_language(struct mu_tool *tool, const struct mu_doc *doc)
     struct mu_report report;
     int error = mu_judge(&rules, doc, &options, &report);
 
+    mu_accounts_check(tool, doc, &report);
     if (tool->is_json) {
         findings_print(&report);
     }
@@ -501,6 +504,7 @@ mu_muster_configure_warn_of(const struct mu_cib_edit *edit, const char *name)
         before = NULL;
     }
     mu_judge_warn_new(edit->tool, name, before, edit->doc);
+    mu_accounts_warn_new(edit->tool, mu_cib_edit_before(edit), edit->doc);
     mu_doc_free(before);
 }
 

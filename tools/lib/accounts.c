@@ -67,6 +67,41 @@ find_user(struct mu_arena *arena, const char *name, struct mu_acl_user *ret_user
     return true;
 }
 
+struct mu_acl_accounts
+mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *root = mu_doc_root(cib);
+    MU_VEC(struct mu_acl_account) accounts = {0};
+    struct mu_acl_user user;
+    struct mu_index seen;
+    name_list names = {0};
+
+    mu_index_init(&seen, arena);
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        if (mu_acl_tell_user(one, &user) && *user.name) {
+            *mu_vec_add(arena, &names) = user.name;
+        }
+    }
+    *mu_vec_add(arena, &names) = web_user;
+    add_members(arena, MU_IPC_PEER_CHANGE_GROUP, &names);
+    add_members(arena, MU_IPC_PEER_PACEMAKER_GROUP, &names);
+    add_members(arena, MU_IPC_PEER_VIEW_GROUP, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        if (mu_index_add(&seen, names.items[i], 0) && find_user(arena, names.items[i], &user)) {
+            bool may_change = mu_acl_is_member(&user, MU_IPC_PEER_CHANGE_GROUP) ||
+                              mu_acl_is_member(&user, MU_IPC_PEER_PACEMAKER_GROUP);
+
+            /* The unit of muster-web gives it the group for reading. */
+            *mu_vec_add(arena, &accounts) = (struct mu_acl_account){
+                .user = user,
+                .may_read = may_change || mu_acl_is_member(&user, MU_IPC_PEER_VIEW_GROUP) ||
+                            strcmp(user.name, web_user) == 0,
+                .may_change = may_change};
+        }
+    }
+    return (struct mu_acl_accounts){accounts.items, accounts.count};
+}
+
 static bool
 sees_nothing(const struct mu_doc *cib, const struct mu_acl *acl)
 {
@@ -83,19 +118,13 @@ static void
 check_lockouts(const struct mu_doc *cib, struct mu_report *report)
 {
     struct mu_arena *arena = report->arena;
-    struct mu_index seen;
-    name_list names = {0};
+    const struct mu_acl_accounts accounts = mu_accounts_list(arena, cib);
 
-    mu_index_init(&seen, arena);
-    *mu_vec_add(arena, &names) = web_user;
-    add_members(arena, MU_IPC_PEER_CHANGE_GROUP, &names);
-    add_members(arena, MU_IPC_PEER_PACEMAKER_GROUP, &names);
-    add_members(arena, MU_IPC_PEER_VIEW_GROUP, &names);
-    for (size_t i = 0; i < names.count; i++) {
-        struct mu_acl_user user;
+    for (size_t i = 0; i < accounts.count; i++) {
+        const struct mu_acl_user user = accounts.items[i].user;
 
-        if (mu_index_add(&seen, names.items[i], 0) && find_user(arena, names.items[i], &user) &&
-            mu_acl_is_asked(cib, &user) && sees_nothing(cib, mu_acl_make(arena, cib, cib, &user))) {
+        if (accounts.items[i].may_read && mu_acl_is_asked(cib, &user) &&
+            sees_nothing(cib, mu_acl_make(arena, cib, cib, &user))) {
             mu_report_warning(report, NULL, NULL,
                               "user \"%s\" has no access with enable-acl=true%s; assign a role "
                               "with: muster configure acl_target %s ROLE",

@@ -9,7 +9,11 @@
 
 #include "crm/report.h"
 #include "doc/doc.h"
+#include "model/acl_tell.h"
 #include "tools/lib/tool.h"
+
+/* Returns the existing users that 'cib' names or that are in the daemon's groups. */
+struct mu_acl_accounts mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib);
 
 /* Adds the warnings about the cluster's configuration 'cib' to 'report'. */
 void mu_accounts_check(const struct mu_tool *tool, const struct mu_doc *cib,
