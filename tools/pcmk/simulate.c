@@ -526,7 +526,7 @@ cluster_read(struct run *run)
     struct mu_cib_edit edit;
     int code = mu_cib_edit_open(run->tool, true, &edit);
 
-    if (code == MU_CIB_FILE_MISSING) {
+    if (code == MU_CIB_FILE_MISSING || code == MU_CIB_FILE_INVALID) {
         return mu_pcmk_result_error(
             run->tool, MU_PCMK_NO_INPUT,
             "CIB query failed: Input file not available");
