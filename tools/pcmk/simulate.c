@@ -64,19 +64,19 @@ const struct option mu_pcmk_simulate_options[] = {
 /* The events, in the order in which they are applied. */
 static const struct event {
     char letter;
+    int value; /* Of the attribute, or an enum mu_pcmk_node_event. */
     const char *before; /* Its line, around the name. */
     const char *after;
     const char *action;    /* Its word in XML. */
     const char *attribute; /* Of a ticket; null for a node. */
-    int value; /* Of the attribute, or an enum mu_pcmk_node_event. */
 } events[] = {
-    {'u', "Bringing node ", " online", "Online", NULL, MU_PCMK_NODE_UP},
-    {'d', "Taking node ", " offline", "Offline", NULL, MU_PCMK_NODE_DOWN},
-    {'f', "Failing node ", "", "Failing", NULL, MU_PCMK_NODE_FAILED},
-    {'g', "Granting ticket ", "", "Granting", "granted", true},
-    {'r', "Revoking ticket ", "", "Revoking", "granted", false},
-    {'b', "Making ticket ", " standby", "Standby", "standby", true},
-    {'e', "Activating ticket ", "", "Activating", "standby", false},
+    {'u', MU_PCMK_NODE_UP, "Bringing node ", " online", "Online", NULL},
+    {'d', MU_PCMK_NODE_DOWN, "Taking node ", " offline", "Offline", NULL},
+    {'f', MU_PCMK_NODE_FAILED, "Failing node ", "", "Failing", NULL},
+    {'g', true, "Granting ticket ", "", "Granting", "granted"},
+    {'r', false, "Revoking ticket ", "", "Revoking", "granted"},
+    {'b', true, "Making ticket ", " standby", "Standby", "standby"},
+    {'e', false, "Activating ticket ", "", "Activating", "standby"},
 };
 
 struct run {
@@ -575,7 +575,7 @@ static int
 options_check(struct run *run)
 {
     struct mu_tool *tool = run->tool;
-    struct mu_pcmk_date date;
+    struct mu_pcmk_date date = {0};
     bool flag;
     int code = MU_PCMK_OK;
 
