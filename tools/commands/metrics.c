@@ -43,7 +43,7 @@ struct family {
 
 static const struct family families[METRICS_COUNT] = {
     [CONFIG_LAST_CHANGE] = {"ha_cluster_pacemaker_config_last_change",
-                            "When the configuration was last changed, in seconds since 1970"},
+                            "When the configuration was last changed, in seconds since 1970", false},
     [FAIL_COUNT] = {"ha_cluster_pacemaker_fail_count",
                     "Failures of a resource on a node", true},
     [LOCATION_CONSTRAINTS] = {"ha_cluster_pacemaker_location_constraints",
@@ -51,15 +51,15 @@ static const struct family families[METRICS_COUNT] = {
     [MIGRATION_THRESHOLD] = {"ha_cluster_pacemaker_migration_threshold",
                              "After how many failures a resource leaves a node", true},
     [MAINTENANCE] = {"ha_cluster_pacemaker_maintenance_mode_enabled",
-                     "Whether the whole cluster is in maintenance"},
+                     "Whether the whole cluster is in maintenance", false},
     [NODE_ATTRIBUTES] = {"ha_cluster_pacemaker_node_attributes",
-                         "Attributes of nodes, in the labels"},
-    [NODES] = {"ha_cluster_pacemaker_nodes", "What a node is (1) and is not (0)"},
-    [RESOURCES] = {"ha_cluster_pacemaker_resources", "What a resource is (1) and is not (0)"},
+                         "Attributes of nodes, in the labels", false},
+    [NODES] = {"ha_cluster_pacemaker_nodes", "What a node is (1) and is not (0)", false},
+    [RESOURCES] = {"ha_cluster_pacemaker_resources", "What a resource is (1) and is not (0)", false},
     [STONITH_ENABLED] = {"ha_cluster_pacemaker_stonith_enabled",
-                         "Whether lost nodes are fenced"},
+                         "Whether lost nodes are fenced", false},
     [QUORATE] = {"ha_cluster_corosync_quorate",
-                 "Whether this part of the cluster has quorum"},
+                 "Whether this part of the cluster has quorum", false},
 };
 
 struct metrics {

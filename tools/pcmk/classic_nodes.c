@@ -178,7 +178,7 @@ attribute_write(const struct mu_classic_writer *writer, uint32_t node,
     int32_t expected =
         mu_classic_facts_ping_expected(writer->classic, node, name);
     const char *remark = "";
-    int64_t number;
+    int64_t number = 0;
 
     if (expected >= 0 && (mu_text_parse_int64(value, &number) || number <= 0)) {
         remark = "\t: Connectivity is lost";
