@@ -253,6 +253,20 @@ class Override(LabTest):
         self.assertIn("could not leave", done.stderr)
         self.good("resource", "manage", "a", "--wait")
 
+    def test_a_delete_that_loses_its_daemon_reports_an_unknown_result(self):
+        self.lab.install_agent("Fatal", """#!/bin/sh
+[ "$1" != stop ] || ! mkdir /run/killed || kill -9 $PPID
+exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"
+""")
+        self.good("configure", "primitive", "fatal", "ocf:lab:Fatal", "--wait")
+        node = self.place("fatal")[0]
+        done = self.tool("configure", "delete", "fatal", "--force", node=node)
+        self.assertEqual(done.returncode, 3)
+        self.assertIn("the result is unknown", done.stderr)
+        self.assertNotIn("does not run on this node", done.stderr)
+        self.lab.wait_online()
+        self.settle()
+
     def test_what_runs_is_deleted_only_after_it_was_stopped(self):
         self.define("a", "b")
         node = self.place("a")[0]

@@ -194,6 +194,13 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
         code = statement(tool, argc, argv);
         running.renamed = !code && is_rename ? argv[argc - 1] : NULL;
     }
+    if (code == MU_TOOL_NO_DAEMON) {
+        (void)mu_tool_fail(tool,
+                           "the result is unknown: resource \"%s\" might be stopped or %s; "
+                           "run \"muster status\" on another node",
+                           running.ids[0], is_rename ? "renamed" : "deleted");
+        return code;
+    }
     if (code || is_rename) {
         running.is_restoring = true;
         restored = quietly(tool, &running);
