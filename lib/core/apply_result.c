@@ -202,18 +202,41 @@ result_trace(struct mu_apply *apply, const struct mu_state_flight *flight,
         has_reason ? ", " : "", has_reason ? body->reason : "");
 }
 
+/* Tells whether no operation has shown the resource to be active on the node of 'stop'. A
+ * probe that timed out has not, nor has a recurring monitor that found no agent. */
+static bool
+is_only_suspected(const struct mu_state *state, const struct mu_state_flight *stop)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(state, stop->node_id, stop->resource);
+    const struct mu_state_history *failure = mu_state_find_history(
+        state, &(struct mu_state_history){.node_id = stop->node_id,
+                                          .resource = stop->resource,
+                                          .slot = MU_SLOT_FAILURE});
+
+    if (mu_state_level(state) < MU_FEATURE_PRESUMED_STOP) {
+        return false;
+    }
+    if (last && mu_evidence_is_unproven(state, last)) {
+        return true;
+    }
+    if (!last || mu_evidence_hold(state, last) == MU_HOLD_NO) {
+        return failure && (failure->rc == MU_RC_NOT_INSTALLED ||
+                           failure->status == MU_OP_STATUS_NOT_INSTALLED);
+    }
+    return strcmp(last->op_name, "monitor") == 0 && last->status == MU_OP_STATUS_TIMEOUT;
+}
+
 /* A missing agent answers a presumption as it would have answered a probe: nothing runs
  * there. Returns 'body', or a success in its place. */
 static const struct mu_body_result *
 presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight,
                     const struct mu_body_result *body)
 {
-    const struct mu_state_history *last =
-        mu_evidence_find_last(apply->state, flight->node_id, flight->resource);
     struct mu_body_result *stopped;
 
     if (flight->task != MU_TASK_STOP || op_make(flight, body).rc != MU_RC_NOT_INSTALLED ||
-        !last || !mu_evidence_is_unproven(apply->state, last)) {
+        !is_only_suspected(apply->state, flight)) {
         return body;
     }
     stopped = mu_arena_new(apply->scratch, struct mu_body_result, 1);
