@@ -87,13 +87,13 @@ options_read(struct mu_tool *tool, int argc, char **argv,
 }
 
 static int64_t
-count_sum(const json_t *attributes, const struct mu_failcount_op *op)
+count_sum(json_t *attributes, const struct mu_failcount_op *op)
 {
     const json_t *value;
     const char *name;
     int64_t sum = 0;
 
-    json_object_foreach((json_t *)(uintptr_t)attributes, name, value)
+    json_object_foreach(attributes, name, value)
     {
         struct mu_failcount_key key;
         int32_t count;
@@ -110,7 +110,7 @@ count_sum(const json_t *attributes, const struct mu_failcount_op *op)
 
 static void
 count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call,
-            const json_t *attributes, int64_t interval_ms)
+            json_t *attributes, int64_t interval_ms)
 {
     const struct mu_failcount_op op = {call->resource, call->operation,
                                        interval_ms};

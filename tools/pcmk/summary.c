@@ -196,7 +196,8 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
     }
     for (uint32_t i = 0; i < plan->changes_count; i++) {
         int name = (int)strlen(plan->changes[i].instance);
-        int detail = (int)strlen(detail_make(&summary, &plan->changes[i]).text);
+        const char *text = detail_make(&summary, &plan->changes[i]).text;
+        int detail = text ? (int)strlen(text) : 0;
 
         summary.name_width =
             name > summary.name_width ? name + 2 : summary.name_width;
