@@ -66,7 +66,7 @@ MUTANTS = [
         Edit("lib/core/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
              ": false")], AGENTS_SEED),
     Mutant("fenced-without-agent", "S9: healthy", [
-        Edit("lib/core/apply_result.c", "!mu_evidence_is_unproven(apply->state, last)", "true")],
+        Edit("lib/core/apply_result.c", "!is_only_suspected(apply->state, flight)", "true")],
         AGENTS_SEED),
     Mutant("stopped-by-new-agent", "S9: healthy", [
         Edit("lib/core/runner.c", "    flight_keep_agent(state, flight);", "")], AGENTS_SEED),
