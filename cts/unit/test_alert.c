@@ -327,6 +327,22 @@ START_TEST(a_cluster_that_survives_less_is_told)
 }
 END_TEST
 
+START_TEST(an_outdated_verdict_is_a_baseline_and_raises_no_alert)
+{
+    struct mu_alert_stand bad = {
+        .survives = "does not survive n2", .lost_nodes = 1, .is_outdated = true};
+
+    (void)look();
+    ck_assert_uint_eq(stand(&(struct mu_alert_stand){.survives = "survives any 1 node",
+                                                     .is_outdated = true}),
+                      0);
+    ck_assert_uint_eq(stand(&bad), 0);
+    bad.is_outdated = false;
+    ck_assert_uint_eq(stand(&bad), 2);
+    ck_assert_str_eq(told(0, "CRM_alert_kind"), "resilience");
+}
+END_TEST
+
 START_TEST(a_hazard_is_reported_once_while_it_lasts)
 {
     const struct mu_alert_hazard disk = {"state disk n2", "n2 cannot write its state"};
@@ -658,6 +674,7 @@ main(void)
     tcase_add_test(tcase, a_service_without_a_way_back_is_told);
     tcase_add_test(tcase, a_service_of_which_nobody_is_promoted_for_a_minute_is_told);
     tcase_add_test(tcase, a_cluster_that_survives_less_is_told);
+    tcase_add_test(tcase, an_outdated_verdict_is_a_baseline_and_raises_no_alert);
     tcase_add_test(tcase, a_hazard_is_reported_once_while_it_lasts);
     tcase_add_test(tcase, times_look_as_date_writes_them);
     tcase_add_test(tcase, the_loss_of_the_sender_is_one_incident);

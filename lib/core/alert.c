@@ -624,15 +624,18 @@ compare_survival(struct look *look, const struct mu_alert_stand *stand)
 {
     struct mu_alert_seen *seen = look->seen;
     bool is_known = seen->survives && *seen->survives;
+    bool is_worse = is_known && (stand->lost_nodes != seen->lost_nodes
+                                     ? stand->lost_nodes > seen->lost_nodes
+                                     : stand->lost_pairs > seen->lost_pairs);
 
-    if (!stand->survives ||
+    /* An outdated verdict raises no alert, but it can be the baseline: a cluster that keeps
+     * changing has no other. */
+    if (!stand->survives || (is_worse && stand->is_outdated) ||
         (is_known && stand->lost_nodes == seen->lost_nodes &&
          stand->lost_pairs == seen->lost_pairs)) {
         return;
     }
-    if (is_known && (stand->lost_nodes != seen->lost_nodes
-                         ? stand->lost_nodes > seen->lost_nodes
-                         : stand->lost_pairs > seen->lost_pairs)) {
+    if (is_worse) {
         struct draft draft = draft_begin(look->arena);
 
         draft_text(&draft, "desc",

@@ -68,6 +68,7 @@ struct mu_alert_stand {
     const struct mu_alert_hazard *hazards;
     uint32_t hazards_count;
     const char *survives; /* In words; null: not known. */
+    bool is_outdated;     /* The cluster has changed since that verdict. */
     uint32_t lost_nodes;  /* Nodes whose loss would cost a service. */
     uint32_t lost_pairs;  /* Pairs whose loss would. */
 };

@@ -1027,8 +1027,9 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     struct report report = {.sight = sight, .tree = &tree, .arena = arena};
     MU_VEC(struct mu_alert_down) down = {0}, retried = {0}, *list;
 
-    if (outlook && outlook->is_current) {
+    if (outlook) {
         stand.survives = outlook->text;
+        stand.is_outdated = !outlook->is_current;
         stand.lost_nodes = outlook->lost_nodes;
         stand.lost_pairs = outlook->lost_pairs;
     }
