@@ -120,13 +120,7 @@ role_check(const struct mu_doc *cib, const struct mu_doc_element *role, struct m
 void
 mu_acl_check(const struct mu_doc *cib, struct mu_report *report)
 {
-    const struct mu_doc_element *configuration =
-        mu_doc_first_named(mu_doc_root(cib), "configuration");
-    const struct mu_doc_element *acls =
-        configuration ? mu_doc_first_named(configuration, "acls") : NULL;
-
-    for (const struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
-         one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_acl_first(cib); one; one = mu_doc_next(one)) {
         if (mu_doc_is(one, "acl_role")) {
             role_check(cib, one, report);
         } else {

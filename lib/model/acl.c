@@ -48,6 +48,14 @@ section_find(const struct mu_doc *cib, const char *name)
     return configuration ? mu_doc_first_named(configuration, name) : NULL;
 }
 
+const struct mu_doc_element *
+mu_acl_first(const struct mu_doc *cib)
+{
+    const struct mu_doc_element *acls = section_find(cib, "acls");
+
+    return acls ? mu_doc_first(acls) : NULL;
+}
+
 bool
 mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user)
 {

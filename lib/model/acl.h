@@ -40,6 +40,9 @@ bool mu_acl_is_member(const struct mu_acl_user *user, const char *name);
 bool mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
                        bool is_unnamed);
 
+/* Returns the first role, user or group of the "acls" section; null if there is none. */
+const struct mu_doc_element *mu_acl_first(const struct mu_doc *cib);
+
 /* Tells whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
  * root nor hacluster. */
 bool mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user);

@@ -140,20 +140,14 @@ check_lockouts(const struct mu_doc *cib, struct mu_report *report)
 static void
 check_holders(const struct mu_doc *cib, struct mu_report *report)
 {
-    const struct mu_doc_element *configuration =
-        mu_doc_first_named(mu_doc_root(cib), "configuration");
-    const struct mu_doc_element *acls =
-        configuration ? mu_doc_first_named(configuration, "acls") : NULL;
-
-    for (const struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
-         one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_acl_first(cib); one; one = mu_doc_next(one)) {
         struct mu_acl_user user;
 
         if (mu_acl_tell_user(one, &user) &&
             (*user.name ? !getpwnam(user.name) : !getgrnam(user.groups))) {
             mu_report_warning(report, NULL, mu_doc_get(one, "id"),
                               "%s \"%s%s\" does not exist on this node, so its roles apply to "
-                              "nobody; check the spelling, or create it",
+                              "no one; check the spelling, or create it",
                               *user.name ? "user" : "group", user.name, user.groups);
         }
     }
