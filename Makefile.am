@@ -31,7 +31,6 @@ include lib/lib.am
 include daemon/daemon.am
 include agents/agents.am
 include tools/tools.am
-include client/client.am
-include web/web.am
 include cts/cts.am
+include cts/unit/daemon.am
 include man/man.am

@@ -3,7 +3,7 @@
  *
  * While it is started a small process waits for the next due time and submits a job for
  * it, under the schedule's name and that time: the cluster takes each of them once. What
- * runs beside other services ends before the schedule has stopped; see ../daemon/job_run.h
+ * runs beside other services ends before the schedule has stopped; see ../daemon/job/job_run.h
  * for the locks that tell who runs. */
 
 #include <dirent.h>
@@ -22,12 +22,12 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/job_run.h"
-#include "daemon/settings.h"
-#include "daemon/zone.h"
+#include "client/muster_ask.h"
+#include "daemon/job/job_run.h"
 #include "job/calendar.h"
 #include "job/spec.h"
-#include "tools/lib/muster_ask.h"
+#include "sys/settings.h"
+#include "sys/zone.h"
 
 enum {
     OCF_SUCCESS = 0,

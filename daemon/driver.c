@@ -14,35 +14,35 @@
 #include "base/digest.h"
 #include "base/panic.h"
 #include "base/text.h"
-#include "core/core.h"
-#include "core/state.h"
-#include "daemon/alerts.h"
-#include "daemon/api.h"
-#include "daemon/clock.h"
-#include "daemon/exec.h"
-#include "daemon/fence_check.h"
-#include "daemon/fence_watch.h"
-#include "daemon/identity.h"
-#include "daemon/ipc.h"
-#include "daemon/job_link.h"
-#include "daemon/journal.h"
-#include "daemon/log.h"
-#include "daemon/nodelist.h"
-#include "daemon/notify.h"
-#include "daemon/outlook.h"
-#include "daemon/pcmk_files.h"
-#include "daemon/readings.h"
-#include "daemon/request_queue.h"
-#include "daemon/retire.h"
-#include "daemon/ring.h"
-#include "daemon/ring_contest.h"
-#include "daemon/ring_facts.h"
-#include "daemon/ring_unblock.h"
-#include "daemon/store.h"
-#include "daemon/survey.h"
-#include "daemon/watchdog.h"
-#include "daemon/zone.h"
+#include "daemon/api/api.h"
+#include "daemon/api/ipc.h"
+#include "daemon/api/request_queue.h"
+#include "daemon/corosync/nodelist.h"
+#include "daemon/corosync/ring.h"
+#include "daemon/corosync/ring_contest.h"
+#include "daemon/corosync/ring_facts.h"
+#include "daemon/corosync/ring_unblock.h"
+#include "daemon/exec/exec.h"
+#include "daemon/job/job_link.h"
+#include "daemon/services/alerts.h"
+#include "daemon/services/fence_check.h"
+#include "daemon/services/fence_watch.h"
+#include "daemon/services/notify.h"
+#include "daemon/services/pcmk_files.h"
+#include "daemon/services/readings.h"
+#include "daemon/services/resilience.h"
+#include "daemon/services/survey.h"
+#include "daemon/services/watchdog.h"
+#include "daemon/store/event_log.h"
+#include "daemon/store/identity.h"
+#include "daemon/store/store.h"
+#include "node/core.h"
+#include "replica/state.h"
 #include "show/hazard.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+#include "sys/retire.h"
+#include "sys/zone.h"
 
 enum {
     CHANGED_DELAY_MS = 4,  /* Many steps make one event for subscribers. */
@@ -66,8 +66,8 @@ struct mu_driver {
     struct mu_ring_facts *ring_facts;
     struct mu_ipc *ipc;
     struct mu_api *api;
-    struct mu_journal *journal;
-    struct mu_outlook *outlook;
+    struct mu_event_log *journal;
+    struct mu_resilience *outlook;
     struct mu_pcmk_files *pcmk_files;
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
@@ -295,7 +295,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         }
         break;
     case MU_EFFECT_CHANGED:
-        mu_outlook_changed(driver->outlook);
+        mu_resilience_changed(driver->outlook);
         mu_fence_watch_changed(driver->fence_watch);
         mu_readings_update(driver->readings);
         arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
@@ -580,12 +580,12 @@ api_is_joining(void *context)
     return mu_ring_is_joining(driver->ring);
 }
 
-static const struct mu_outlook_answer *
+static const struct mu_resilience_answer *
 api_outlook(void *context)
 {
     const struct mu_driver *driver = context;
 
-    return mu_outlook_get(driver->outlook);
+    return mu_resilience_get(driver->outlook);
 }
 
 static void
@@ -593,7 +593,7 @@ api_outlook_refresh(void *context)
 {
     struct mu_driver *driver = context;
 
-    if (mu_outlook_refresh(driver->outlook)) {
+    if (mu_resilience_refresh(driver->outlook)) {
         arm_once(&driver->changed, 0);
     }
 }
@@ -627,7 +627,7 @@ api_keep(void *context, const char *line, size_t size)
 {
     const struct mu_driver *driver = context;
 
-    mu_journal_add(driver->journal, line, size);
+    mu_event_log_add(driver->journal, line, size);
 }
 
 static uint32_t
@@ -707,7 +707,7 @@ on_readings_changed(void *user)
 {
     struct mu_driver *driver = user;
 
-    mu_outlook_changed(driver->outlook);
+    mu_resilience_changed(driver->outlook);
     arm_once(&driver->changed, CHANGED_DELAY_MS);
 }
 
@@ -756,21 +756,21 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .keep = api_keep,
         .alert_test = api_alert_test,
     };
-    const struct mu_outlook_config outlook = {
-        driver->config.loop, MU_OUTLOOK_QUIET_MS, snapshot_take, on_changed, driver};
+    const struct mu_resilience_config outlook = {
+        driver->config.loop, MU_RESILIENCE_QUIET_MS, snapshot_take, on_changed, driver};
     char path[MU_SETTINGS_VALUE_SIZE + 16];
 
     driver->ring_facts = mu_ring_facts_new();
     driver->fence_watch = mu_fence_watch_new(&(struct mu_fence_watch_config){
         driver->config.loop, api_core, fencing_ask, driver});
-    driver->outlook = mu_outlook_new(&outlook);
+    driver->outlook = mu_resilience_new(&outlook);
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
         mu_errbuf_set(err, "out of memory");
         return -ENOMEM;
     }
-    driver->journal = mu_journal_open(driver->config.settings->state_folder,
-                                      on_kept, driver->api);
+    driver->journal = mu_event_log_open(driver->config.settings->state_folder,
+                                        on_kept, driver->api);
     if (!driver->journal) {
         mu_log(MU_TRACE_WARNING, "history will not outlive this daemon: %s",
                strerror(errno));
@@ -1250,8 +1250,8 @@ mu_driver_free(struct mu_driver *driver)
     mu_ring_free(driver->ring);
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);
-    mu_journal_close(driver->journal);
-    mu_outlook_free(driver->outlook);
+    mu_event_log_close(driver->journal);
+    mu_resilience_free(driver->outlook);
     mu_alerts_free(driver->alerts);
     mu_job_link_free(driver->jobs);
     if (driver->exec) {

@@ -13,8 +13,8 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "daemon/loop.h"
-#include "daemon/settings.h"
+#include "sys/loop.h"
+#include "sys/settings.h"
 
 struct mu_driver;
 

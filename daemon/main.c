@@ -17,10 +17,10 @@
 
 #include "base/text.h"
 #include "daemon/driver.h"
-#include "daemon/log.h"
-#include "daemon/loop.h"
-#include "daemon/settings.h"
-#include "daemon/unit_job.h"
+#include "daemon/services/unit_job.h"
+#include "sys/log.h"
+#include "sys/loop.h"
+#include "sys/settings.h"
 
 static const char default_config[] = "/etc/muster/muster.conf";
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/api.h"
+#include "daemon/api/api.h"
 
 static void
 respond(void *context, uint64_t client, const char *json, size_t size)

@@ -69,8 +69,8 @@ class Client(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = folder.name
-        os.symlink(f"{BUILD}/client/libmuster.so.0.1.0", f"{self.folder}/libmuster.so.0")
-        os.symlink(f"{BUILD}/tools/muster", f"{self.folder}/muster")
+        os.symlink(f"{BUILD}/lib/client/libmuster.so.0.1.0", f"{self.folder}/libmuster.so.0")
+        os.symlink(f"{BUILD}/tools/muster/muster", f"{self.folder}/muster")
 
     def run_with(self, answers, *command):
         """Runs a program that finds the stand-in where it looks for the daemon."""
@@ -84,13 +84,13 @@ class Client(unittest.TestCase):
         return done, daemon.asked
 
     def test_example_in_c(self):
-        done, _ = self.run_with({"status": result(STATUS)}, "client/examples/status")
+        done, _ = self.run_with({"status": result(STATUS)}, "lib/client/examples/status")
         self.assertEqual((done.returncode, done.stdout),
                          (0, "web: Started on node1\ndb: Stopped\n"), done.stderr)
 
     def refused_with(self, *answer):
         """The sentence of the daemon reaches people."""
-        done, _ = self.run_with({"status": answer}, "client/examples/status")
+        done, _ = self.run_with({"status": answer}, "lib/client/examples/status")
         self.assertEqual(done.returncode, 2)
         self.assertIn("anna may not", done.stderr)
 
@@ -111,7 +111,7 @@ class Client(unittest.TestCase):
             original(daemon, client)
         Daemon.talk = talk
         self.addCleanup(setattr, Daemon, "talk", original)
-        done, asked = self.run_with(answers, "client/examples/status")
+        done, asked = self.run_with(answers, "lib/client/examples/status")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertGreater(len(asked), 1)
 
@@ -128,7 +128,7 @@ class Client(unittest.TestCase):
         event = {"at": "now", "kind": "node", "text": "node1 is lost"}
         done, _ = self.run_with(
             {"events": result({"subscribed": True}) + [(EVENT, event)]},
-            sys.executable, f"{SOURCE}/client/examples/events.py", "0.5")
+            sys.executable, f"{SOURCE}/lib/client/examples/events.py", "0.5")
         self.assertEqual((done.returncode, done.stdout), (0, "now node node1 is lost\n"),
                          done.stderr)
 
@@ -141,7 +141,7 @@ class Client(unittest.TestCase):
         done, asked = self.run_with(
             {"hello": hello, "nodes": result({"local": "node1"}), "attribute": result({}),
              "wait": result({"idle": True})},
-            "sh", f"{SOURCE}/client/examples/backup.sh", "echo", "saved")
+            "sh", f"{SOURCE}/lib/client/examples/backup.sh", "echo", "saved")
         self.assertEqual((done.returncode, done.stdout), (0, "saved\n"), done.stderr)
         self.assertEqual([one for one in asked if one["request"] != "hello"],
                          [{"request": "nodes"},

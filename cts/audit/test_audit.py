@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-MUSTER = os.path.join(os.getcwd(), "tools", "muster")
+MUSTER = os.path.join(os.getcwd(), "tools", "muster", "muster")
 BEGIN = "<!-- what is said:\n"
 END = "-->\n"
 DEADLINE_S = 60

@@ -80,7 +80,7 @@ def main() -> None:
             file.write(cib)
         # The numbers are those of the real command, of a file instead of a cluster.
         with open(f"{folder}/muster", "w", encoding="ascii") as file:
-            file.write(f"#!/bin/sh\nexec {os.path.abspath('tools/muster')} --file {folder}/cib.xml \"$@\"\n")
+            file.write(f"#!/bin/sh\nexec {os.path.abspath('tools/muster/muster')} --file {folder}/cib.xml \"$@\"\n")
         os.chmod(f"{folder}/muster", 0o755)
         metrics = free_address()
         with Cluster(large(RESOURCES_COUNT), "--metrics", metrics,

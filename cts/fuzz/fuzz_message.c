@@ -14,7 +14,7 @@
 
 #include "base/arena.h"
 #include "base/limits.h"
-#include "core/core.h"
+#include "node/core.h"
 #include "wire/msg.h"
 
 /* Called by libFuzzer, or by replay.c for each file of the corpus. */

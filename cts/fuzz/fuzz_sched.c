@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "explain/why.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
-#include "tell/why.h"
-#include "tools/commands/simulate.h"
+#include "tools/muster/simulate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,10 +10,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "daemon/clock.h"
-#include "daemon/exec.h"
-#include "daemon/log.h"
-#include "daemon/loop.h"
+#include "daemon/exec/exec.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+#include "sys/loop.h"
 
 enum { OP_TIMEOUT_MS = 100000, WAIT_MS = 250000 };
 

@@ -7,7 +7,7 @@ import sys
 
 from lab import Lab
 
-CLIENT = os.path.dirname(os.path.abspath(__file__)) + "/../../client/examples/events.py"
+CLIENT = os.path.dirname(os.path.abspath(__file__)) + "/../../lib/client/examples/events.py"
 CONNECTIONS = 8
 # Nobody has room for them, so each look for work meets them.
 FILL = """

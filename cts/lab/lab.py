@@ -29,7 +29,7 @@ import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-TOOLS = os.path.abspath(f"{HERE}/../../tools")
+TOOLS = os.path.abspath(f"{HERE}/../../tools/lab")
 PROGRAM = f"{TOOLS}/muster-lab"
 SKIPPED = 77
 DEADLINE_S = 150

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/clock.h"
-#include "daemon/log.h"
-#include "daemon/ring.h"
+#include "daemon/corosync/ring.h"
+#include "sys/clock.h"
+#include "sys/log.h"
 
 struct watcher {
     struct mu_loop *loop;

@@ -71,7 +71,7 @@ class Users(LabTest):
                               f" echo muster-view:x:{VIEW_GROUP}: >>/etc/group;"
                               f" mkdir -p {TRY}")
         for path in (f"{HERE}/every_request.py", f"{HERE}/every_command.py",
-                     f"{HERE}/../../client/examples/events.py"):
+                     f"{HERE}/../../lib/client/examples/events.py"):
             with open(path, encoding="utf-8") as file:
                 cls.lab.write("node1", f"{TRY}/{os.path.basename(path)}", file.read())
         cls.lab.run("node1", "chmod", "-R", "a+rX", TRY)
@@ -387,7 +387,7 @@ class Secrets(Users):
 
     def command_lines(self):
         """Each command of the table, with each kind of argument, and Pacemaker's tools."""
-        with open(f"{HERE}/../../tools/commands/command.def", encoding="utf-8") as file:
+        with open(f"{HERE}/../../tools/muster/command.def", encoding="utf-8") as file:
             names = re.findall(r'^COMMAND\("([^"]+)"', file.read(), re.MULTILINE)
         self.assertIn("revisions", names)
         lines = [f"muster {name} {arguments}" for name in names

@@ -241,7 +241,7 @@ class Many(LabTest):
 
     def test_thousand_events(self):
         self.lab.write("node1", MANY_PROGRAM, MANY_AGENT)
-        with open(f"{HERE}/../../client/examples/events.py", encoding="utf-8") as file:
+        with open(f"{HERE}/../../lib/client/examples/events.py", encoding="utf-8") as file:
             self.lab.write("node1", "/run/events.py", file.read())
         self.lab.write("node1", "/run/many.py", MANY_CHANGES)
         self.lab.shell("node1", f"chmod 755 {MANY_PROGRAM}; touch /var/log/told.many;"

@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import LabTest, run_tests  # noqa: E402
 
 TABLE = os.path.abspath(f"{os.path.dirname(os.path.abspath(__file__))}"
-                        "/../../tools/commands/command.def")
+                        "/../../tools/muster/command.def")
 
 # Commands that only look, and one that opens an editor.
 LOOKING = {

@@ -58,7 +58,7 @@ class Between:
 
 
 def read(name):
-    with open(f"{HERE}/../../web/{name}", encoding="utf-8") as file:
+    with open(f"{HERE}/../../daemon/web/{name}", encoding="utf-8") as file:
         return file.read()
 
 

@@ -74,7 +74,7 @@ class Web(LabTest):
         for name, group in PEOPLE.items():
             script += f"useradd -g {group} {name}; echo '{name}:{PASSWORD}' | chpasswd\n"
         cls.lab.shell("node2", script)
-        with open(f"{HERE}/../../web/pam/muster-web", encoding="utf-8") as file:
+        with open(f"{HERE}/../../daemon/web/pam/muster-web", encoding="utf-8") as file:
             cls.lab.write("node2", "/etc/pam.d/muster-web", file.read())
         cls.lab.shell("node2", SERVE)
 

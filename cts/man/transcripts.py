@@ -32,7 +32,7 @@ sys.path.insert(0, os.path.dirname(HERE))
 import own_agents  # noqa: E402  pylint: disable=wrong-import-position
 
 MAN = os.path.abspath(f"{HERE}/../../man")
-PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster")
+PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster/muster")
 # What cannot be shown so, with the reason.
 WITHOUT = {"top": "it is a full screen",
            "cluster force-start": "a power loss, in cts/lab/test_minority.py",

@@ -9,11 +9,11 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "daemon/agent_fence.h"
-#include "daemon/exec.h"
+#include "daemon/exec/agent_fence.h"
+#include "daemon/exec/exec.h"
 #include "doc/doc.h"
-#include "model/acl.h"
 #include "model/ability.h"
+#include "model/acl.h"
 #include "model/config.h"
 #include "model/device.h"
 

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/vec.h"
-#include "foresee/happen.h"
 #include "model/params.h"
 #include "sched/sched.h"
+#include "whatif/inject.h"
 
 enum { STEPS_MAX = 8, TRIED_MAX = 8, SHOWN_MAX = 6, OP_ID = 1000 };
 
@@ -314,7 +314,7 @@ step(const struct look *look, const bool *is_ready)
             actions[i].after_count = 1;
         }
     }
-    return mu_happen_plan(look->arena, look->snapshot, part);
+    return mu_inject_plan(look->arena, look->snapshot, part);
 }
 
 /* Tells whether what has begun changes where the rest goes: it takes up room, or

@@ -6,9 +6,9 @@
 
 #include "base/vec.h"
 #include "cts/sched/interrupted.h"
-#include "foresee/happen.h"
 #include "model/params.h"
 #include "sched/sched.h"
+#include "whatif/inject.h"
 
 enum {
     PLANS_MAX = 2, /* Until nothing is left to be done. */
@@ -478,7 +478,7 @@ settled_check(struct look *look)
             left_tell(look, now, plan, plans);
             return plans;
         }
-        now = mu_happen_plan(look->arena, now, plan);
+        now = mu_inject_plan(look->arena, now, plan);
         plan = mu_sched_plan(look->arena, now, 0);
         if (++plans == 1 && !may_reconsider(look)) {
             undone_check(look, now, plan);
@@ -557,12 +557,12 @@ worst_check(const struct look *look, uint32_t at)
     const struct mu_action *action = &look->plan->actions[at];
     const char *text = action_text(look->arena, look->snapshot, action);
     const struct mu_snapshot *now =
-        mu_happen_plan_but(look->arena, look->snapshot, look->plan, at);
+        mu_inject_plan_but(look->arena, look->snapshot, look->plan, at);
 
     worst_follow(look, now, mu_text_make(look->arena, "%s fails", text));
     if (action->kind == MU_ACTION_RESOURCE) {
         worst_follow(look,
-                     mu_happen_node_lost(look->arena, now, action->node),
+                     mu_inject_node_lost(look->arena, now, action->node),
                      mu_text_make(look->arena, "%s is cut short", text));
     }
 }
@@ -586,7 +586,7 @@ worst_follow(const struct look *look, const struct mu_snapshot *now,
         } else if (order_check(&next)) {
             order_close(&next);
             twice_check(&next);
-            now = mu_happen_plan(look->arena, now, next.plan);
+            now = mu_inject_plan(look->arena, now, next.plan);
         }
     }
     mu_text_buffer_add(look->found, "worst: %s, then %s", what, found.data);

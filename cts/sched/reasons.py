@@ -25,7 +25,7 @@ import xml.etree.ElementTree as ET
 sys.dont_write_bytecode = True
 import properties
 
-PROGRAM = os.path.abspath("tools/muster")
+PROGRAM = os.path.abspath("tools/muster/muster")
 SCENARIOS = os.path.abspath("cts/sched/run_sched")
 INFINITY = 1000000
 # Noted when the scores had been printed, on the way to the choice.

@@ -54,10 +54,10 @@
 
 #include "base/text.h"
 #include "cts/sched/properties.h"
+#include "explain/why.h"
 #include "model/cib_status.h"
 #include "model/params.h"
 #include "sched/sched.h"
-#include "tell/why.h"
 
 enum { NOW_S = 1700000000, LINE_MAX_SIZE = 512, WORDS_MAX = 8, WHY_MAX = 16,
        ORDERS_MAX = 16, SCORES_MAX = 32 };

@@ -52,10 +52,10 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "core/core.h"
-#include "core/kernel.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "node/core.h"
+#include "replica/safety.h"
+#include "replica/state.h"
 
 enum { WORDS_MAX = 16, SCRIPT_SIZE_MAX = 1 << 20, SETTLE_S = 120 };
 
@@ -286,7 +286,7 @@ show_held(const struct script *script)
         const struct mu_state_action *action = &state->actions[i];
         struct mu_errbuf why;
 
-        if (mu_kernel_holds_back(state, action, &why)) {
+        if (mu_safety_holds_back(state, action, &why)) {
             fprintf(script->out, "  %s %s on n%" PRIu32 ": %s\n",
                     mu_plan_word(action->task, action->op_name), action->resource,
                     action->node_id, why.text);

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 /* Versions of the configuration, as bits from 0. */
 struct fates {

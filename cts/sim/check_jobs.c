@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 #include "sched/sched.h"
 
 static bool

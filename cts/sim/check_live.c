@@ -3,8 +3,8 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 enum { LOOK_US = 500000, CALM_US = 3000000, OVERDUE_US = 5000000, LOCKED_US = 30000000 };
 

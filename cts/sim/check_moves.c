@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "core/kernel.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/safety.h"
+#include "replica/state.h"
 
 /* Returns the fencing of a lost node that the plan waits for, or null. */
 static const struct mu_state_action *
@@ -51,7 +51,7 @@ is_healthy(struct mu_sim *sim, const struct mu_state *state,
 
         if (node->id == stop->node_id
                 ? node->state != MU_NODE_STATE_ACTIVE
-                : mu_kernel_hold(state, node, stop->resource) == MU_HOLD_YES) {
+                : mu_safety_hold(state, node, stop->resource) == MU_HOLD_YES) {
             return false;
         }
     }

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/digest.h"
-#include "core/kernel.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/safety.h"
+#include "replica/state.h"
 
 enum {
     OPS_MAX = 12,     /* Of one kind, on one node, for one resource. */
@@ -82,7 +82,7 @@ stalemate_check(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
         const struct mu_state_action *action = &state->actions[i];
         struct mu_errbuf why;
 
-        if (!mu_kernel_holds_back(state, action, &why)) {
+        if (!mu_safety_holds_back(state, action, &why)) {
             continue;
         }
         if (sim->checks.plans.held_version == state->version) {

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 static struct mu_digest
 digest_of(struct mu_sim *sim, const struct mu_revision *revision,

@@ -5,9 +5,9 @@
 
 #include <inttypes.h>
 
-#include "core/body.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/body.h"
+#include "replica/state.h"
 #include "wire/msg.h"
 
 enum {

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 enum {
     LEASE_US = 6000000, /* Nothing is launched when deaf for longer. */

@@ -2,8 +2,8 @@
 #include <inttypes.h>
 
 #include "base/limits.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 /* Digests cost more than everything else here: one position in so many. */
 enum { POSITIONS_STRIDE = 64, ANEW_STRIDE = 256 };

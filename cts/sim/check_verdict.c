@@ -7,9 +7,9 @@
 
 #include <inttypes.h>
 
-#include "core/state.h"
 #include "cts/sim/sim.h"
-#include "foresee/verdict.h"
+#include "replica/state.h"
+#include "whatif/verdict.h"
 
 enum { LOOK_US = 500000, CALM_US = 3000000 };
 

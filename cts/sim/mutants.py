@@ -38,15 +38,15 @@ MIXED_SEED = 10000001
 AGENTS_SEED = 600000001
 VERDICT_SEED = 700000001
 SURVIVOR_SEED = 800000001
-KEEP_STRAYS = Edit("lib/core/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
+KEEP_STRAYS = Edit("lib/node/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
 BEGIN_ALONE = [
-    Edit("lib/core/view.c", "if (view.members_count > 0) {", "if (false) {"),
-    Edit("lib/core/view.c", "OBJECTION_MS = 1000", "OBJECTION_MS = 0"),
-    Edit("lib/core/gather.c", " || !(is_newest_here(core) || is_forced)", "")]
+    Edit("lib/node/view.c", "if (view.members_count > 0) {", "if (false) {"),
+    Edit("lib/node/view.c", "OBJECTION_MS = 1000", "OBJECTION_MS = 0"),
+    Edit("lib/node/gather.c", " || !(is_newest_here(core) || is_forced)", "")]
 # A run ends at its first fault: to see what comes of that, its check goes, too.
 MUTANTS = [
     Mutant("promoted-twice", "S1: .* is promoted on", [
-        Edit("lib/core/kernel.c",
+        Edit("lib/replica/safety.c",
              "node->id != action->node_id && is_unseen(state, node, primitive)", "false")]),
     Mutant("refused-in-force", "every client that asked for it was refused", [KEEP_STRAYS]),
     Mutant("acknowledged-lost", "S3: .* was acknowledged", [
@@ -54,30 +54,30 @@ MUTANTS = [
     Mutant("living-state-discarded", "starts the cluster from its disk", BEGIN_ALONE),
     Mutant("two-coordinators", "have both coordinated", [
         *BEGIN_ALONE,
-        Edit("lib/core/view.c", "!is_expected && !is_of_others(core, &view)", "!is_expected"),
+        Edit("lib/node/view.c", "!is_expected && !is_of_others(core, &view)", "!is_expected"),
         Edit("cts/sim/check_rings.c", "cold->victim != 0", "false")], MIXED_SEED),
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
     Mutant("monitor-told-less", "tells it something else", [
-        Edit("lib/core/local.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
+        Edit("lib/node/local.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
     Mutant("stopped-while-fencing", "L2: ", [
         Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [
-        Edit("lib/core/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
+        Edit("lib/replica/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
              ": false")], AGENTS_SEED),
     Mutant("fenced-without-agent", "S9: healthy", [
-        Edit("lib/core/apply_result.c", "!is_only_suspected(apply->state, flight)", "true")],
+        Edit("lib/replica/apply_result.c", "!is_only_suspected(apply->state, flight)", "true")],
         AGENTS_SEED),
     Mutant("stopped-by-new-agent", "S9: healthy", [
-        Edit("lib/core/runner.c", "    flight_keep_agent(state, flight);", "")], AGENTS_SEED),
+        Edit("lib/replica/runner.c", "    flight_keep_agent(state, flight);", "")], AGENTS_SEED),
     Mutant("verdict-ignores-device", "V1: ", [
         Edit("lib/model/votes.c", "has_device && votes->nodes[i].has_device_vote", "has_device")],
         VERDICT_SEED),
     Mutant("survivor-waits", "I6: ", [
-        Edit("lib/core/force.c", "(void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);", "")],
+        Edit("lib/node/force.c", "(void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);", "")],
         SURVIVOR_SEED),
     Mutant("conflict-lost", "R1: .* is not kept", [
-        Edit("lib/core/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
+        Edit("lib/node/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
         SURVIVOR_SEED),
 ]
 

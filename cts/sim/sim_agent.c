@@ -6,8 +6,8 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 /* What takes longer is trouble. */
 static const int64_t SLOWEST_US = 2000000;

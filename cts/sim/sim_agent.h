@@ -17,9 +17,9 @@
 
 #include "base/digest.h"
 #include "base/prng.h"
-#include "core/effect.h"
-#include "core/event.h"
 #include "cts/sim/sim_members.h"
+#include "node/effect.h"
+#include "node/event.h"
 
 struct mu_sim;
 

@@ -7,8 +7,8 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 enum { RETRY_US = 500000, PATIENCE_US = 20000000 };
 

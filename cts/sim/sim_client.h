@@ -13,8 +13,8 @@
 #include <stdint.h>
 
 #include "base/prng.h"
-#include "core/effect.h"
-#include "core/event.h"
+#include "node/effect.h"
+#include "node/event.h"
 
 struct mu_sim;
 

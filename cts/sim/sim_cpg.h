@@ -13,8 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/event.h"
 #include "cts/sim/sim_ring.h"
+#include "node/event.h"
 
 /* One position in the agreed order of a ring. */
 struct mu_sim_entry {

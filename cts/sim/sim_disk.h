@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 #include "base/span.h"
-#include "core/effect.h"
-#include "core/event.h"
+#include "node/effect.h"
+#include "node/event.h"
 
 struct mu_sim;
 

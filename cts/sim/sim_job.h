@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 #include "base/prng.h"
-#include "core/effect.h"
 #include "job/job.h"
+#include "node/effect.h"
 
 struct mu_sim;
 

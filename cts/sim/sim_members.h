@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/event.h"
+#include "node/event.h"
 
 enum { MU_SIM_NODES_MAX = 7 }; /* Node ids are 1 to 7; arrays have 8. */
 

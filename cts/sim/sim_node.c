@@ -617,7 +617,7 @@ step(struct mu_sim *sim, uint32_t node, const struct mu_event *given)
     }
 }
 
-/* What daemon/ring.c keeps from the core: whatever comes before the first
+/* What daemon/corosync/ring.c keeps from the core: whatever comes before the first
  * ring, of which the newest QUORUM is told right after it. */
 static bool
 is_early(struct mu_sim *sim, uint32_t node, const struct mu_event *event)

@@ -13,9 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/core.h"
 #include "cts/sim/sim_disk.h"
 #include "cts/sim/sim_members.h"
+#include "node/core.h"
 
 struct mu_sim;
 

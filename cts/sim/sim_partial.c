@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 static const char *const names[MU_SIM_PARTIALS_MAX] = {"x0", "x1", "x2"};
 

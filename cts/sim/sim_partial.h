@@ -17,7 +17,7 @@
 
 #include "base/prng.h"
 #include "base/text.h"
-#include "core/effect.h"
+#include "node/effect.h"
 
 struct mu_sim;
 struct mu_sim_wishes;

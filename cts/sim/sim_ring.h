@@ -31,9 +31,9 @@
 
 #include "base/prng.h"
 #include "base/span.h"
-#include "core/event.h"
 #include "cts/sim/sim_members.h"
 #include "cts/sim/sim_votes.h"
+#include "node/event.h"
 
 struct mu_sim;
 struct mu_sim_totem;
@@ -51,7 +51,7 @@ struct mu_sim_ring_options {
     int64_t detect_us_min, detect_us_max; /* From a loss to the new ring. */
     struct mu_sim_votes_options votes;
     bool is_contested; /* For scripts: every ring is, and all links seem to work. */
-    bool tells_nodes; /* What nodes do is told as GROUP, too; daemon/ring.c
+    bool tells_nodes; /* What nodes do is told as GROUP, too; daemon/corosync/ring.c
                          leaves that to the ring. */
 };
 

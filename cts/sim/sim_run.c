@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "base/text.h"
-#include "core/body.h"
 #include "cts/sim/sim.h"
+#include "replica/body.h"
 
 enum { EVENTS_MAX = 3000000 };
 

@@ -15,7 +15,7 @@
 
 #include "base/attr.h"
 #include "base/span.h"
-#include "core/event.h"
+#include "node/event.h"
 
 struct mu_sim;
 

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "core/state.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 enum { PATIENCE_US = 8000000 };
 

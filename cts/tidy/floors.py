@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The planner has floors: no file of lib/sched, lib/tell and lib/foresee calls one
+"""The planner has floors: no file of lib/sched, lib/explain and lib/whatif calls one
 on a floor above.
 
 cts/tidy/floors lists them from the ground up, a line each; files that call each
@@ -15,7 +15,7 @@ import re
 import subprocess
 import sys
 
-FOLDERS = ("lib/sched", "lib/tell", "lib/foresee")
+FOLDERS = ("lib/sched", "lib/explain", "lib/whatif")
 
 
 def read_floors(path):

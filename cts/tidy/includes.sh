@@ -14,7 +14,7 @@ complain() {
     status=1
 }
 
-for layer in base doc wire model sched tell foresee job core show crm; do
+for layer in base doc wire model sched explain whatif job replica alert node show crm; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
@@ -22,12 +22,12 @@ for layer in base doc wire model sched tell foresee job core show crm; do
     wire) known='base wire' ;;
     model) known='base doc model' ;;
     # The planner's last stage has its notes put into words.
-    sched | tell) known='base model sched tell' ;;
-    foresee) known='base model sched tell foresee' ;;
+    sched | explain) known='base model sched explain' ;;
+    whatif) known='base model sched explain whatif' ;;
     crm) known='base doc model crm' ;;
     job) known='base wire model job' ;;
-    core) known='base doc wire model sched foresee job core' ;;
-    show) known='base doc wire model sched tell foresee job core show' ;;
+    replica | alert | node) known='base doc wire model sched whatif job replica alert node' ;;
+    show) known='base doc wire model sched explain whatif job replica alert node show' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks

@@ -29,7 +29,7 @@ page_of() { # COMMAND
 # The rows: COMMAND("resource start", ... and STATEMENT("group", ...
 sed -n -e 's/^COMMAND("\([a-z_ -]*\)".*/\1/p' \
     -e 's/^\(STATEMENT\|ALSO\)("\([a-z_]*\)".*/configure \2/p' \
-    "$top/tools/commands/command.def" | sort >"$work/commands"
+    "$top/tools/muster/command.def" | sort >"$work/commands"
 if [ "$(wc -l <"$work/commands")" -lt 20 ]; then
     echo "man.sh: the table of commands could not be read" >&2
     exit 1
@@ -53,7 +53,7 @@ done
 
 # Levels: the names in their own table.
 sed -n -e '/mu_command_table_levels\[\]/,/^};/s/^    {"\([a-z]*\)".*/\1/p' \
-    "$top/tools/commands/command_table.c" >"$work/levels"
+    "$top/tools/muster/command_table.c" >"$work/levels"
 sed -n -e 's/^\([a-z]*\) .*/\1/p' "$work/commands" | sort -u |
     while IFS= read -r level; do
         grep -qxF -- "$level" "$work/levels" ||
@@ -72,12 +72,12 @@ demand() { # NAMES PAGE BEFORE AFTER
 
 # Words of the crm shell that are refused: {"cluster copy", ...
 sed -n -e 's/^    {"\([a-z_ -]*\)",$/\1/p' -e 's/^    {"\([a-z_ -]*\)", .*/\1/p' \
-    "$top/tools/commands/refused.c" >"$work/refused words"
+    "$top/tools/muster/refused.c" >"$work/refused words"
 demand "refused words" muster-crm.7 '^\.It Sy "?' '"?$'
 
 # Options: FLAG("--force", "-F", ... and VALUE(...), and those of the daemon.
 sed -n -e 's/^ *\(FLAG\|VALUE\)("-\(-[a-z-]*\)".*/\2/p' \
-    "$top/tools/muster.c" >"$work/options"
+    "$top/tools/muster/muster.c" >"$work/options"
 demand options muster.8 '^\.It Fl (. , Fl )?' '( |$)'
 sed -n -e 's/^ *{"\([a-z-]*\)", \(no\|required\)_argument.*/-\1/p' \
     "$top/daemon/main.c" >"$work/options of the daemon"
@@ -86,7 +86,7 @@ demand "options of the daemon" musterd.8 '^\.It .*Fl ' '( |$)'
 # Settings of the daemon: {"ocf_root", offsetof(... and strcmp(name, "...").
 sed -n -e 's/^ *{"\([a-z_]*\)", offsetof.*/\1/p' \
     -e 's/.*strcmp(name, "\([a-z_]*\)") == 0.*/\1/p' \
-    "$top/daemon/settings.c" >"$work/settings"
+    "$top/lib/sys/settings.c" >"$work/settings"
 demand settings muster.conf.5 '^\.It .*[ "]?' ''
 
 for page in "$top"/man/*.[1-9]; do

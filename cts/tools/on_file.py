@@ -20,7 +20,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import own_agents  # noqa: E402  pylint: disable=wrong-import-position
 
-PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster")
+PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster/muster")
 SKIPPED = 77
 DEADLINE_S = 60
 DUMMY = "ocf:heartbeat:Dummy"

@@ -12,7 +12,7 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 PROGRAM = Path("tools/crm_attribute").resolve()
-MUSTER = Path("tools/muster").resolve()
+MUSTER = Path("tools/muster/muster").resolve()
 CIB = """<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration>
 <crm_config><cluster_property_set id="a"><nvpair id="a1" name="batch-limit" value="1"/></cluster_property_set>
 <cluster_property_set id="b"><nvpair id="b1" name="batch-limit" value="2"/></cluster_property_set></crm_config>

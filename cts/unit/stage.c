@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "daemon/clock.h"
-#include "daemon/log.h"
+#include "sys/clock.h"
+#include "sys/log.h"
 
 static void
 on_guard(void *user)

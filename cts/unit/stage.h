@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "daemon/loop.h"
+#include "sys/loop.h"
 
 /* How long what must happen may take; a test that is well never waits so
  * long. */

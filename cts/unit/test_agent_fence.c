@@ -10,8 +10,8 @@
 
 #include "base/limits.h"
 #include "cts/unit/stage.h"
-#include "daemon/agent_fence.h"
-#include "daemon/exec.h"
+#include "daemon/exec/agent_fence.h"
+#include "daemon/exec/exec.h"
 
 static struct mu_stage stage;
 static struct mu_arena arena;

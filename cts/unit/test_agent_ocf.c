@@ -10,8 +10,8 @@
 
 #include "base/limits.h"
 #include "cts/unit/stage.h"
-#include "daemon/agent_ocf.h"
-#include "daemon/exec.h"
+#include "daemon/exec/agent_ocf.h"
+#include "daemon/exec/exec.h"
 
 enum { OUTPUT_SIZE = 16384 };
 

@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
-#include "daemon/agent_systemd.h"
-#include "daemon/exec.h"
+#include "daemon/exec/agent_systemd.h"
+#include "daemon/exec/exec.h"
 
 enum { RESULTS_COUNT_MAX = 32 };
 

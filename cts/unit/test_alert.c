@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "alert/alert_queue.h"
 #include "base/text.h"
-#include "core/alert_book.h"
-#include "core/feature.h"
 #include "model/moment_text.h"
+#include "replica/feature.h"
 
 enum { OURS = 1, OTHER = 2, NOON_MS = 1700000123 };
 
@@ -39,7 +39,7 @@ static struct mu_arena config_arena;
 static struct mu_arena book_arena;
 static struct mu_arena scratch;
 static struct mu_state state;
-static struct mu_alert_book book;
+static struct mu_alert_queue book;
 static struct mu_instant now;
 
 static void
@@ -57,7 +57,7 @@ setup(void)
     ck_assert_msg(mu_state_set_config(&state, xml, &err) == 0, "%s", err.text);
     mu_state_add_node(&state, OURS, "us")->state = MU_NODE_STATE_ACTIVE;
     mu_state_add_node(&state, OTHER, "them")->state = MU_NODE_STATE_ACTIVE;
-    mu_alert_book_init(&book, &book_arena);
+    mu_alert_queue_init(&book, &book_arena);
 }
 
 static void
@@ -79,7 +79,7 @@ look(void)
     bool is_changed;
 
     ck_assert_uint_eq(
-        mu_alert_book_look(&book, &state, &moment, &scratch, &is_changed), 0);
+        mu_alert_queue_look(&book, &state, &moment, &scratch, &is_changed), 0);
     ck_assert(is_changed || book.runs_count == before);
     return book.runs_count - before;
 }
@@ -185,8 +185,8 @@ START_TEST(what_is_as_it_was_is_not_told_again)
     result(OURS, "start", 0, 0, 0);
     result(OURS, "monitor", 10000, 0, 0);
     ck_assert_uint_eq(look(), 4);
-    bytes = mu_alert_book_encode(&book, &scratch);
-    ck_assert_int_eq(mu_alert_book_decode(&book, bytes), 0);
+    bytes = mu_alert_queue_encode(&book, &scratch);
+    ck_assert_int_eq(mu_alert_queue_decode(&book, bytes), 0);
     ck_assert_uint_eq(book.runs_count, 8);
     state.next_call_id = 1;
     state.histories_count = 0;
@@ -251,7 +251,7 @@ stand(const struct mu_alert_stand *how)
     const struct mu_alert_moment moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
     uint32_t before = book.runs_count;
 
-    ck_assert_uint_eq(mu_alert_book_compare(&book, &state, how, &moment, &scratch), 0);
+    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, how, &moment, &scratch), 0);
     return book.runs_count - before;
 }
 
@@ -267,7 +267,7 @@ START_TEST(a_service_without_a_way_back_is_told)
     ck_assert_str_eq(told(0, "CRM_alert_kind"), "service");
     ck_assert_str_eq(told(0, "CRM_alert_rsc"), "db");
     ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_desc"), "no disk"));
-    ck_assert_int_eq(mu_alert_book_decode(&book, mu_alert_book_encode(&book, &scratch)),
+    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)),
                      0);
     ck_assert_uint_eq(stand(&(struct mu_alert_stand){.down = down, .down_count = 2}), 2);
     ck_assert_str_eq(told(0, "CRM_alert_rsc"), "web");
@@ -293,7 +293,7 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
     ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
     ck_assert_int_eq(mu_alert_next(&book.seen).ms, INT64_MAX);
     ck_assert_uint_eq(stand(&busy), 0);
-    ck_assert_int_eq(mu_alert_book_decode(&book, mu_alert_book_encode(&book, &scratch)),
+    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)),
                      0);
     now = mu_alert_next(&book.seen);
     ck_assert_int_eq(now.ms, 120999);
@@ -400,8 +400,8 @@ after(int64_t ms, const struct mu_alert_stand *stand)
 
     (void)look();
     now = moment.now = mu_instant_after(now, ms);
-    ck_assert_uint_eq(mu_alert_book_compare(&book, &state, stand, &moment, &scratch), 0);
-    ck_assert_int_eq(mu_alert_book_decode(&book, mu_alert_book_encode(&book, &scratch)), 0);
+    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, stand, &moment, &scratch), 0);
+    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     return book.runs_count - before;
 }
 
@@ -617,8 +617,8 @@ wait_for(uint32_t node_id, const char *awaited, int64_t ms)
     struct mu_alert_moment moment = {node_id, (int64_t)NOON_MS * 1000, &zone, now};
 
     now = moment.now = mu_instant_after(now, ms);
-    ck_assert_uint_eq(mu_alert_book_wait(&book, &state, awaited, &moment, &scratch), 0);
-    ck_assert_int_eq(mu_alert_book_decode(&book, mu_alert_book_encode(&book, &scratch)), 0);
+    ck_assert_uint_eq(mu_alert_queue_wait(&book, &state, awaited, &moment, &scratch), 0);
+    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     return book.runs_count - before;
 }
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "doc/doc.h"
-#include "foresee/caution.h"
+#include "whatif/probe_gate.h"
 
 static struct mu_arena arena;
 static struct mu_snapshot snapshot;
@@ -83,7 +83,7 @@ order(const struct mu_action *actions, uint32_t count, bool is_failed)
                             .nodes_count = 2,
                             .before = &before,
                             .before_count = 1};
-    return mu_caution_order(&arena, &snapshot, &plan);
+    return mu_probe_gate_order(&arena, &snapshot, &plan);
 }
 
 /* Whether action 'then' waits for 'first', directly or through others. */

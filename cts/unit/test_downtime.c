@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "foresee/downtime.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
+#include "whatif/downtime.h"
 
 static struct mu_arena arena;
 static struct mu_snapshot *snapshot;

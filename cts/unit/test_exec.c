@@ -17,8 +17,8 @@
 #include "base/limits.h"
 #include "base/prng.h"
 #include "cts/unit/stage.h"
-#include "daemon/clock.h"
-#include "daemon/exec.h"
+#include "daemon/exec/exec.h"
+#include "sys/clock.h"
 
 enum { RESULTS_COUNT_MAX = 64 };
 

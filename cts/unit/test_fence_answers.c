@@ -5,7 +5,7 @@
 #include <check.h>
 #include <stdbool.h>
 
-#include "daemon/fence_answers.h"
+#include "api/fence_answers.h"
 
 /* What a node has found out about a device for n2. */
 struct way {

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "foresee/finding.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
+#include "whatif/finding.h"
 
 static const char cib[] =
     "<cib><configuration><crm_config>"

@@ -8,9 +8,9 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "foresee/happen.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
+#include "whatif/inject.h"
 
 static struct mu_arena arena;
 static struct mu_snapshot *snapshot;
@@ -89,7 +89,7 @@ attribute(const struct mu_status_node *node, const char *name)
 /* The one who is asked keeps his snapshot: he may ask something else. */
 START_TEST(a_lost_node_is_lost_in_the_copy_only)
 {
-    struct mu_snapshot *next = mu_happen_node_lost(&arena, snapshot, 0);
+    struct mu_snapshot *next = mu_inject_node_lost(&arena, snapshot, 0);
 
     ck_assert(!next->status->nodes[0].is_member);
     ck_assert(snapshot->status->nodes[0].is_member);
@@ -101,24 +101,24 @@ END_TEST
 /* The lost node cannot coordinate what is done about its loss. */
 START_TEST(another_node_coordinates_then)
 {
-    ck_assert_uint_eq(mu_happen_node_lost(&arena, snapshot, 0)->coordinator, 1);
-    ck_assert_uint_eq(mu_happen_node_lost(&arena, snapshot, 1)->coordinator, 0);
+    ck_assert_uint_eq(mu_inject_node_lost(&arena, snapshot, 0)->coordinator, 1);
+    ck_assert_uint_eq(mu_inject_node_lost(&arena, snapshot, 1)->coordinator, 0);
 }
 END_TEST
 
 START_TEST(a_node_that_joins_may_be_used)
 {
-    struct mu_snapshot *lost = mu_happen_node_lost(&arena, snapshot, 1);
-    struct mu_snapshot *next = mu_happen_node_joined(&arena, lost, 1);
+    struct mu_snapshot *lost = mu_inject_node_lost(&arena, snapshot, 1);
+    struct mu_snapshot *next = mu_inject_node_joined(&arena, lost, 1);
 
-    next = mu_happen_node_lost(&arena, next, 0);
+    next = mu_inject_node_lost(&arena, next, 0);
     ck_assert_str_eq(place_after(next), "n2");
 }
 END_TEST
 
 START_TEST(standby_moves_the_work)
 {
-    ck_assert_str_eq(place_after(mu_happen_node_standby(&arena, snapshot, 0)),
+    ck_assert_str_eq(place_after(mu_inject_node_standby(&arena, snapshot, 0)),
                      "n2");
 }
 END_TEST
@@ -127,9 +127,9 @@ END_TEST
 START_TEST(a_failure_counts_once_or_for_good)
 {
     struct mu_snapshot *once =
-        mu_happen_resource_failed(&arena, snapshot, 0, "web", false);
+        mu_inject_resource_failed(&arena, snapshot, 0, "web", false);
     struct mu_snapshot *for_ever =
-        mu_happen_resource_failed(&arena, snapshot, 0, "web", true);
+        mu_inject_resource_failed(&arena, snapshot, 0, "web", true);
 
     ck_assert_str_eq(place_after(once), "n1");
     ck_assert_uint_gt(mu_sched_plan(&arena, once, 0)->actions_count, 0);
@@ -143,11 +143,11 @@ END_TEST
 /* Look-ups in attributes rely on their order. */
 START_TEST(attributes_stay_sorted)
 {
-    struct mu_snapshot *next = mu_happen_resource_failed(
-        &arena, mu_happen_node_standby(&arena, snapshot, 0), 0, "web", false);
+    struct mu_snapshot *next = mu_inject_resource_failed(
+        &arena, mu_inject_node_standby(&arena, snapshot, 0), 0, "web", false);
     const struct mu_status_node *node;
 
-    next = mu_happen_resource_failed(&arena, next, 0, "web", false);
+    next = mu_inject_resource_failed(&arena, next, 0, "web", false);
     node = &next->status->nodes[0];
     ck_assert_uint_eq(node->attributes_count, 5);
     for (uint32_t i = 1; i < node->attributes_count; i++) {

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "foresee/happen.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
+#include "whatif/inject.h"
 
 #define DUMMY(id)                                                             \
     "<primitive id=\"" id "\" class=\"ocf\" provider=\"pacemaker\" "          \
@@ -65,7 +65,7 @@ settle(struct mu_snapshot **snapshot)
         if (plan->actions_count == 0) {
             break;
         }
-        *snapshot = mu_happen_plan(&arena, *snapshot, plan);
+        *snapshot = mu_inject_plan(&arena, *snapshot, plan);
         count++;
     }
     return count;
@@ -127,7 +127,7 @@ START_TEST(what_was_forgotten_is_not_forgotten_again)
 
     (void)settle(&snapshot);
     node = strcmp(place_of(snapshot, "web"), "n1") == 0 ? 0 : 1;
-    snapshot = mu_happen_resource_failed(&arena, snapshot, node, "web", false);
+    snapshot = mu_inject_resource_failed(&arena, snapshot, node, "web", false);
     ck_assert_uint_eq(settle(&snapshot), 1);
     ck_assert_uint_eq(snapshot->status->nodes[node].attributes_count, 2);
     snapshot->now_ms += 61000;
@@ -160,10 +160,10 @@ START_TEST(an_attribute_that_is_set_and_removed_leaves_no_trace)
     struct mu_snapshot *next;
 
     (void)settle(&snapshot);
-    next = mu_happen_attribute(&arena, snapshot, 0, "standby", "on");
+    next = mu_inject_attribute(&arena, snapshot, 0, "standby", "on");
     ck_assert_uint_eq(settle(&next), 1);
     ck_assert_str_eq(place_of(next, "web"), "n2");
-    next = mu_happen_attribute(&arena, next, 0, "standby", NULL);
+    next = mu_inject_attribute(&arena, next, 0, "standby", NULL);
     ck_assert_uint_eq(next->status->nodes[0].attributes_count, 0);
     ck_assert_uint_eq(snapshot->status->nodes[0].attributes_count, 0);
 }
@@ -180,11 +180,11 @@ START_TEST(what_is_forgotten_is_looked_for_again)
     (void)settle(&snapshot);
     web = mu_config_find_resource(snapshot->config, "web");
     node = strcmp(place_of(snapshot, "web"), "n1") == 0 ? 0 : 1;
-    next = mu_happen_resource_failed(&arena, snapshot, node, "web", false);
+    next = mu_inject_resource_failed(&arena, snapshot, node, "web", false);
     ck_assert_uint_gt(next->status->nodes[node].attributes_count, 0);
-    next = mu_happen_forgotten(&arena, next, node, web, false);
+    next = mu_inject_forgotten(&arena, next, node, web, false);
     ck_assert_uint_eq(next->status->nodes[node].attributes_count, 0);
-    next = mu_happen_forgotten(&arena, next, node, web, true);
+    next = mu_inject_forgotten(&arena, next, node, web, true);
     ck_assert_uint_eq(next->status->nodes[node].resources_count,
                       snapshot->status->nodes[node].resources_count - 1);
     ck_assert_uint_gt(mu_sched_plan(&arena, next, 0)->actions_count, 0);
@@ -197,7 +197,7 @@ START_TEST(a_node_that_is_down_holds_nothing)
     struct mu_snapshot *snapshot = cluster("", "");
 
     (void)settle(&snapshot);
-    snapshot = mu_happen_node_down(&arena, snapshot, 0);
+    snapshot = mu_inject_node_down(&arena, snapshot, 0);
     (void)settle(&snapshot);
     ck_assert_str_eq(place_of(snapshot, "web"), "n2");
     ck_assert_str_eq(place_of(snapshot, "b"), "n2");
@@ -216,11 +216,11 @@ START_TEST(a_lock_outlives_the_shutdown)
     config->options.shutdown_lock = true;
     snapshot->config = config;
     ck_assert_str_eq(place_of(snapshot, "web"), "n1");
-    snapshot = mu_happen_attribute(&arena, snapshot, 0, "shutdown", "900");
+    snapshot = mu_inject_attribute(&arena, snapshot, 0, "shutdown", "900");
     ck_assert_uint_eq(settle(&snapshot), 1);
     ck_assert(!snapshot->status->nodes[0].is_member);
     ck_assert_str_eq(place_of(snapshot, "web"), "");
-    snapshot = mu_happen_node_joined(&arena, snapshot, 0);
+    snapshot = mu_inject_node_joined(&arena, snapshot, 0);
     (void)settle(&snapshot);
     ck_assert_str_eq(place_of(snapshot, "web"), "n1");
 }
@@ -231,10 +231,10 @@ START_TEST(tickets_are_added_and_changed)
 {
     struct mu_snapshot *snapshot = cluster("", "");
 
-    ck_assert_ptr_null(mu_happen_ticket(&arena, snapshot, "t", "give"));
-    snapshot = mu_happen_ticket(&arena, snapshot, "t", "grant");
+    ck_assert_ptr_null(mu_inject_ticket(&arena, snapshot, "t", "give"));
+    snapshot = mu_inject_ticket(&arena, snapshot, "t", "grant");
     ck_assert(snapshot->status->tickets[0].is_granted);
-    snapshot = mu_happen_ticket(&arena, snapshot, "t", "revoke");
+    snapshot = mu_inject_ticket(&arena, snapshot, "t", "revoke");
     ck_assert_uint_eq(snapshot->status->tickets_count, 1);
     ck_assert(!snapshot->status->tickets[0].is_granted);
 }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "cts/unit/stage.h"
-#include "daemon/identity.h"
+#include "daemon/store/identity.h"
 
 static const struct {
     struct mu_identity stored;

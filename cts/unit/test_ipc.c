@@ -11,10 +11,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "daemon/clock.h"
-#include "daemon/frame.h"
-#include "daemon/ipc.h"
-#include "daemon/log.h"
+#include "daemon/api/ipc.h"
+#include "sys/clock.h"
+#include "sys/frame.h"
+#include "sys/log.h"
 
 /* ---- Frames -------------------------------------------------------------- */
 

@@ -9,8 +9,8 @@
 
 #include "base/prng.h"
 #include "base/text.h"
-#include "core/body.h"
 #include "job/pick.h"
+#include "replica/body.h"
 
 static struct mu_arena arena;
 static struct mu_arena scratch;

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
-#include "daemon/job_run.h"
+#include "daemon/job/job_run.h"
 
 static struct mu_stage stage;
 static struct mu_job_runner *runner;

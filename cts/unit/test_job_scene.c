@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/jobs.h"
+#include "replica/job_scene.h"
 
 static struct mu_arena arena;
 static struct mu_arena config_arena;
@@ -85,7 +85,7 @@ plan(enum mu_task task, uint32_t node_id)
 static int32_t
 left(uint32_t node, const char *name)
 {
-    struct mu_job_scene scene = mu_jobs_scene(&state, 1000, &scratch);
+    struct mu_job_scene scene = mu_job_scene_make(&state, 1000, &scratch);
 
     for (uint32_t i = 0; i < scene.nodes[node].rooms_count; i++) {
         if (strcmp(scene.nodes[node].rooms[i].name, name) == 0) {
@@ -144,12 +144,12 @@ END_TEST
 START_TEST(job_gives_way_to_a_start)
 {
     uint64_t number = run_make();
-    struct mu_job_scene scene = mu_jobs_scene(&state, 1000, &scratch);
+    struct mu_job_scene scene = mu_job_scene_make(&state, 1000, &scratch);
     struct mu_job_entry *entries;
 
     ck_assert_uint_eq(mu_job_pick(&scene, &scratch, 8, &entries), 0);
     plan(MU_TASK_START, 1);
-    scene = mu_jobs_scene(&state, 1000, &scratch);
+    scene = mu_job_scene_make(&state, 1000, &scratch);
     ck_assert_uint_eq(mu_job_pick(&scene, &scratch, 8, &entries), 1);
     ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_STOP);
     ck_assert_uint_eq(entries[0].number, number);
@@ -160,7 +160,7 @@ START_TEST(job_gives_way_to_a_start)
                                       .how = MU_JOB_STOPPED});
     ck_assert_uint_eq(mu_job_waiting(&state.jobs.jobs[0]), 1);
     ck_assert_uint_eq(state.jobs.jobs[0].failed.count, 0);
-    scene = mu_jobs_scene(&state, 1000, &scratch);
+    scene = mu_job_scene_make(&state, 1000, &scratch);
     ck_assert_str_eq(mu_job_why(&scene, &state.jobs.jobs[0], &scratch),
                      "needs cpu=3, at most 2 is free, on b");
 }
@@ -170,12 +170,12 @@ START_TEST(job_leaves_with_its_resource)
 {
     const struct mu_job_run *run = mu_job_table_find_run(&state.jobs, run_make());
 
-    ck_assert(!mu_jobs_is_deserted(&state, run, "shop")); /* Nobody has looked. */
+    ck_assert(!mu_job_scene_is_deserted(&state, run, "shop")); /* Nobody has looked. */
     record(1, "start");
-    ck_assert(!mu_jobs_is_deserted(&state, run, "shop"));
+    ck_assert(!mu_job_scene_is_deserted(&state, run, "shop"));
     plan(MU_TASK_STOP, 1);
-    ck_assert(mu_jobs_is_deserted(&state, run, "shop"));
-    ck_assert(!mu_jobs_is_deserted(&state, run, ""));
+    ck_assert(mu_job_scene_is_deserted(&state, run, "shop"));
+    ck_assert(!mu_job_scene_is_deserted(&state, run, ""));
 }
 END_TEST
 
@@ -184,23 +184,23 @@ START_TEST(life_is_over_by_proof)
 {
     uint64_t life = mu_job_life("a");
 
-    ck_assert(!mu_jobs_is_over(&state, 1, life));
+    ck_assert(!mu_job_scene_is_over(&state, 1, life));
     state.nodes[0].state = MU_NODE_STATE_LOST_GRACE;
-    ck_assert(!mu_jobs_is_over(&state, 1, life));
+    ck_assert(!mu_job_scene_is_over(&state, 1, life));
     state.nodes[0].state = MU_NODE_STATE_UNCLEAN;
-    ck_assert(!mu_jobs_is_over(&state, 1, life));
+    ck_assert(!mu_job_scene_is_over(&state, 1, life));
     state.nodes[0].state = MU_NODE_STATE_DOWN;
-    ck_assert(mu_jobs_is_over(&state, 1, life));
+    ck_assert(mu_job_scene_is_over(&state, 1, life));
     state.nodes[0].state = MU_NODE_STATE_PENDING;
-    ck_assert(!mu_jobs_is_over(&state, 1, life));
+    ck_assert(!mu_job_scene_is_over(&state, 1, life));
     state.nodes[0].boot_id = "a, booted anew";
-    ck_assert(mu_jobs_is_over(&state, 1, life));
+    ck_assert(mu_job_scene_is_over(&state, 1, life));
 }
 END_TEST
 
 START_TEST(queues_come_from_the_configuration)
 {
-    struct mu_job_scene scene = mu_jobs_scene(&state, 1000, &scratch);
+    struct mu_job_scene scene = mu_job_scene_make(&state, 1000, &scratch);
 
     ck_assert_uint_eq(scene.queues_count, 1);
     ck_assert_str_eq(scene.queues[0].name, "night");
@@ -212,11 +212,11 @@ END_TEST
 /* What is remembered of a schedule goes when it, or the node of its clone, is no more. */
 START_TEST(schedules_belong_to_the_configuration)
 {
-    ck_assert(mu_jobs_has_schedule(&state, "db"));
-    ck_assert(mu_jobs_has_schedule(&state, "db@b"));
-    ck_assert(!mu_jobs_has_schedule(&state, "db@c"));
-    ck_assert(!mu_jobs_has_schedule(&state, "nightly"));
-    ck_assert(!mu_jobs_has_schedule(&state, "nightly@b"));
+    ck_assert(mu_job_scene_has_schedule(&state, "db"));
+    ck_assert(mu_job_scene_has_schedule(&state, "db@b"));
+    ck_assert(!mu_job_scene_has_schedule(&state, "db@c"));
+    ck_assert(!mu_job_scene_has_schedule(&state, "nightly"));
+    ck_assert(!mu_job_scene_has_schedule(&state, "nightly@b"));
 }
 END_TEST
 

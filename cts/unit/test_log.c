@@ -11,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "daemon/log.h"
+#include "sys/log.h"
 
 enum { LINES_COUNT = 5000 }; /* More than any pipe or socket takes. */
 

@@ -11,9 +11,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "daemon/clock.h"
-#include "daemon/loop.h"
-#include "daemon/notify.h"
+#include "daemon/services/notify.h"
+#include "sys/clock.h"
+#include "sys/loop.h"
 
 enum { WAIT_MS = 100000 };
 

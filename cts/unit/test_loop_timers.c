@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "base/prng.h"
-#include "daemon/clock.h"
-#include "daemon/loop.h"
-#include "daemon/loop_timers.h"
+#include "sys/clock.h"
+#include "sys/loop.h"
+#include "sys/loop_timers.h"
 
 static struct mu_loop *loop;
 static struct mu_loop_timer first;

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/lib/muster_status.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/muster_status.h"
+#include "tools/common/output.h"
 
 static struct mu_arena arena;
 
@@ -68,7 +68,7 @@ shown(const struct mu_text_buffer *text)
     FILE *file = open_memstream(&data, &size);
 
     ck_assert_ptr_nonnull(file);
-    mu_outlet_write(file, text->data);
+    mu_output_write(file, text->data);
     fclose(file);
     return data;
 }

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/api_private.h"
+#include "daemon/api/api_private.h"
 
 static struct mu_state state;
 static struct mu_revision revision;

@@ -11,10 +11,10 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "core/picture.h"
 #include "cts/sim/sim.h"
-#include "daemon/api_private.h"
+#include "daemon/api/api_private.h"
 #include "model/cib_status.h"
+#include "replica/state_dump.h"
 #include "sched/sched.h"
 
 #define SETTLE_US ((int64_t)60 * 1000000)
@@ -140,14 +140,14 @@ picture_take(void)
 {
     struct picture *picture = mu_arena_new(&arena, struct picture, 1);
     struct mu_span bytes =
-        mu_picture_encode(state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core),
-                          "test", &arena);
+        mu_state_dump_encode(state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core),
+                             "test", &arena);
 
     mu_arena_init(&picture->arenas[0], SIZE_MAX_OF_ARENA);
     mu_arena_init(&picture->arenas[1], SIZE_MAX_OF_ARENA);
     mu_state_init(&picture->state, &picture->arenas[0], &picture->arenas[1]);
     ck_assert_int_eq(
-        mu_picture_decode(bytes, "test", &picture->state, &picture->coordinator), 0);
+        mu_state_dump_decode(bytes, "test", &picture->state, &picture->coordinator), 0);
     return picture;
 }
 
@@ -172,7 +172,7 @@ foretell(const struct mu_event_request *request, int64_t wall_ms, int error)
     const char *text;
 
     ck_assert_int_eq(
-        mu_picture_change(&picture->state, request, wall_ms, &arena, &text), error);
+        mu_state_dump_change(&picture->state, request, wall_ms, &arena, &text), error);
     outlook = (struct outlook){bytes_of(&picture->state),
                                plan_of(&picture->state, picture->coordinator, wall_ms)};
     picture_drop(picture);
@@ -406,7 +406,7 @@ play_job(struct mu_job_entry entry, int error)
 
     entry.incarnation = mu_state_find_member(state_now(), ASKED)->incarnation;
     entry.request = MU_SIM_JOBS_FIRST + sim->jobs.asked_count + 1;
-    answer = mu_picture_change_job(&picture->state, &entry, &arena);
+    answer = mu_state_dump_change_job(&picture->state, &entry, &arena);
     ck_assert_int_eq(answer.error, error);
     foretold = bytes_of(&picture->state);
     asked = mu_sim_job_ask(sim, ASKED, &entry);
@@ -419,7 +419,7 @@ play_job(struct mu_job_entry entry, int error)
     ck_assert_uint_eq(asked->id, answer.id);
     ck_assert_uint_eq(foretold.size, now.size);
     ck_assert_mem_eq(foretold.data, now.data, now.size);
-    mu_picture_begin_jobs(&picture->state, mu_sim_node_wall_ms(sim, ASKED), &arena);
+    mu_state_dump_begin_jobs(&picture->state, mu_sim_node_wall_ms(sim, ASKED), &arena);
     mu_sim_run_until(sim, sim->world.now_us + SETTLE_US);
     check_runs(&picture->state.jobs);
     count = picture->state.jobs.runs_count;

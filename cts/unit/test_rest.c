@@ -7,11 +7,11 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "foresee/happen.h"
-#include "foresee/rest.h"
+#include "explain/why.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
-#include "tell/why.h"
+#include "whatif/converge.h"
+#include "whatif/inject.h"
 
 static struct mu_arena arena;
 
@@ -54,15 +54,15 @@ START_TEST(circle_is_left)
     const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
     const char *disturbed;
 
-    ck_assert_ptr_nonnull(strstr(mu_rest_foretell(&arena, snapshot, plan), "web would"));
+    ck_assert_ptr_nonnull(strstr(mu_converge_foretell(&arena, snapshot, plan), "web would"));
     /* To start the web disturbs nobody. */
-    ck_assert_ptr_eq(mu_rest_plan(&arena, snapshot, plan, &disturbed), plan);
+    ck_assert_ptr_eq(mu_converge_plan(&arena, snapshot, plan, &disturbed), plan);
     ck_assert_ptr_null(disturbed);
 
-    snapshot = mu_happen_plan(&arena, snapshot, plan);
+    snapshot = mu_inject_plan(&arena, snapshot, plan);
     plan = mu_sched_plan(&arena, snapshot, MU_SCHED_REASONS);
     ck_assert_uint_gt(plan->actions_count, 0);
-    plan = mu_rest_plan(&arena, snapshot, plan, &disturbed);
+    plan = mu_converge_plan(&arena, snapshot, plan, &disturbed);
     ck_assert_str_eq(disturbed, "web");
     ck_assert_uint_eq(plan->actions_count, 0);
     ck_assert_uint_eq(plan->after_count, 2);
@@ -82,12 +82,12 @@ START_TEST(work_is_done)
     struct mu_snapshot *after;
     const char *disturbed;
 
-    ck_assert_ptr_null(mu_rest_foretell(&arena, snapshot, plan));
-    after = mu_happen_plan(&arena, snapshot, plan);
+    ck_assert_ptr_null(mu_converge_foretell(&arena, snapshot, plan));
+    after = mu_inject_plan(&arena, snapshot, plan);
     after->is_quorate = false;
     plan = mu_sched_plan(&arena, after, 0);
     ck_assert_uint_gt(plan->actions_count, 0); /* Both are stopped, for good. */
-    ck_assert_ptr_eq(mu_rest_plan(&arena, after, plan, &disturbed), plan);
+    ck_assert_ptr_eq(mu_converge_plan(&arena, after, plan, &disturbed), plan);
     ck_assert_ptr_null(disturbed);
 }
 END_TEST

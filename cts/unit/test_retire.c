@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
-#include "daemon/retire.h"
+#include "sys/retire.h"
 
 static struct mu_stage stage;
 static char path[PATH_MAX];

@@ -9,12 +9,12 @@
 
 #include "base/prng.h"
 #include "base/text.h"
-#include "core/earlier.h"
-#include "core/origin.h"
-#include "core/revision.h"
-#include "core/state.h"
 #include "doc/doc_cut.h"
 #include "model/objects.h"
+#include "replica/earlier.h"
+#include "replica/origin.h"
+#include "replica/revision.h"
+#include "replica/state.h"
 #include "wire/delta.h"
 
 static struct mu_arena arena;

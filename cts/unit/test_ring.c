@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "daemon/ring_contest.h"
-#include "daemon/ring_queue.h"
-#include "daemon/ring_view.h"
+#include "daemon/corosync/ring_contest.h"
+#include "daemon/corosync/ring_queue.h"
+#include "daemon/corosync/ring_view.h"
 
 static struct mu_ring_view view;
 static struct mu_ring_queue queue;

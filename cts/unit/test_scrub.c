@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/lib/scrub.h"
+#include "tools/common/scrub.h"
 
 static struct mu_arena arena;
 static struct mu_scrub scrub;

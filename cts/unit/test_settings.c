@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/request_queue.h"
-#include "daemon/settings.h"
+#include "daemon/api/request_queue.h"
+#include "sys/settings.h"
 
 static struct mu_settings settings;
 static struct mu_errbuf err;

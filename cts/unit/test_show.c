@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "daemon/api_private.h"
+#include "daemon/api/api_private.h"
 #include "doc/doc.h"
 #include "show/hazard.h"
 #include "show/show.h"
@@ -282,7 +282,7 @@ END_TEST
  * must not turn a healthy cluster into a degraded one. */
 START_TEST(what_is_not_survived_is_a_notice)
 {
-    static const struct mu_outlook_answer outlook = {
+    static const struct mu_resilience_answer outlook = {
         .text = "does not survive the loss of node2",
         .is_current = true,
         .nodes = 3,
@@ -308,7 +308,7 @@ END_TEST
 
 START_TEST(an_outdated_verdict_is_not_shown)
 {
-    struct mu_outlook_answer outlook = {.text = "tolerates 1 node failure",
+    struct mu_resilience_answer outlook = {.text = "tolerates 1 node failure",
                                         .tolerates = 1};
 
     sight.outlook = &outlook;

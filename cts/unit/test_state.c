@@ -8,13 +8,13 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "core/apply.h"
-#include "core/difference.h"
-#include "core/fence.h"
-#include "core/kernel.h"
-#include "core/picture.h"
-#include "core/runner.h"
-#include "core/state.h"
+#include "replica/apply.h"
+#include "replica/difference.h"
+#include "replica/fence.h"
+#include "replica/runner.h"
+#include "replica/safety.h"
+#include "replica/state.h"
+#include "replica/state_dump.h"
 
 static struct mu_arena arena;
 static struct mu_arena config_arena;
@@ -104,7 +104,7 @@ may_do(enum mu_task task, uint32_t node_id, const char *resource)
                                            .node_id = node_id};
     struct mu_errbuf err;
 
-    return mu_kernel_may_release(&state, &action, &err);
+    return mu_safety_may_release(&state, &action, &err);
 }
 
 static bool
@@ -1177,10 +1177,10 @@ START_TEST(a_picture_shows_the_same_state_to_the_same_version_only)
     probed_everywhere("web");
     record(2, "web", "start", 0);
     before = mu_state_encode(&state, &scratch);
-    picture = mu_picture_encode(&state, 2, "1.0", &scratch);
-    ck_assert_int_eq(mu_picture_decode(picture, "1.1", &state, &coordinator),
+    picture = mu_state_dump_encode(&state, 2, "1.0", &scratch);
+    ck_assert_int_eq(mu_state_dump_decode(picture, "1.1", &state, &coordinator),
                      -EPROTO);
-    ck_assert_int_eq(mu_picture_decode(picture, "1.0", &state, &coordinator),
+    ck_assert_int_eq(mu_state_dump_decode(picture, "1.0", &state, &coordinator),
                      0);
     ck_assert_uint_eq(coordinator, 2);
     ck_assert_mem_eq(mu_state_encode(&state, &scratch).data, before.data,
@@ -1188,8 +1188,8 @@ START_TEST(a_picture_shows_the_same_state_to_the_same_version_only)
     ck_assert_ptr_nonnull(mu_state_make_snapshot(&state, 2, 0, &scratch));
     for (size_t size = 0; size < picture.size; size += 7) {
         ck_assert_int_lt(
-            mu_picture_decode((struct mu_span){picture.data, size}, "1.0",
-                              &state, &coordinator),
+            mu_state_dump_decode((struct mu_span){picture.data, size}, "1.0",
+                                 &state, &coordinator),
             0);
     }
 }
@@ -1216,11 +1216,11 @@ START_TEST(a_cleanup_does_not_lose_what_still_runs_and_is_not_configured)
     record(1, "gone", "stop", 0);
     record(1, "web", "start", 0);
     mu_apply_request(&apply, &refresh);
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[0], "old"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[0], "old"),
                      MU_HOLD_YES);
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[0], "gone"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[0], "gone"),
                      MU_HOLD_UNKNOWN);
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[0], "web"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[0], "web"),
                      MU_HOLD_UNKNOWN);
     record(1, "old", "stop", 1);
     mu_state_put_history(&state, &failure)->op_name = "stop";
@@ -1278,17 +1278,17 @@ START_TEST(a_move_that_was_lost_from_sight_may_have_arrived)
     flight->task = MU_TASK_MIGRATE_TO;
     flight->action = MU_PLAN_NONE;
     probed_everywhere("web");
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[2], "web"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[2], "web"),
                      MU_HOLD_YES);
     mu_apply_node_lost(&apply, &state.nodes[1]);
     record(3, "web", "monitor", 7);
     state.histories[state.histories_count - 1].call_id = 99;
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[2], "web"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[2], "web"),
                      MU_HOLD_YES);
     ck_assert(!may_start(1, "web"));
     web_ends(MU_TASK_MONITOR, 7, 0); /* The source has ended. */
     ck_assert_uint_eq(state.moves_count, 0);
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[2], "web"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[2], "web"),
                      MU_HOLD_UNKNOWN);
     ck_assert(!may_start(1, "web"));
     record(3, "web", "monitor", 7);
@@ -1315,7 +1315,7 @@ START_TEST(what_moved_while_it_was_removed_is_stopped_where_it_may_be)
         ck_assert(mu_apply_moves_doubt(&state, &state.nodes[1], names[i]));
         ck_assert(!mu_apply_moves_doubt(&state, &state.nodes[1], names[i]));
     }
-    ck_assert_int_eq(mu_kernel_hold(&state, &state.nodes[2], "old"),
+    ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[2], "old"),
                      MU_HOLD_YES);
     ck_assert(mu_state_find_history(
         &state, &(struct mu_state_history){.node_id = 3, .resource = "old"}));

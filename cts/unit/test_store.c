@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
-#include "daemon/store.h"
-#include "daemon/store_file.h"
+#include "daemon/store/store.h"
+#include "daemon/store/store_file.h"
 
 enum { ANSWERS_COUNT_MAX = 512 };
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "foresee/verdict.h"
 #include "model/cib_status.h"
+#include "whatif/verdict.h"
 
 #define POWER "<primitive id='power' class='stonith' type='fence_dummy'/>"
 #define DUMMY(id, inner) \

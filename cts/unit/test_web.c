@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "web/deed.h"
-#include "web/rate.h"
-#include "web/ready.h"
+#include "daemon/web/action.h"
+#include "daemon/web/rate.h"
+#include "daemon/web/ready.h"
 
 static json_t *status;
 static char text[MU_WEB_READY_TEXT_SIZE];
@@ -79,14 +79,14 @@ START_TEST(mistakes_are_told)
 END_TEST
 
 static int
-deed_read(const char *request, struct mu_web_deed *deed)
+deed_read(const char *request, struct mu_web_action *deed)
 {
     static json_t *json; /* The deed borrows from it. */
     struct mu_errbuf err = {0};
 
     json_decref(json);
     json = json_loads(request, 0, NULL);
-    return mu_web_deed_read(json, deed, &err);
+    return mu_web_action_read(json, deed, &err);
 }
 
 /* Who says nothing about it gets a preview. */
@@ -95,7 +95,7 @@ START_TEST(preview_comes_first)
     static const char *const preview[] = {
         "--format", "json", "--dry-run", "-m", "move web to node2, on the page",
         "resource", "move", "web",       "node2", NULL};
-    struct mu_web_deed deed;
+    struct mu_web_action deed;
 
     ck_assert_int_eq(
         deed_read("{\"do\":\"move\",\"resource\":\"web\",\"node\":\"node2\"}", &deed), 0);
@@ -123,7 +123,7 @@ START_TEST(names_are_names)
         "{\"do\":\"stop\",\"resource\":\"web\",\"node\":\"node2\"}",
         "{\"do\":\"standby\",\"node\":[\"node2\"]}",
     };
-    struct mu_web_deed deed;
+    struct mu_web_action deed;
 
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         ck_assert_msg(deed_read(bad[i], &deed) == -EINVAL, "%s", bad[i]);

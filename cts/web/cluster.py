@@ -60,7 +60,7 @@ def free_address() -> str:
 class Cluster:
     """Serves the page at 'address' as long as the block lasts."""
 
-    def __init__(self, status: Any, *options: str, program: str = "web/muster-web",
+    def __init__(self, status: Any, *options: str, program: str = "daemon/web/muster-web",
                  path: str | None = None) -> None:
         self.status = status
         self.history: Any = {"notes": [], "failovers": []}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # For "promtool test rules": each rule is silent at first, and then fires once for the
 # cluster although two nodes report the fault.
-rule_files: [../../web/muster-alerts.yml]
+rule_files: [../../daemon/web/muster-alerts.yml]
 tests:
   - name: a minority does not decide what is down
     interval: 1m

@@ -10,9 +10,9 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CLUSTER = f"{HERE}/../man/web.xml"
-DASHBOARD = f"{HERE}/../../web/muster-grafana.json"
+DASHBOARD = f"{HERE}/../../daemon/web/muster-grafana.json"
 # Where the names stand that only a running cluster has.
-LIVE = f"{HERE}/../../tools/lib/metrics_live.c"
+LIVE = f"{HERE}/../../tools/common/metrics_live.c"
 # What Prometheus itself adds to each sample.
 SCRAPED = {"instance", "job"}
 
@@ -23,7 +23,7 @@ def exported():
         # A daemon notes when the configuration was changed.
         cib = file.read().replace(
             "<cib ", '<cib cib-last-written="2026-12-24T09:00:00Z" ', 1)
-    text = subprocess.run(["tools/muster", "--file", "-", "metrics"], check=True,
+    text = subprocess.run(["tools/muster/muster", "--file", "-", "metrics"], check=True,
                           input=cib, capture_output=True, text=True).stdout
     found = {}
     for name, labels in re.findall(r"^(\w+)(?:\{(.*)\})? ", text, re.M):

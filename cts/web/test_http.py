@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import PASSWORD, Cluster, example, free_address  # noqa: E402
 
 SKIPPED = 77
-PROGRAM = "web/muster-web"
+PROGRAM = "daemon/web/muster-web"
 
 
 def request(address, path, body=None, source=1, **headers):

@@ -16,7 +16,7 @@ from browser import Browser  # noqa: E402
 from cluster import PASSWORD, Cluster, example, large  # noqa: E402
 
 SKIPPED = 77
-PROGRAM = "web/muster-web"
+PROGRAM = "daemon/web/muster-web"
 RESOURCES_COUNT = 1000
 MEMORY_KIB_MAX = 16 * 1024
 WHY = [{"instance": "cache", "role": "Started", "node": "alpha",

@@ -9,5 +9,5 @@ command -v promtool >/dev/null || {
     echo "needs promtool; cts/packages installs it"
     exit 77
 }
-promtool check rules "$here/../../web/muster-alerts.yml"
+promtool check rules "$here/../../daemon/web/muster-alerts.yml"
 promtool test rules "$here/rules.yml"

@@ -6,7 +6,7 @@
  *
  * The offsets of a time zone from UTC over a few years, as a table without
  * pointers that can be copied and sent. Who can read the machine's zone makes
- * it (daemon/zone.h); it is the same for all who judge a rule. A zone of zeros
+ * it (lib/sys/zone.h); it is the same for all who judge a rule. A zone of zeros
  * is UTC. Points in time are seconds since 1970, those of a wall clock are
  * seconds since it showed the beginning of 1970. */
 

@@ -5,13 +5,13 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "explain/annotate.h"
 #include "sched/action.h"
 #include "sched/history.h"
 #include "sched/outline.h"
 #include "sched/promote.h"
 #include "sched/recurring.h"
 #include "sched/spare.h"
-#include "tell/tell.h"
 
 /* Instances that are not told apart have no number, whatever the history calls
  * those that are too many. */
@@ -781,10 +781,10 @@ mu_result_make(struct mu_sched *sched)
     if (sched->flags & MU_SCHED_OUTLINE) {
         mu_outline_make(sched, actions, plan);
     }
-    mu_tell_finish(sched, ordered, actions, plan);
+    mu_annotate_finish(sched, ordered, actions, plan);
     actions_play(sched, ordered, picked.count);
     after = placements_list(sched, &plan->after_count);
-    mu_tell_stopped(sched, plan, after);
+    mu_annotate_stopped(sched, plan, after);
     plan->after = after;
     if (sched->flags & MU_SCHED_BANS) {
         bans_fill(sched, plan);

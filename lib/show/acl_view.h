@@ -11,11 +11,11 @@
 
 #include "base/index.h"
 #include "base/vec.h"
-#include "core/event.h"
-#include "core/state.h"
 #include "doc/doc.h"
 #include "model/acl.h"
 #include "model/secret.h"
+#include "node/event.h"
+#include "replica/state.h"
 
 /* What the newest one who was asked about may see; it is made again when the state
  * or the user is another. */

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
-#include "core/fence.h"
+#include "replica/fence.h"
 
 static const char *
 text_get(const json_t *object, const char *name, struct mu_arena *arena)

@@ -8,8 +8,8 @@
  * The daemon and the tools get the facts for an audit from the same JSON, so
  * they reach the same verdict. muster-api(7) describes that JSON. */
 
-#include "foresee/audit.h"
 #include "show/sight.h"
+#include "whatif/audit.h"
 
 struct mu_hazard {
     const char *what; /* "quorum device", "fencing" or "state disk". */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "foresee/wanted.h"
+#include "whatif/wanted.h"
 
 /* Returns whether a pending fencing has failed with every device. */
 static bool

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "core/jobs.h"
 #include "job/spec.h"
+#include "replica/job_scene.h"
 #include "show/show.h"
 
 /* What all rows of an answer need. */
@@ -232,7 +232,7 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     const struct view view = {.state = state,
                               .call = call,
                               .scratch = scratch,
-                              .scene = mu_jobs_scene(state, wall_ms, scratch)};
+                              .scene = mu_job_scene_make(state, wall_ms, scratch)};
     json_t *rows = json_array();
     json_t *answer;
 

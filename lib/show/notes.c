@@ -66,7 +66,7 @@ struct mu_notes {
     struct mu_timeline *timeline;
     char newest[MU_TIME_SIZE];    /* So far the daemon before this one knew. */
     bool has_seen;                    /* The rest is meaningful. */
-    struct mu_outlook_answer outlook; /* No nodes: none yet. */
+    struct mu_resilience_answer outlook; /* No nodes: none yet. */
     uint64_t view;
     bool is_quorate;
     uint32_t coordinator;
@@ -808,14 +808,14 @@ compare_flights(struct pass *pass)
 static void
 compare_outlook(struct pass *pass)
 {
-    const struct mu_outlook_answer *now = pass->sight->outlook;
-    const struct mu_outlook_answer *before = &pass->history->outlook;
+    const struct mu_resilience_answer *now = pass->sight->outlook;
+    const struct mu_resilience_answer *before = &pass->history->outlook;
     bool is_worse = now && before->nodes > 0 &&
                     (now->lost_nodes != before->lost_nodes
                          ? now->lost_nodes > before->lost_nodes
                          : now->lost_pairs > before->lost_pairs);
     struct link link;
-    char text[3 * MU_OUTLOOK_TEXT_SIZE];
+    char text[3 * MU_RESILIENCE_TEXT_SIZE];
 
     if (is_worse ||
         (now && before->nodes > 0 && now->tolerates != before->tolerates)) {

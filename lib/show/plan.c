@@ -3,9 +3,9 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "explain/why.h"
 #include "model/names.h"
 #include "show/show.h"
-#include "tell/why.h"
 
 static json_t *
 flights_build(const struct mu_sight *sight)

@@ -9,14 +9,14 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
-#include "core/fence.h"
-#include "core/kernel.h"
+#include "explain/why.h"
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "replica/fence.h"
+#include "replica/safety.h"
 #include "show/hazard.h"
 #include "show/show.h"
-#include "tell/why.h"
 
 enum severity {
     ERROR,   /* Not as wanted, and nobody mends it. */
@@ -871,7 +871,7 @@ add_held(struct report *report)
         struct mu_errbuf why;
 
         if ((action->task != MU_TASK_START && action->task != MU_TASK_PROMOTE) ||
-            !mu_kernel_holds_back(state, action, &why)) {
+            !mu_safety_holds_back(state, action, &why)) {
             continue;
         }
         add(report,
@@ -916,7 +916,7 @@ add_warnings(struct report *report)
 static void
 add_outlook(struct report *report)
 {
-    const struct mu_outlook_answer *outlook = report->sight->outlook;
+    const struct mu_resilience_answer *outlook = report->sight->outlook;
 
     if (outlook && outlook->is_current && outlook->nodes > 1 && outlook->lost_nodes > 0) {
         add(report,
@@ -1021,7 +1021,7 @@ stand_hazards(const struct report *report, struct mu_alert_stand *stand)
 struct mu_alert_stand
 mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
 {
-    const struct mu_outlook_answer *outlook = sight->outlook;
+    const struct mu_resilience_answer *outlook = sight->outlook;
     struct mu_alert_stand stand = {0};
     struct mu_tree tree;
     struct report report = {.sight = sight, .tree = &tree, .arena = arena};

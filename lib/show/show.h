@@ -7,12 +7,12 @@
  * Each function makes one answer of a sight, or a part of one, as JSON.
  *
  * A new field of "muster status" takes two files: lib/show/status.c makes it, for
- * all programs, and tools/lib/muster_status.c shows it to people. */
+ * all programs, and tools/common/muster_status.c shows it to people. */
 
 #include <jansson.h>
 
+#include "alert/alert.h"
 #include "base/errbuf.h"
-#include "core/alert.h"
 #include "show/sight.h"
 #include "show/tree.h"
 

@@ -11,17 +11,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/core.h"
-#include "core/origin.h"
-#include "core/state.h"
+#include "node/core.h"
+#include "replica/origin.h"
+#include "replica/state.h"
 #include "sched/plan.h"
 
-enum { MU_OUTLOOK_TEXT_SIZE = 384 };
+enum { MU_RESILIENCE_TEXT_SIZE = 384 };
 
-/* The failure tolerance of the cluster; see foresee/verdict.h. */
-struct mu_outlook_answer {
-    char text[MU_OUTLOOK_TEXT_SIZE];   /* "tolerates 1 node failure" */
-    char figure[MU_OUTLOOK_TEXT_SIZE]; /* "survives any 1 node; not n2+n3" */
+/* The failure tolerance of the cluster; see whatif/verdict.h. */
+struct mu_resilience_answer {
+    char text[MU_RESILIENCE_TEXT_SIZE];   /* "tolerates 1 node failure" */
+    char figure[MU_RESILIENCE_TEXT_SIZE]; /* "survives any 1 node; not n2+n3" */
     uint32_t tolerates;
     uint32_t nodes;      /* Nodes that are online. */
     uint32_t lost_nodes; /* Nodes whose failure is not tolerated. */
@@ -54,7 +54,7 @@ struct mu_sight {
     const char *awaited;      /* As mu_core_list_awaited() returns it. */
     const struct mu_core_splits *splits; /* Or null. */
     const char *cluster_name; /* Corosync's, or null. */
-    const struct mu_outlook_answer *outlook; /* Or null. */
+    const struct mu_resilience_answer *outlook; /* Or null. */
     struct mu_readings readings;
     const struct mu_origins *origins; /* Who set the overrides; or null. */
 };

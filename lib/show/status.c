@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "foresee/verdict.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "show/hazard.h"
 #include "show/health.h"
+#include "whatif/verdict.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
 
@@ -97,7 +97,7 @@ fields_add(json_t *object, json_t *fields)
 static json_t *
 verdict_build(const struct mu_sight *sight, struct mu_arena *arena)
 {
-    const struct mu_outlook_answer *outlook = sight->outlook;
+    const struct mu_resilience_answer *outlook = sight->outlook;
     bool is_live = sight->snapshot && sight->phase == MU_CORE_ACTIVE &&
                    !sight->trouble && !sight->is_deaf;
     const char *fault =

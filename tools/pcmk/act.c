@@ -3,10 +3,10 @@
 
 #include <inttypes.h>
 
-#include "tools/commands/commands.h"
-#include "tools/lib/client.h"
-#include "tools/lib/live.h"
-#include "tools/lib/snapshot.h"
+#include "tools/common/client.h"
+#include "tools/common/live.h"
+#include "tools/common/snapshot.h"
+#include "tools/muster/commands.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 

@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_edit.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/machines.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_edit.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/machines.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"
@@ -57,7 +57,7 @@ answer_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
     if (mu_pcmk_result_wants_xml()) {
         mu_pcmk_result_print(tool, tag, pairs, NULL);
     } else {
-        mu_outlet_line(text);
+        mu_output_line(text);
     }
 }
 
@@ -154,14 +154,14 @@ print_nodes(struct mu_tool *tool, const struct call *call)
     }
     mu_cib_edit_close(&edit);
     if (mu_pcmk_result_wants_xml()) {
-        mu_outlet_xml(text.data
+        mu_output_xml(text.data
                           ? mu_text_make(&tool->arena,
                                          "  <nodes>\n%s  </nodes>\n", text.data)
                           : "  <nodes/>\n");
         return MU_PCMK_OK;
     }
-    mu_outlet_print(mu_pcmk_result_is_fancy() ? "nodes:\n" : NULL);
-    mu_outlet_print(text.data || call->is_quiet ? text.data
+    mu_output_print(mu_pcmk_result_is_fancy() ? "nodes:\n" : NULL);
+    mu_output_print(text.data || call->is_quiet ? text.data
                                                 : "No nodes configured\n");
     return MU_PCMK_OK;
 }

@@ -11,9 +11,9 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/names.h"
-#include "tools/lib/agents.h"
-#include "tools/lib/capture.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/agents.h"
+#include "tools/common/capture.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -43,7 +43,7 @@ names_print(struct mu_tool *tool, const struct mu_agents_list *names,
         mu_pcmk_result_add(&items, 2, tags[1], NULL, names->names[i]);
     }
     if (mu_pcmk_result_wants_xml()) {
-        mu_outlet_xml(mu_pcmk_xml_wrap(&tool->arena, 1, tags[0], pairs, items.data));
+        mu_output_xml(mu_pcmk_xml_wrap(&tool->arena, 1, tags[0], pairs, items.data));
     } else {
         mu_pcmk_list_print(tool, &list);
     }
@@ -232,7 +232,7 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
         /* As it is: it may be in any encoding. */
         return fputs(said, stdout) < 0 ? MU_PCMK_ERROR : MU_PCMK_OK;
     }
-    mu_outlet_xml(mu_pcmk_xml_cdata(&tool->arena, 1, "metadata", said));
+    mu_output_xml(mu_pcmk_xml_cdata(&tool->arena, 1, "metadata", said));
     return MU_PCMK_OK;
 }
 
@@ -278,20 +278,20 @@ validity_print(struct mu_tool *tool, const char *agent, int rc,
                const char *output, const char *errors)
 {
     if (mu_pcmk_result_wants_xml()) {
-        mu_outlet_xml(mu_pcmk_xml_wrap(
+        mu_output_xml(mu_pcmk_xml_wrap(
             &tool->arena, 1, "validate",
             (const char *[]){"agent", agent, "valid", rc == 0 ? "true" : "false",
                              NULL},
             mu_pcmk_xml_command(&tool->arena, rc, output, errors)));
         return;
     }
-    mu_outlet_format("Validation of %s %s\n", agent,
+    mu_output_format("Validation of %s %s\n", agent,
                      rc == 0 ? "succeeded" : "failed");
     if (output) {
-        mu_outlet_line(output);
+        mu_output_line(output);
     }
     if (errors) {
-        mu_outlet_line(errors);
+        mu_output_line(errors);
     }
 }
 

@@ -7,8 +7,8 @@
 
 #include "base/digest.h"
 #include "model/names.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/pcmk.h"
 
 enum { EXIT_SOFTWARE = 70 };
@@ -45,7 +45,7 @@ mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path)
 void
 mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top)
 {
-    mu_outlet_xml(mu_cib_file_xml(&tool->arena, top, true));
+    mu_output_xml(mu_cib_file_xml(&tool->arena, top, true));
 }
 
 const char *

@@ -9,12 +9,12 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "client/muster_ipc.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/names.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/muster_ipc.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -311,7 +311,7 @@ answer_print(struct mu_tool *tool, const struct call *call,
                     : mu_doc_get(found->items[i], "id");
 
             if (line) {
-                mu_outlet_line(line);
+                mu_output_line(line);
             }
         }
         return MU_PCMK_OK;

@@ -8,7 +8,7 @@
 #include "base/limits.h"
 #include "model/names.h"
 #include "model/rule.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -431,10 +431,10 @@ mu_pcmk_constraints_run(struct mu_pcmk_look *look)
         }
     }
     if (look->is_xml) {
-        mu_outlet_xml(mu_pcmk_xml_wrap(look->arena, 1, "constraints", NULL,
+        mu_output_xml(mu_pcmk_xml_wrap(look->arena, 1, "constraints", NULL,
                                        page.text.data));
     } else {
-        mu_outlet_print(page.text.data);
+        mu_output_print(page.text.data);
     }
     return MU_PCMK_OK;
 }

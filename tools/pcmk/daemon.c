@@ -9,7 +9,7 @@
 
 #include "doc/doc.h"
 #include "model/option.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
@@ -239,7 +239,7 @@ listing_print(struct listing *listing)
                            "%*s  </parameters>\n%*s</resource-agent>\n", indent,
                            "", indent, "");
     }
-    mu_outlet_xml(listing->text.data);
+    mu_output_xml(listing->text.data);
     return MU_PCMK_OK;
 }
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
@@ -164,7 +164,7 @@ digests_print(const struct mu_pcmk_look *look, const char *task,
     for (size_t i = 0; i < list->items.count; i++) {
         mu_text_buffer_add(&inner, "%s", list->items.items[i]);
     }
-    mu_outlet_xml(mu_pcmk_xml_wrap(
+    mu_output_xml(mu_pcmk_xml_wrap(
         look->arena, 1, "digests",
         (const char *[]){"resource", look->item->name, "node", node, "task",
                          task, "interval", interval, NULL},

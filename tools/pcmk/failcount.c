@@ -8,8 +8,8 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/failcount.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/resource.h"
 #include "tools/pcmk/result.h"
 
@@ -80,7 +80,7 @@ options_read(struct mu_tool *tool, int argc, char **argv,
     }
     if (!call->resource) {
         mu_pcmk_result_complain(tool, "error: resource name required");
-        mu_outlet_line("\nUsage: crm_failcount <command> [<options>]");
+        mu_output_line("\nUsage: crm_failcount <command> [<options>]");
         return MU_PCMK_USAGE;
     }
     return MU_PCMK_OK;
@@ -129,9 +129,9 @@ count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call,
                             call->operation, interval_ms);
     }
     if (call->is_quiet) {
-        mu_outlet_line(value);
+        mu_output_line(value);
     } else {
-        mu_outlet_format("scope=status  name=%s value=%s\n", name, value);
+        mu_output_format("scope=status  name=%s value=%s\n", name, value);
     }
 }
 

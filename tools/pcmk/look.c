@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/result.h"
 
 const char *
@@ -228,7 +228,7 @@ list_print_xml(struct mu_arena *arena, const struct mu_pcmk_list *list)
                            (const char *[]){"name", list->label, NULL},
                            list->items.items[i]);
     }
-    mu_outlet_xml(mu_pcmk_xml_wrap(
+    mu_output_xml(mu_pcmk_xml_wrap(
         arena, 1, "list",
         (const char *[]){"name", name, "count",
                          mu_text_make(arena, "%zu", list->items.count), NULL},
@@ -246,16 +246,16 @@ mu_pcmk_list_print(struct mu_tool *tool, const struct mu_pcmk_list *list)
         return;
     }
     if (is_fancy && list->title) {
-        mu_outlet_format("%*s%s%s:\n", indent, "", indent > 0 ? "* " : "",
+        mu_output_format("%*s%s%s:\n", indent, "", indent > 0 ? "* " : "",
                          list->title);
     }
     for (size_t i = 0; i < list->items.count; i++) {
         if (is_fancy) {
-            mu_outlet_format("%*s  * %s%s", indent, "",
+            mu_output_format("%*s  * %s%s", indent, "",
                              list->label ? list->label : "",
                              list->label ? ": " : "");
         }
-        mu_outlet_line(list->items.items[i]);
+        mu_output_line(list->items.items[i]);
     }
 }
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/muster_ipc.h"
 #include "model/names.h"
-#include "tools/lib/muster_ipc.h"
-#include "tools/lib/record.h"
+#include "tools/common/record.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 

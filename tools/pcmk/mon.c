@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/classic_run.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/classic_run.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "crm/edit.h"
-#include "tools/lib/cib_edit.h"
-#include "tools/lib/field.h"
+#include "tools/common/cib_edit.h"
+#include "tools/common/field.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 #include "tools/pcmk/transient.h"

@@ -7,7 +7,7 @@
 
 #include "model/names.h"
 #include "model/peer_words.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -207,11 +207,11 @@ mu_pcmk_operations_run(struct mu_pcmk_look *look)
         }
     }
     if (list.items.count > 0 && look->is_xml) {
-        mu_outlet_xml("  <operations>\n");
+        mu_output_xml("  <operations>\n");
         for (size_t i = 0; i < list.items.count; i++) {
-            mu_outlet_xml(list.items.items[i]);
+            mu_output_xml(list.items.items[i]);
         }
-        mu_outlet_xml("  </operations>\n");
+        mu_output_xml("  </operations>\n");
     } else if (list.items.count > 0) {
         mu_pcmk_list_print(look->tool, &list);
     }

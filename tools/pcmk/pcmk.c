@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "tools/lib/cib_file.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/snapshot.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/snapshot.h"
 #include "tools/pcmk/result.h"
 
 int

@@ -9,8 +9,8 @@
 #include <time.h>
 
 #include "sched/sched.h"
-#include "tools/lib/outlet.h"
-#include "tools/lib/read_cib.h"
+#include "tools/common/output.h"
+#include "tools/common/read_cib.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/simulate.h"
 
@@ -71,9 +71,9 @@ mu_pcmk_profile_run(struct mu_tool *tool, const char *folder, int64_t repeats)
                 (struct mu_span){(const unsigned char *)text, size}, repeats);
         }
         if (seconds < 0) {
-            mu_outlet_format("  * Testing %s ... is no CIB\n", path);
+            mu_output_format("  * Testing %s ... is no CIB\n", path);
         } else {
-            mu_outlet_format("  * Testing %s ... %.2f secs\n", path, seconds);
+            mu_output_format("  * Testing %s ... %.2f secs\n", path, seconds);
         }
         free(entries[i]);
     }

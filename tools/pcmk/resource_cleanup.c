@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "model/failcount.h"
-#include "tools/lib/wish.h"
+#include "tools/common/request.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
@@ -18,11 +18,11 @@ request_send(struct mu_pcmk_look *look, const char *request,
 {
     look->tool->timeout_ms =
         look->call->timeout_ms > 0 ? look->call->timeout_ms : REPLY_MS;
-    return mu_pcmk_exit_of(mu_wish_send(
+    return mu_pcmk_exit_of(mu_request_send(
         look->tool, request,
         (const char *[]){"resource", resource, "node",
                          node == MU_CONFIG_NONE ? NULL
-                                                : mu_pcmk_look_node(look, node),
+                                                   : mu_pcmk_look_node(look, node),
                          NULL}));
 }
 

@@ -5,13 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/agent_ocf.h"
+#include "daemon/exec/agent_ocf.h"
 #include "model/names.h"
 #include "model/peer_words.h"
-#include "tools/lib/agents.h"
-#include "tools/lib/capture.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/agents.h"
+#include "tools/common/capture.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
@@ -190,7 +190,7 @@ result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
             &inner, "%s",
             mu_pcmk_xml_command(arena, work->rc, work->output, work->errors));
     }
-    mu_outlet_xml(mu_pcmk_xml_wrap(
+    mu_output_xml(mu_pcmk_xml_wrap(
         arena, 1, "resource-agent-action",
         (const char *[]){"action", work->name, "class", work->class_name,
                          "type", work->effect.type, "rsc", work->resource,
@@ -229,10 +229,10 @@ result_print(const struct mu_pcmk_look *look, const struct work *work,
                                 reason);
     }
     if (work->output) {
-        mu_outlet_line(work->output);
+        mu_output_line(work->output);
     }
     if (work->errors) {
-        mu_outlet_line(work->errors);
+        mu_output_line(work->errors);
     }
 }
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/lib/moment.h"
+#include "tools/common/timespec.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/resource_change.h"
 #include "tools/pcmk/result.h"
@@ -253,7 +253,7 @@ placement_run(struct mu_pcmk_look *look, struct placement *placement)
         placement->until = date_text(
             look->tool, mu_pcmk_date_add(mu_pcmk_date_now(), &duration));
     } else if (lifetime &&
-               (mu_moment_read(look->tool, lifetime, &placement->until) ||
+               (mu_timespec_read(look->tool, lifetime, &placement->until) ||
                 !placement->until)) {
         mu_pcmk_result_complain(
             look->tool,

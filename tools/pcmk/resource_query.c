@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -38,12 +38,12 @@ mu_pcmk_query_list(struct mu_pcmk_look *look)
         if (count == 0) {
             mu_pcmk_result_add(&text, 2, "item", NULL, "No resources");
         }
-        mu_outlet_xml(
+        mu_output_xml(
             mu_pcmk_xml_wrap(look->arena, 1, "resources", NULL, text.data));
     } else {
         mu_classic_resources_write(&look->classic, &view, &text);
-        mu_outlet_line("Full List of Resources:");
-        mu_outlet_print(count > 0 ? text.data : "  * No resources\n");
+        mu_output_line("Full List of Resources:");
+        mu_output_print(count > 0 ? text.data : "  * No resources\n");
     }
     return count > 0 ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
 }
@@ -110,7 +110,7 @@ mu_pcmk_query_locate(struct mu_pcmk_look *look)
         places_add(look, look->item, &list, &xml);
     }
     if (look->is_xml) {
-        mu_outlet_xml(mu_pcmk_xml_wrap(look->arena, 1, "nodes",
+        mu_output_xml(mu_pcmk_xml_wrap(look->arena, 1, "nodes",
                                        (const char *[]){"resource", id, NULL},
                                        xml.data));
     } else if (list.items.count > 0) {
@@ -250,7 +250,7 @@ state_print(const struct mu_pcmk_look *look)
     for (char *line = text.data ? strtok_r(text.data, "\n", &rest) : NULL; line;
          line = strtok_r(NULL, "\n", &rest)) {
         if (line[strlen(line) - 1] != ':') {
-            mu_outlet_line(line + strspn(line, " *"));
+            mu_output_line(line + strspn(line, " *"));
         }
     }
 }
@@ -267,8 +267,8 @@ mu_pcmk_query_xml(struct mu_pcmk_look *look)
                         &element);
     if (!look->is_xml) {
         state_print(look);
-        mu_outlet_line("Resource XML:");
-        mu_outlet_xml(element.data);
+        mu_output_line("Resource XML:");
+        mu_output_xml(element.data);
         return MU_PCMK_OK;
     }
     if (look->item->kind != MU_RESOURCE_GROUP ||
@@ -277,7 +277,7 @@ mu_pcmk_query_xml(struct mu_pcmk_look *look)
     }
     mu_text_buffer_add(&inner, "%s",
                        mu_pcmk_xml_cdata(look->arena, 2, "xml", element.data));
-    mu_outlet_xml(
+    mu_output_xml(
         mu_pcmk_xml_wrap(look->arena, 1, "resource_config", NULL, inner.data));
     return MU_PCMK_OK;
 }
@@ -292,7 +292,7 @@ value_print(const struct mu_pcmk_look *look, const char *title,
         *mu_vec_add(look->arena, &list.items) = value;
         mu_pcmk_list_print(look->tool, &list);
     } else {
-        mu_outlet_line(value);
+        mu_output_line(value);
     }
 }
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -120,7 +120,7 @@ void
 mu_pcmk_why_check(struct mu_pcmk_look *look, const struct mu_tree_item *item)
 {
     if (look->is_xml) {
-        mu_outlet_xml(checks_xml(look, item, 1));
+        mu_output_xml(checks_xml(look, item, 1));
     } else {
         checks_print(look, item, 0);
     }
@@ -190,7 +190,7 @@ reasons_print_xml(const struct mu_pcmk_look *look, const char *node,
         bool is_on = mu_pcmk_look_is_on(look->item, look->node);
         const char *running = is_on ? "true" : "false";
 
-        mu_outlet_xml(mu_pcmk_xml_wrap(
+        mu_output_xml(mu_pcmk_xml_wrap(
             look->arena, 1, "reason",
             (const char *[]){"running", node ? NULL : running, "running_on",
                              is_on ? node : NULL, NULL},
@@ -210,7 +210,7 @@ reasons_print_xml(const struct mu_pcmk_look *look, const char *node,
                                               running, "host", node, NULL},
                              checks_xml(look, one, 4)));
     }
-    mu_outlet_xml(mu_pcmk_xml_wrap(
+    mu_output_xml(mu_pcmk_xml_wrap(
         look->arena, 1, "reason", NULL,
         mu_pcmk_xml_wrap(look->arena, 2, "resources", NULL, items.data)));
 }

@@ -9,7 +9,7 @@
 
 #include "doc/doc.h"
 #include "model/names.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/pcmk.h"
 
 static struct {
@@ -84,7 +84,7 @@ mu_pcmk_result_print(struct mu_tool *tool, const char *tag,
 
     mu_text_buffer_init(&text, &tool->arena);
     mu_pcmk_result_add(&text, 1, tag, pairs, content);
-    mu_outlet_xml(text.data);
+    mu_output_xml(text.data);
 }
 
 void
@@ -106,7 +106,7 @@ mu_pcmk_result_begin(struct mu_tool *tool)
                             (const char *[]){"api-version", MU_PCMK_API_VERSION,
                                              "request", result.request, NULL});
     }
-    mu_outlet_xml(text.data);
+    mu_output_xml(text.data);
     (void)puts("");
 }
 
@@ -135,7 +135,7 @@ frame_close(struct mu_tool *tool, int code)
         mu_pcmk_result_add(&text, 1, "status", status, NULL);
     }
     mu_text_buffer_add(&text, "</pacemaker-result>\n");
-    mu_outlet_xml(text.data);
+    mu_output_xml(text.data);
     return code;
 }
 
@@ -177,7 +177,7 @@ error_report(const char *message)
         mu_pcmk_result_add(&result.errors, 3, "error", NULL, message);
     } else if (strcmp(result.format, "none") != 0) {
         (void)fflush(stdout);
-        mu_outlet_write(stderr, message);
+        mu_output_write(stderr, message);
         (void)fputc('\n', stderr);
     }
 }
@@ -211,7 +211,7 @@ mu_pcmk_result_info(struct mu_tool *tool, const char *format, ...)
 
     if (!mu_pcmk_result_wants_xml()) {
         va_start(args, format);
-        mu_outlet_line(mu_text_vmake(&tool->arena, format, args));
+        mu_output_line(mu_text_vmake(&tool->arena, format, args));
         va_end(args);
     }
 }

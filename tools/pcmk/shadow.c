@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -104,7 +104,7 @@ enter(const struct call *call)
                 : "A new shadow instance was created.  To begin using it "
                   "paste the following into your shell:");
     }
-    mu_outlet_format("  CIB_shadow=%s ; export CIB_shadow\n", call->name);
+    mu_output_format("  CIB_shadow=%s ; export CIB_shadow\n", call->name);
     return MU_PCMK_OK;
 }
 
@@ -152,7 +152,7 @@ create_empty(struct mu_tool *tool, const struct call *call)
     if (call->schema) {
         mu_doc_set(root, "validate-with", call->schema);
     }
-    mu_outlet_format("Created new %s configuration\n",
+    mu_output_format("Created new %s configuration\n",
                      mu_doc_get(root, "validate-with"));
     code = copy_write(tool, call, doc);
     mu_doc_free(doc);
@@ -281,7 +281,7 @@ run(struct mu_tool *tool, const struct call *call)
     switch (call->what) {
     case 'w':
     case 'F':
-        mu_outlet_line(call->what == 'w' ? call->name : call->path);
+        mu_output_line(call->what == 'w' ? call->name : call->path);
         return MU_PCMK_OK;
     case 'e':
         return create_empty(tool, call);

@@ -8,8 +8,8 @@
 #include "model/cib_access.h"
 #include "model/cib_schema.h"
 #include "model/names.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -41,7 +41,7 @@ attributes_print(const struct page *page, const struct mu_doc_element *element)
         mu_text_buffer_init(&value, page->arena);
         mu_doc_write_value(mu_doc_attribute_value(element, i), &value);
         (void)printf(" %s=\"", mu_doc_attribute_name(element, i));
-        mu_outlet_xml(value.data);
+        mu_output_xml(value.data);
         (void)putchar('"');
     }
     for (int i = MU_ACL_WRITE;
@@ -87,7 +87,7 @@ element_print(const struct page *page, const struct mu_doc_element *element,
         if (mu_doc_kind(node) == MU_DOC_ELEMENT) {
             element_print(page, node, indent + 2);
         } else if (mu_doc_kind(node) == MU_DOC_COMMENT) {
-            mu_outlet_format("%*s<!--%s-->\n", indent + 2, "",
+            mu_output_format("%*s<!--%s-->\n", indent + 2, "",
                              mu_doc_text(node));
         }
     }
@@ -124,7 +124,7 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc,
          one = mu_doc_walk(one, root)) {
         page.is_used[mu_cib_access_get(page.access, one)] = true;
     }
-    mu_outlet_format("<!-- ACLs as evaluated for user %s -->\n", user);
+    mu_output_format("<!-- ACLs as evaluated for user %s -->\n", user);
     element_print(&page, root, 0);
     return MU_PCMK_OK;
 }

@@ -5,7 +5,7 @@
 
 #include "doc/doc_patch.h"
 #include "model/cib_update.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -36,7 +36,7 @@ creation_print(struct mu_arena *arena, const char *path,
         /* Pacemaker closes the first tag even if children follow. */
         bool is_closed = is_first && mu_doc_first_node(created);
 
-        mu_outlet_format("++ %*s%c  %.*s%s\n", (int)strlen(path),
+        mu_output_format("++ %*s%c  %.*s%s\n", (int)strlen(path),
                          is_first ? path : "", is_first ? ':' : ' ',
                          length - is_closed, line, is_closed ? "/>" : "");
     }
@@ -60,7 +60,7 @@ attributes_print(struct mu_arena *arena, const char *path,
         }
     }
     if (text.length > 0) {
-        mu_outlet_format("%s %s:  %s\n", is_set ? "+ " : "--", path, text.data);
+        mu_output_format("%s %s:  %s\n", is_set ? "+ " : "--", path, text.data);
     }
 }
 
@@ -74,14 +74,14 @@ change_print(struct mu_arena *arena, const struct mu_doc_element *change)
     if (strcmp(operation, "create") == 0) {
         creation_print(arena, path, mu_doc_first_node(change));
     } else if (strcmp(operation, "move") == 0) {
-        mu_outlet_format("+~ %s moved to offset %s\n", path, position);
+        mu_output_format("+~ %s moved to offset %s\n", path, position);
     } else if (strcmp(operation, "modify") == 0) {
         attributes_print(arena, path, mu_doc_first(change), true);
         attributes_print(arena, path, mu_doc_first(change), false);
     } else if (position) {
-        mu_outlet_format("-- %s (%s)\n", path, position);
+        mu_output_format("-- %s (%s)\n", path, position);
     } else {
-        mu_outlet_format("-- %s\n", path);
+        mu_output_format("-- %s\n", path);
     }
 }
 
@@ -98,10 +98,10 @@ mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
         return MU_PCMK_OK;
     }
     if (strcmp(old_version, version) != 0) {
-        mu_outlet_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version,
+        mu_output_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version,
                          version);
     } else if (strcmp(version, "0.0.0") != 0) {
-        mu_outlet_format("  : Local-only Change: %s\n", version);
+        mu_output_format("  : Local-only Change: %s\n", version);
     }
     for (const struct mu_doc_element *change = mu_doc_first(mu_doc_root(patch));
          change; change = mu_doc_next(change)) {

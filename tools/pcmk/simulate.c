@@ -14,10 +14,10 @@
 #include "model/cib_update.h"
 #include "model/params.h"
 #include "sched/sched.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/classic_run.h"
-#include "tools/lib/outlet.h"
-#include "tools/lib/read_cib.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/classic_run.h"
+#include "tools/common/output.h"
+#include "tools/common/read_cib.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/inject.h"
 #include "tools/pcmk/pcmk.h"
@@ -695,8 +695,8 @@ mu_pcmk_simulate_run(struct mu_tool *tool, int argc, char **argv)
                                          .indent = mu_pcmk_result_wants_xml()};
     code = code ? code : simulate(run);
     if (run->text.data) {
-        (mu_pcmk_result_wants_xml() ? mu_outlet_xml
-                                    : mu_outlet_print)(run->text.data);
+        (mu_pcmk_result_wants_xml() ? mu_output_xml
+                                    : mu_output_print)(run->text.data);
     }
     mu_doc_free(run->simulation.doc);
     return code;

@@ -12,12 +12,12 @@
 #include "base/time.h"
 #include "doc/doc.h"
 #include "model/device.h"
-#include "tools/lib/agents.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
-#include "tools/lib/snapshot.h"
-#include "tools/lib/wish.h"
+#include "tools/common/agents.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/common/request.h"
+#include "tools/common/snapshot.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -76,7 +76,7 @@ list_devices_for(struct mu_tool *tool, const char *node)
 
         if (mu_device_is_enabled(snapshot->config, i) &&
             mu_device_knows(&tool->arena, &context, node, &port)) {
-            mu_outlet_line(snapshot->config->resources[i].id);
+            mu_output_line(snapshot->config->resources[i].id);
             count++;
         }
     }
@@ -93,7 +93,7 @@ forget(struct mu_tool *tool, const struct call *call)
 {
     const char *node = strcmp(call->node, "*") == 0 ? NULL : call->node;
 
-    return mu_pcmk_exit_of(mu_wish_send(
+    return mu_pcmk_exit_of(mu_request_send(
         tool, "cleanup",
         (const char *[]){"name", "fencing", "node", node, NULL}));
 }
@@ -304,7 +304,7 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
         return code;
     }
     if (!is_under_way) {
-        code = mu_pcmk_exit_of(mu_wish_send(
+        code = mu_pcmk_exit_of(mu_request_send(
             tool, "fence", (const char *[]){"node", call->node, NULL}));
     }
     return code ? code : wait_since(tool, call, now_ms - CLOCKS_MS);
@@ -320,7 +320,7 @@ fence(struct mu_tool *tool, const struct call *call)
     if (call->tolerance_ms > 0) {
         return fence_since(tool, call, now_ms - call->tolerance_ms);
     }
-    code = mu_pcmk_exit_of(mu_wish_send(
+    code = mu_pcmk_exit_of(mu_request_send(
         tool, "fence", (const char *[]){"node", call->node, NULL}));
     return code ? code : wait_since(tool, call, now_ms - CLOCKS_MS);
 }
@@ -383,7 +383,7 @@ history(struct mu_tool *tool, const struct call *call)
         mu_text_buffer_init(&text, &tool->arena);
         mu_pcmk_result_open(&text, 1, "fence_history",
                             (const char *[]){"target", call->node, NULL});
-        mu_outlet_xml(text.data);
+        mu_output_xml(text.data);
         (void)puts("");
     }
     json_array_foreach(fencing, i, one)
@@ -451,7 +451,7 @@ mu_pcmk_stonith_run(struct mu_tool *tool, int argc, char **argv)
     case 'F':
         return fence(tool, &call);
     case 'C':
-        return mu_pcmk_exit_of(mu_wish_send(
+        return mu_pcmk_exit_of(mu_request_send(
             tool, "confirm", (const char *[]){"node", call.node, NULL}));
     case 'L':
         return list_devices(tool);

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/lib/wish.h"
+#include "tools/common/request.h"
 #include "tools/pcmk/pcmk.h"
 
 static const struct mu_doc_element *
@@ -27,25 +27,25 @@ one_strike(struct mu_tool *tool, const struct mu_doc_element *one)
     const char *node = state ? mu_doc_get(state, "uname") : NULL;
 
     if (mu_doc_is(one, "ticket_state")) {
-        return mu_wish_send(tool, "ticket",
-                            (const char *[]){"name", mu_doc_get(one, "id"),
-                                             "value", "forget", NULL});
+        return mu_request_send(tool, "ticket",
+                               (const char *[]){"name", mu_doc_get(one, "id"),
+                                                "value", "forget", NULL});
     }
     if (mu_doc_is(one, "nvpair")) {
-        return mu_wish_send(tool, "attribute",
-                            (const char *[]){"node", node, "name",
-                                             mu_doc_get(one, "name"), NULL});
+        return mu_request_send(tool, "attribute",
+                               (const char *[]){"node", node, "name",
+                                                mu_doc_get(one, "name"), NULL});
     }
     if (mu_doc_is(one, "lrm_resource")) {
-        return mu_wish_send(tool, "refresh",
-                            (const char *[]){"resource", mu_doc_get(one, "id"),
-                                             "node", node, NULL});
+        return mu_request_send(tool, "refresh",
+                               (const char *[]){"resource", mu_doc_get(one, "id"),
+                                                "node", node, NULL});
     }
     return history && strstr(mu_doc_get(one, "id"), "_last_failure_")
-               ? mu_wish_send(tool, "cleanup",
-                              (const char *[]){"resource",
-                                               mu_doc_get(history, "id"), "node",
-                                               node, NULL})
+               ? mu_request_send(tool, "cleanup",
+                                 (const char *[]){"resource",
+                                                  mu_doc_get(history, "id"), "node",
+                                                  node, NULL})
                : mu_tool_fail(tool, "one result cannot be deleted alone; delete "
                                     "its <lrm_resource>, or say: crm_resource "
                                     "--refresh");

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/outlet.h"
-#include "tools/lib/wish.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/output.h"
+#include "tools/common/request.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/resource.h"
@@ -174,14 +174,14 @@ attribute_print(struct call *call, const char *before, struct mu_pair pair)
 
     if (strcmp(pair.name, "last-granted") != 0 &&
         strcmp(pair.name, "expires") != 0) {
-        mu_outlet_format("%s%s=%s", before, pair.name, pair.value);
+        mu_output_format("%s%s=%s", before, pair.name, pair.value);
         return;
     }
     if (mu_text_parse_int64(pair.value, &at_s) || at_s > INT64_MAX / 1000 ||
         at_s < INT64_MIN / 1000) {
         at_s = 0;
     }
-    mu_outlet_format("%s%s='%s'", before, pair.name,
+    mu_output_format("%s%s='%s'", before, pair.name,
                      mu_classic_words_time(&call->tool->arena, at_s * 1000));
 }
 
@@ -192,10 +192,10 @@ ticket_print(struct call *call, const char *id)
     const char *last = mu_pcmk_pairs_get(&pairs, "last-granted");
 
     if (call->what == 'w') {
-        mu_outlet_line(id);
+        mu_output_line(id);
         return;
     }
-    mu_outlet_format(
+    mu_output_format(
         "%s\t%s %-9s", id,
         is_true(mu_pcmk_pairs_get(&pairs, "granted")) ? "granted" : "revoked",
         is_true(mu_pcmk_pairs_get(&pairs, "standby")) ? "[standby]" : "");
@@ -205,7 +205,7 @@ ticket_print(struct call *call, const char *id)
     if (call->what == 'l' && last) {
         attribute_print(call, " ", (struct mu_pair){"last-granted", last});
     }
-    mu_outlet_line(call->what == 'L' && pairs.all.count > 0 ? ")" : "");
+    mu_output_line(call->what == 'L' && pairs.all.count > 0 ? ")" : "");
 }
 
 static int
@@ -274,7 +274,7 @@ xml_show(struct call *call)
     mu_text_buffer_add(&text, "%s XML:\n\n",
                        call->what == 'c' ? "Constraints" : "State");
     mu_doc_write_pretty(element, 0, &text);
-    mu_outlet_xml(text.data);
+    mu_output_xml(text.data);
     return MU_PCMK_OK;
 }
 
@@ -287,7 +287,7 @@ attribute_show(struct call *call)
     if (!value && !call->instead) {
         return MU_PCMK_NOT_THERE;
     }
-    mu_outlet_line(value ? value : call->instead);
+    mu_output_line(value ? value : call->instead);
     return MU_PCMK_OK;
 }
 
@@ -297,11 +297,11 @@ force_ask(const struct call *call, bool is_grant)
     const char *id = call->ticket;
 
     if (is_grant) {
-        mu_outlet_format("This command cannot help you verify whether '%s' has "
+        mu_output_format("This command cannot help you verify whether '%s' has "
                          "been already granted elsewhere.\n",
                          id);
     } else {
-        mu_outlet_format(
+        mu_output_format(
             "Revoking '%s' can trigger the specified 'loss-policy'(s) relating "
             "to "
             "'%s'.\n\nYou can check that with:\ncrm_ticket --ticket %s "
@@ -310,7 +310,7 @@ force_ask(const struct call *call, bool is_grant)
             "'%s' standby with:\ncrm_ticket --ticket %s --standby\n\n",
             id, id, id, id, id, id);
     }
-    mu_outlet_format(
+    mu_output_format(
         "If you really want to %s '%s' %s this site now, and you know "
         "what you are doing,\nplease specify --force.\n",
         is_grant ? "grant" : "revoke", id, is_grant ? "to" : "from");
@@ -322,9 +322,9 @@ commit(struct call *call, const char *request, const char *verb)
 {
     int code = call->tool->file
                    ? mu_cib_edit_commit(&call->edit)
-                   : mu_wish_send(call->tool, "ticket",
-                                  (const char *[]){"name", call->ticket,
-                                                   "value", request, NULL});
+                   : mu_request_send(call->tool, "ticket",
+                                     (const char *[]){"name", call->ticket,
+                                                      "value", request, NULL});
 
     return mu_cib_file_text(code)
                ? mu_pcmk_result_error(call->tool, mu_pcmk_exit_of(code),
@@ -349,7 +349,7 @@ state_delete(struct call *call)
     mu_doc_remove(state);
     code = commit(call, "forget", "clean up");
     if (!code) {
-        mu_outlet_format("Cleaned up %s\n", call->ticket);
+        mu_output_format("Cleaned up %s\n", call->ticket);
     }
     return code;
 }

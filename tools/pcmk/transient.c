@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "model/cib_update.h"
 #include "model/names.h"
-#include "tools/lib/field.h"
-#include "tools/lib/wish.h"
+#include "tools/common/field.h"
+#include "tools/common/request.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
@@ -136,7 +136,7 @@ mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
         value = mu_arena_strdup(&tool->arena, mu_doc_get(pair, "value"));
         mu_doc_free(doc);
     }
-    return mu_pcmk_exit_of(mu_wish_send(
+    return mu_pcmk_exit_of(mu_request_send(
         tool, "attribute",
         (const char *[]){"node", mu_field_text(node, "name"), "name", name,
                          "delay", delay ? delay : "0", value ? "value" : NULL,

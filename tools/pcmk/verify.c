@@ -10,9 +10,9 @@
 #include "model/cib_schema.h"
 #include "model/cib_upgrade.h"
 #include "model/config.h"
-#include "tools/lib/cib_file.h"
-#include "tools/lib/judge.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_file.h"
+#include "tools/common/output.h"
+#include "tools/common/validate.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
@@ -44,7 +44,7 @@ static int
 fail(int code, const char *problem, const char *detail)
 {
     (void)fprintf(stderr, "crm_verify: %s", problem);
-    mu_outlet_write(stderr, detail);
+    mu_output_write(stderr, detail);
     (void)fputc('\n', stderr);
     return code;
 }
@@ -91,16 +91,16 @@ remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
               unsigned verbosity)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
-    struct mu_judge_options options = {.may_lack_agents = true};
+    struct mu_validate_options options = {.may_lack_agents = true};
     struct mu_report report;
 
-    (void)(mu_judge(&rules, doc, &options, &report) !=
+    (void)(mu_validate(&rules, doc, &options, &report) !=
            0); /* It is in the report. */
     for (size_t i = 0; i < report.count; i++) {
         if (report.items[i].severity == MU_REPORT_ERROR ||
             verbosity >= VERBOSE_ALL) {
             (void)fputs("(crm_verify) \twarning: ", stderr);
-            mu_outlet_write(stderr, report.items[i].text);
+            mu_output_write(stderr, report.items[i].text);
             (void)fputc('\n', stderr);
         }
     }

@@ -6,7 +6,7 @@
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/option.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/pcmk/verify.h"
 
 #define ERROR(check, ...) \
@@ -37,7 +37,7 @@ mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error,
     va_start(args, format);
     (void)fprintf(stderr, "(%s) \t%s: ", origin,
                   is_error ? "error" : "warning");
-    mu_outlet_write(stderr, mu_text_vmake(findings->arena, format, args));
+    mu_output_write(stderr, mu_text_vmake(findings->arena, format, args));
     (void)fputc('\n', stderr);
     va_end(args);
 }

@@ -17,11 +17,11 @@
 
 #include "base/encoding.h"
 #include "base/text.h"
-#include "daemon/nodelist.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/live.h"
-#include "tools/lib/outlet.h"
+#include "daemon/corosync/nodelist.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
@@ -438,7 +438,7 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
     }
     code = background_begin(&admit);
     if (!code) {
-        mu_outlet_format("On the next machine, within %lld minutes:\n"
+        mu_output_format("On the next machine, within %lld minutes:\n"
                          "    %s\n",
                          (long long)((open_ms + 59999) / 60000),
                          command_of(&admit));
@@ -467,7 +467,7 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
     if (tool->is_dry_run) {
-        mu_outlet_line("One machine after the other may join, each with a code "
+        mu_output_line("One machine after the other may join, each with a code "
                        "of its own.");
         return MU_TOOL_OK;
     }

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
@@ -356,18 +356,18 @@ arrive(struct adopt *adopt, const char *left)
     }
     if (progress == PROGRESS_DONE) {
         (void)unlink(adopt->to.saved_cib);
-        mu_outlet_format("%s manages this cluster.\n", name);
+        mu_output_format("%s manages this cluster.\n", name);
     } else if (progress == PROGRESS_COMPLETE && !(left && *left)) {
         code = finish(adopt, true);
         if (!code) {
-            mu_outlet_format("%s manages this cluster now; %s.\n", name,
+            mu_output_format("%s manages this cluster now; %s.\n", name,
                              adopt->tool->is_forced ? "the maintenance is over"
                                                     : "no service was touched");
         }
     } else if (left && !*left) {
         code = timeout_fail(adopt, absent);
     } else {
-        mu_outlet_format("%s runs here, services run on, and the cluster is in "
+        mu_output_format("%s runs here, services run on, and the cluster is in "
                          "maintenance until all nodes have changed.\n"
                          "Now run on %s:\n  %s\n",
                          name,
@@ -447,7 +447,7 @@ undo(const struct adopt *adopt)
         return remedy_print(adopt);
     }
     (void)unlink(adopt->to.saved_cib);
-    mu_outlet_format("%s manages this %s as before.\n",
+    mu_output_format("%s manages this %s as before.\n",
                      adopt->from.manager.name,
                      adopt->is_first ? "cluster" : "node");
     return adopt->is_first ? MU_TOOL_FAILED : remedy_print(adopt);
@@ -490,13 +490,13 @@ node_switch(struct adopt *adopt, const struct mu_doc *before,
 static void
 plan_print(const struct adopt *adopt)
 {
-    mu_outlet_format("%s takes over from %s on this node:\n",
+    mu_output_format("%s takes over from %s on this node:\n",
                      adopt->to.manager.name, adopt->from.manager.name);
     if (adopt->is_first) {
-        mu_outlet_line("  the cluster goes into maintenance: services run on, "
+        mu_output_line("  the cluster goes into maintenance: services run on, "
                        "but are not monitored until all nodes have changed");
     }
-    mu_outlet_format("  systemctl disable --now %s\n"
+    mu_output_format("  systemctl disable --now %s\n"
                      "  systemctl enable --now %s\n"
                      "  on the last node: the configuration is handed over, "
                      "and the maintenance ends if no service would be "
@@ -530,7 +530,7 @@ change(struct adopt *adopt, const struct mu_doc *cib)
     adopt->is_first = !mu_handover_is_marked(cib);
     plan_print(adopt);
     if (adopt->is_first && adopt->to.manager.is_ours) {
-        mu_outlet_line("Members of the group haclient keep their access; see "
+        mu_output_line("Members of the group haclient keep their access; see "
                        "muster-security(7).");
     }
     if (adopt->tool->is_dry_run) {
@@ -563,7 +563,7 @@ cancel(struct adopt *adopt, const struct mu_doc *cib)
     const char *left = cib ? others_find(adopt, cib, true) : NULL;
     int code;
 
-    mu_outlet_format("The change to %s is not finished; this node returns to "
+    mu_output_format("The change to %s is not finished; this node returns to "
                      "%s.\n",
                      adopt->from.manager.name, adopt->to.manager.name);
     if (adopt->tool->is_dry_run) {
@@ -603,11 +603,11 @@ resume(struct adopt *adopt)
                             adopt->from.manager.service);
     }
     if (!is_saved && !is_marked) {
-        mu_outlet_format("%s manages this node already.\n", to->name);
+        mu_output_format("%s manages this node already.\n", to->name);
         return MU_TOOL_OK;
     }
     if (adopt->tool->is_dry_run) {
-        mu_outlet_format("The change to %s would continue.\n", to->name);
+        mu_output_format("The change to %s would continue.\n", to->name);
         return MU_TOOL_OK;
     }
     return (!is_active && unit_change(adopt, &adopt->to, "enable")) ||

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/field.h"
-#include "tools/lib/live.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
@@ -139,7 +139,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     running = mu_setup_peers_running(tool, &machine.conf, true);
     if (running && !*running) {
-        mu_outlet_line("musterd runs on no node that Corosync can reach.");
+        mu_output_line("musterd runs on no node that Corosync can reach.");
         return MU_TOOL_OK;
     }
     code = mu_live_status(tool, &status);
@@ -157,13 +157,13 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     running = running ? running : "all nodes";
     if (tool->is_dry_run) {
-        mu_outlet_format("All resources would stop, then musterd on %s.\n",
+        mu_output_format("All resources would stop, then musterd on %s.\n",
                          running);
         return MU_TOOL_OK;
     }
     code = stop_run(tool, &machine.conf);
     if (!code) {
-        mu_outlet_format("musterd has stopped on %s. To start it again, run: "
+        mu_output_format("musterd has stopped on %s. To start it again, run: "
                          "muster cluster start --all\n",
                          running);
     }
@@ -227,7 +227,7 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
                             "use --force to start the reachable ones");
     }
     if (tool->is_dry_run) {
-        mu_outlet_format("On each node: %s\n", command);
+        mu_output_format("On each node: %s\n", command);
         return MU_TOOL_OK;
     }
     is_good = others_run(tool, &machine.conf, command, has_failed);
@@ -247,6 +247,6 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
                             "-u musterd\" there",
                             missing);
     }
-    mu_outlet_line("All nodes are online.");
+    mu_output_line("All nodes are online.");
     return MU_TOOL_OK;
 }

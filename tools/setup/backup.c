@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "tools/lib/cib_edit.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/cib_edit.h"
+#include "tools/common/output.h"
 #include "tools/setup/archive.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
@@ -139,10 +139,10 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
         code = archive_write(tool, &archive, argv[0]);
     }
     if (!code && !tool->is_quiet) {
-        mu_outlet_format("%s %s, which holds keys and passwords:\n",
+        mu_output_format("%s %s, which holds keys and passwords:\n",
                          tool->is_dry_run ? "Would write" : "Wrote", argv[0]);
         for (size_t i = 0; i < archive.files.count; i++) {
-            mu_outlet_format("  %s\n", archive.files.items[i].name);
+            mu_output_format("  %s\n", archive.files.items[i].name);
         }
     }
     return code;

@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/nodelist.h"
-#include "daemon/pcmk_disk.h"
-#include "tools/lib/field.h"
-#include "tools/lib/live.h"
-#include "tools/lib/outlet.h"
+#include "daemon/corosync/nodelist.h"
+#include "sys/pcmk_disk.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
 #include "tools/setup/members.h"
@@ -62,23 +62,23 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
     const char *unmanaged =
         mu_setup_resources_on(tool, destroy->status, node, true);
 
-    mu_outlet_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
+    mu_output_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
     if (!destroy->status) {
-        mu_outlet_line("  musterd does not answer: resources that still run "
+        mu_output_line("  musterd does not answer: resources that still run "
                        "here are not stopped");
     }
     if (*running) {
-        mu_outlet_format("  stop the resources %s\n", running);
+        mu_output_format("  stop the resources %s\n", running);
     }
     if (*unmanaged) {
-        mu_outlet_format("  leave unmanaged resources running: %s\n",
+        mu_output_format("  leave unmanaged resources running: %s\n",
                          unmanaged);
     }
-    mu_outlet_line(destroy->keeps_corosync
+    mu_output_line(destroy->keeps_corosync
                        ? "  stop and disable musterd; Corosync and its files "
                          "stay, as Proxmox VE or Pacemaker uses them"
                        : "  stop and disable musterd and Corosync");
-    mu_outlet_format("  move the state%s to %s/retired\n",
+    mu_output_format("  move the state%s to %s/retired\n",
                      destroy->keeps_corosync ? ""
                                              : ", corosync.conf and the key",
                      mu_setup_state_directory(tool));
@@ -134,7 +134,7 @@ file_retire(struct mu_tool *tool, const struct mu_setup_file *file,
         return mu_tool_fail(tool, "cannot retire %s: %s", file->path,
                             strerror(errno));
     }
-    mu_outlet_format("Moved %s to %s\n", file->path, path);
+    mu_output_format("Moved %s to %s\n", file->path, path);
     return MU_TOOL_OK;
 }
 
@@ -168,14 +168,14 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         mu_pcmk_disk_remove_cibs(MU_PCMK_DISK_TOP);
     }
     if (retired) {
-        mu_outlet_format("Moved the state to %s\n", retired);
+        mu_output_format("Moved the state to %s\n", retired);
     }
     for (size_t i = 0;
          i < MU_SETUP_FILES_COUNT && !code && !destroy->keeps_corosync; i++) {
         code = file_retire(tool, &machine->files[i], retired);
     }
     if (!code) {
-        mu_outlet_line("This machine belongs to no Muster cluster now.");
+        mu_output_line("This machine belongs to no Muster cluster now.");
     }
     return code;
 }
@@ -198,7 +198,7 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
         if (destroy->is_after_all &&
             mu_field_is_true(mu_live_node(destroy->status, node->name),
                              "online")) {
-            mu_outlet_format("Node \"%s\" has stopped and retires its files; "
+            mu_output_format("Node \"%s\" has stopped and retires its files; "
                              "see \"journalctl -u muster-destroy\" there.\n",
                              node->name);
             continue;
@@ -211,7 +211,7 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
                                 "\"muster cluster destroy\" there",
                                 node->name, cause);
         } else {
-            mu_outlet_format("Node \"%s\" is destroyed.\n", node->name);
+            mu_output_format("Node \"%s\" is destroyed.\n", node->name);
         }
     }
     return code;
@@ -243,7 +243,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
         return code;
     }
     if (is_empty(tool, destroy)) {
-        mu_outlet_line(
+        mu_output_line(
             "This machine belongs to no cluster; nothing was changed.");
         return MU_TOOL_OK;
     }
@@ -263,7 +263,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
     if (!code && destroy->is_all) {
         code = others_finish(tool, destroy);
     } else if (!code && *destroy->others && !destroy->is_after_all) {
-        mu_outlet_format("Unless it is done already, run on another node: "
+        mu_output_format("Unless it is done already, run on another node: "
                          "muster cluster remove %s\n",
                          destroy->local ? destroy->local
                                         : destroy->machine.name);

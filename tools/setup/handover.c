@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/setup/machine.h"
 
 #define MARK_ID "muster-adopt"
@@ -217,7 +217,7 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
         const char *line = strsep(&rest, "\n");
 
         if (!is_harmless(&tool->arena, cib, line)) {
-            mu_outlet_write(stderr, mu_text_make(&tool->arena, "%s\n", line));
+            mu_output_write(stderr, mu_text_make(&tool->arena, "%s\n", line));
             count++;
         }
     }

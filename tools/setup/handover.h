@@ -15,7 +15,7 @@
 
 #include "base/attr.h"
 #include "doc/doc.h"
-#include "tools/lib/tool.h"
+#include "tools/common/tool.h"
 #include "tools/setup/manager.h"
 
 #define MU_HANDOVER_DIRECTORY "/var/lib/muster-adopt"

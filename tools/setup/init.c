@@ -7,7 +7,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
 #include "tools/setup/setup.h"
@@ -131,7 +131,7 @@ name_ask(struct mu_tool *tool, const char *uuid)
                           "use --name to choose one.");
         return name;
     }
-    mu_outlet_format("Cluster name, unique among those of the quorum device "
+    mu_output_format("Cluster name, unique among those of the quorum device "
                      "[%s]: ",
                      name);
     (void)fflush(stdout);
@@ -210,12 +210,12 @@ say_pace(const struct mu_ringconf *conf)
     uint32_t token_ms = mu_pace_token_ms(&conf->pace, nodes);
 
     if (conf->device_host) {
-        mu_outlet_format("  failover %s: a lost node is detected after up to %u "
+        mu_output_format("  failover %s: a lost node is detected after up to %u "
                          "ms, which includes the quorum device's timeout\n",
                          conf->pace.name, mu_pace_device_lost_ms(&conf->pace, nodes));
         return;
     }
-    mu_outlet_format("  failover %s: a lost node is known after %u ms (%u ms "
+    mu_output_format("  failover %s: a lost node is known after %u ms (%u ms "
                      "without a sign, %u ms to agree)\n",
                      conf->pace.name ? conf->pace.name : "as set",
                      mu_pace_lost_ms(&conf->pace, nodes), token_ms,
@@ -226,30 +226,30 @@ static void
 say_plan(const struct init *init)
 {
     if (init->is_again) {
-        mu_outlet_format("This machine is node %s of the cluster \"%s\" "
+        mu_output_format("This machine is node %s of the cluster \"%s\" "
                          "already.\n",
                          init->machine.name, init->conf.cluster_name);
         return;
     }
-    mu_outlet_format("A new cluster \"%s\" begins with this machine:\n"
+    mu_output_format("A new cluster \"%s\" begins with this machine:\n"
                      "  node %s, address %s\n",
                      init->conf.cluster_name, init->node.name, init->address);
     say_pace(&init->conf);
     if (init->conf.device_host) {
-        mu_outlet_format(
+        mu_output_format(
             "  the quorum device on %s has a vote, too; it is asked "
             "without encryption\n",
             init->conf.device_host);
     }
-    mu_outlet_format("  %s %s, and a new key to %s\n",
+    mu_output_format("  %s %s, and a new key to %s\n",
                      init->is_example ? "replaces the example in" : "writes",
                      MU_SETUP_CONF, MU_SETUP_KEY);
     if (mu_setup_state_has_config(init->machine.tool)) {
-        mu_outlet_format("  moves the configuration and state of an earlier "
+        mu_output_format("  moves the configuration and state of an earlier "
                          "cluster to %s/retired\n",
                          mu_setup_state_directory(init->machine.tool));
     }
-    mu_outlet_line("  starts corosync and musterd, now and at each boot");
+    mu_output_line("  starts corosync and musterd, now and at each boot");
 }
 
 static int
@@ -322,7 +322,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = set_up(tool, &init);
     if (!code) {
-        mu_outlet_format("The cluster \"%s\" runs and has quorum.\n",
+        mu_output_format("The cluster \"%s\" runs and has quorum.\n",
                          init.conf.cluster_name);
         code = mu_setup_admit_begin(tool, 0);
     }

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
@@ -51,7 +51,7 @@ look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
     }
     join->cluster = conf.cluster_name;
     if (mu_setup_machine_is_quorate(tool, join->machine.name)) {
-        mu_outlet_format("This machine is node %s of the cluster \"%s\" "
+        mu_output_format("This machine is node %s of the cluster \"%s\" "
                          "already.\n",
                          join->machine.name, conf.cluster_name);
         *ret_is_done = true;
@@ -173,7 +173,7 @@ finish(struct join *join, int code)
     }
     next = mu_field_text(message, "next");
     if (next) {
-        mu_outlet_format("%s\n    %s\n",
+        mu_output_format("%s\n    %s\n",
                          code ? "To try again:" : "On the next machine:", next);
     }
     json_decref(message);
@@ -200,13 +200,13 @@ run(struct mu_tool *tool, struct join *join, const char *address,
         mu_setup_channel_address(join->channel, ours, sizeof(ours));
         join->node.addresses[0] = mu_arena_strdup(&tool->arena, ours);
     }
-    mu_outlet_format("This machine joins as node %s, address %s.\n",
+    mu_output_format("This machine joins as node %s, address %s.\n",
                      join->machine.name, join->node.addresses[0]);
     code = package_get(tool, join);
     if (!code) {
         code = set_up(tool, join);
         if (!code) {
-            mu_outlet_format("It is a member of the cluster.\n");
+            mu_output_format("It is a member of the cluster.\n");
         }
         finish(join, code);
     }
@@ -242,7 +242,7 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (tool->is_dry_run) {
-        mu_outlet_format("This machine would join as node %s: it gets "
+        mu_output_format("This machine would join as node %s: it gets "
                          MU_SETUP_CONF " and the key from %s, and starts "
                          "corosync and musterd, now and at each boot.\n",
                          join.machine.name, argv[0]);

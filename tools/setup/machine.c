@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/live.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
@@ -394,7 +394,7 @@ state_retire(struct mu_setup_machine *machine)
     machine->is_retired = !mu_setup_state_stop_daemon(tool) &&
                           !mu_setup_state_retire(tool, &machine->retired);
     if (machine->retired && has_config) {
-        mu_outlet_format("Moved the state of an earlier cluster to %s\n",
+        mu_output_format("Moved the state of an earlier cluster to %s\n",
                          machine->retired);
     }
     return machine->is_retired ? MU_TOOL_OK : MU_TOOL_FAILED;

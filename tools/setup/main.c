@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
-#include "tools/lib/client.h"
+#include "tools/common/client.h"
 #include "tools/setup/setup.h"
 
 #define ARENA_SIZE_MAX ((size_t)1024 << 20)

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/capture.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/capture.h"
+#include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/state.h"
 
@@ -168,7 +168,7 @@ mu_setup_manager_verify(struct mu_tool *tool,
     (void)run(tool, manager,
               (const char *[]){"crm_verify", "-V", "-x", path, NULL}, true,
               &text);
-    mu_outlet_write(stderr, text);
+    mu_output_write(stderr, text);
     return MU_TOOL_FAILED;
 }
 

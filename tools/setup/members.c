@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/nodelist.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/machines.h"
+#include "daemon/corosync/nodelist.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/machines.h"
 #include "tools/setup/machine.h"
 
 enum { RELOAD_MS = 60000, PAUSE_US = 200000 };

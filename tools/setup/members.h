@@ -4,7 +4,7 @@
 
 /* Setup members: one change of the nodelist on all machines of the cluster.
  *
- * Every member changes its own corosync.conf; see daemon/nodelist.h. Corosync
+ * Every member changes its own corosync.conf; see daemon/corosync/nodelist.h. Corosync
  * hears of it when all have. Invariant: either all members have the change, or
  * none was told to Corosync and those that had it took it back. */
 
@@ -13,7 +13,7 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "model/ringconf.h"
-#include "tools/lib/tool.h"
+#include "tools/common/tool.h"
 
 /* Returns the change that adds 'node'. */
 json_t *mu_setup_members_add(const struct mu_ringconf_node *node,

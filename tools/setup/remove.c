@@ -5,10 +5,10 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/nodelist.h"
-#include "tools/lib/field.h"
-#include "tools/lib/live.h"
-#include "tools/lib/outlet.h"
+#include "daemon/corosync/nodelist.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
@@ -225,8 +225,8 @@ node_remove(struct mu_tool *tool, struct removal *removal)
                      "\"muster node delete %s\"",
                      name);
     }
-    mu_outlet_format("%s is no node of this cluster any more.\n", name);
-    mu_outlet_line(
+    mu_output_format("%s is no node of this cluster any more.\n", name);
+    mu_output_line(
         removal->is_retired
             ? "It stops Corosync, and retires its state, corosync.conf and key."
             : "It still has the cluster's state, corosync.conf and key. As "
@@ -258,7 +258,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
         code = edit_check(tool, &removal);
     }
     if (!code && tool->is_dry_run) {
-        mu_outlet_format("%s would %sgo out of " MU_SETUP_CONF
+        mu_output_format("%s would %sgo out of " MU_SETUP_CONF
                          " on all nodes and out of the configuration.\n",
                          argv[0],
                          removal.is_online

@@ -10,8 +10,8 @@
 
 #include "doc/doc.h"
 #include "model/config.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
 #include "tools/setup/archive.h"
 #include "tools/setup/backup.h"
 #include "tools/setup/machine.h"
@@ -143,10 +143,10 @@ plan_print(const struct restore *restore)
 {
     const char *conf = mu_setup_machine_conf(&restore->machine);
 
-    mu_outlet_format("Restore the cluster \"%s\":\n",
+    mu_output_format("Restore the cluster \"%s\":\n",
                      restore->conf.cluster_name);
     if (restore->is_node) {
-        mu_outlet_format("  this machine is a node of it, and keeps its "
+        mu_output_format("  this machine is a node of it, and keeps its "
                          "corosync.conf%s and key\n"
                          "  replace the cluster's configuration with that of "
                          "the backup\n",
@@ -155,7 +155,7 @@ plan_print(const struct restore *restore)
                              : " (which differs from the backup)");
         return;
     }
-    mu_outlet_line(
+    mu_output_line(
         "  write corosync.conf and the keys, and retire leftover state\n"
         "  start corosync and musterd, now and at each boot\n"
         "  when all nodes are online and have no resources, load the "
@@ -277,7 +277,7 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
         return mu_tool_fail(tool, "the configuration was not loaded; run "
                                   "\"muster status\", then this command again");
     }
-    mu_outlet_line("The configuration is restored.");
+    mu_output_line("The configuration is restored.");
     return MU_TOOL_OK;
 }
 
@@ -295,13 +295,13 @@ finish(struct mu_tool *tool, struct restore *restore)
                                   "command again");
     }
     if (!restore->is_node && mu_setup_machine_has_services(tool)) {
-        mu_outlet_line("This node has joined the running cluster, which keeps "
+        mu_output_line("This node has joined the running cluster, which keeps "
                        "its configuration. To replace that with the backup's, "
                        "run this command again.");
         return MU_TOOL_OK;
     }
     if (*missing && !restore->is_node) {
-        mu_outlet_format("This node is restored. The configuration is loaded "
+        mu_output_format("This node is restored. The configuration is loaded "
                          "when the last node is; not online yet: %s.\nRun this "
                          "command on the other nodes. If one is lost, run it "
                          "here again with --force.\n",

@@ -2,7 +2,7 @@
 #include "tools/setup/setup.h"
 
 #include "base/text.h"
-#include "tools/lib/field.h"
+#include "tools/common/field.h"
 
 int
 mu_setup_confirm(const struct mu_tool *tool, const char *question)

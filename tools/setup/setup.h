@@ -9,7 +9,7 @@
 
 #include "base/attr.h"
 #include "model/ringconf.h"
-#include "tools/lib/tool.h"
+#include "tools/common/tool.h"
 
 /* The commands, by file. Each returns an exit code. */
 mu_tool_function mu_setup_init_run;

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/retire.h"
-#include "daemon/settings.h"
-#include "tools/lib/muster_ipc.h"
+#include "client/muster_ipc.h"
+#include "sys/retire.h"
+#include "sys/settings.h"
 #include "tools/setup/machine.h"
 
 enum { ASK_MS = 5000, STOP_MS = 30 * 60 * 1000, PAUSE_US = 100000 };

@@ -4,13 +4,13 @@
 
 /* Setup state: stops the local daemon and retires its state directory.
  *
- * Nothing is deleted; see daemon/retire.h. Invariant: the directory is changed
+ * Nothing is deleted; see lib/sys/retire.h. Invariant: the directory is changed
  * only under the lock that a running daemon holds. */
 
 #include <stdbool.h>
 
 #include "base/attr.h"
-#include "tools/lib/tool.h"
+#include "tools/common/tool.h"
 
 /* Returns the state directory, as muster.conf sets it. */
 const char *mu_setup_state_directory(struct mu_tool *tool);

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/commands/command_find.h"
-#include "tools/commands/command_table.h"
-#include "tools/commands/shadow.h"
-#include "tools/lib/cib_edit.h"
+#include "tools/common/cib_edit.h"
+#include "tools/muster/command_find.h"
+#include "tools/muster/command_table.h"
+#include "tools/muster/shadow.h"
 #include "tools/shell/session.h"
 
 enum { WAIT_MS = 500, KIND_SIZE = 64, OPTIONS_COUNT_MAX = 64 };

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/commands/shadow.h"
-#include "tools/lib/agents.h"
-#include "tools/lib/client.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/agents.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/muster/shadow.h"
 #include "tools/shell/complete.h"
 
 /* Which elements have the names of a kind. */
@@ -39,7 +39,7 @@ mu_complete_offer(const struct mu_complete *complete, const char *word,
     bool has_note = note && *note && complete->tool->is_full;
 
     if (strncmp(word, complete->start, strlen(complete->start)) == 0) {
-        mu_outlet_format("%s%s%s\n", word, has_note ? "\t" : "",
+        mu_output_format("%s%s%s\n", word, has_note ? "\t" : "",
                          has_note ? note : "");
     }
 }

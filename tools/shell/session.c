@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/lib/draft.h"
+#include "tools/common/draft.h"
 
 /* Everything that is kept in a session, so that it can be removed. */
 static const char *const names[] = {"shadow", "events", "source", "options"};

@@ -12,11 +12,11 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "crm/lexer.h"
-#include "tools/commands/command_find.h"
-#include "tools/lib/client.h"
-#include "tools/lib/draft.h"
-#include "tools/lib/field.h"
-#include "tools/lib/outlet.h"
+#include "tools/common/client.h"
+#include "tools/common/draft.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/muster/command_find.h"
 #include "tools/shell/line.h"
 #include "tools/shell/session.h"
 
@@ -566,7 +566,7 @@ run_terminal(struct shell *shell)
     (void)signal(SIGHUP, SIG_IGN);
     find_node(shell);
     if (!shell->tool->is_quiet) {
-        mu_outlet_format("Type help for the commands, quit to leave.\n");
+        mu_output_format("Type help for the commands, quit to leave.\n");
     }
     while (!shell->is_over) {
         const char *text = "";

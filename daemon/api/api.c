@@ -1,0 +1,469 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/api/api.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/request.h"
+#include "base/panic.h"
+#include "base/text.h"
+#include "daemon/api/api_private.h"
+#include "show/acl_view.h"
+
+enum { WAITERS_COUNT_MAX = 1024 };
+#define ARENA_SIZE_MAX ((size_t)1 << 32)
+
+struct mu_api *
+mu_api_new(const struct mu_api_host *host)
+{
+    struct mu_api *api = calloc(1, sizeof(*api));
+
+    if (!api) {
+        return NULL;
+    }
+    api->host = *host;
+    api->history = mu_notes_new();
+    api->access = mu_api_access_new();
+    if (!api->history || !api->access) {
+        mu_notes_free(api->history);
+        mu_api_access_free(api->access);
+        free(api);
+        return NULL;
+    }
+    mu_arena_init(&api->arena, ARENA_SIZE_MAX);
+    mu_arena_init(&api->scratch, ARENA_SIZE_MAX);
+    mu_arena_init(&api->origins_arenas[0], ARENA_SIZE_MAX);
+    mu_arena_init(&api->origins_arenas[1], ARENA_SIZE_MAX);
+    return api;
+}
+
+void
+mu_api_free(struct mu_api *api)
+{
+    if (!api) {
+        return;
+    }
+    mu_notes_free(api->history);
+    mu_api_access_free(api->access);
+    json_decref(api->alert_test.results);
+    mu_api_cache_done(&api->status_cache);
+    mu_api_cache_done(&api->cib_cache);
+    mu_arena_done(&api->arena);
+    mu_arena_done(&api->scratch);
+    mu_arena_done(&api->origins_arenas[0]);
+    mu_arena_done(&api->origins_arenas[1]);
+    free(api->waiters);
+    free(api->subscribers);
+    free(api);
+}
+
+/* The configuration of which a client may tell a part: nothing when it sees another
+ * one. */
+static struct mu_span
+in_force_for(struct mu_api *api, uint64_t client)
+{
+    const struct mu_state *state = mu_api_state(api);
+
+    return state && !mu_api_access_is_limited(api, client) ? state->config_xml
+                                                           : (struct mu_span){0};
+}
+
+/* Requests that change something go through the core of this node into the
+ * order that all nodes share; the answer comes when they are applied. */
+static void
+answer_wish(struct mu_api *api, const struct mu_api_call *call)
+{
+    struct mu_event_request wish = {.client = call->client};
+    struct mu_errbuf err = {.text = ""};
+    uint64_t number;
+    int rc = mu_request_read(call->request, call->credentials->user, &wish,
+                             &api->scratch, &err);
+
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+        return;
+    }
+    if (api->host.trouble(api->host.context)) {
+        mu_api_respond_not_ready(api, call->client);
+        return;
+    }
+    rc = mu_request_complete(call->request, in_force_for(api, call->client), &wish,
+                             &api->scratch, &err);
+    rc = rc < 0 ? rc : mu_acl_view_restore(mu_api_state(api), &wish, &api->scratch, &err);
+    rc = rc < 0 ? rc : mu_api_access_judge(api, call->client, &wish, &err);
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+        return;
+    }
+    if (wish.type == MU_REQUEST_CONFIG) {
+        wish.objects_count =
+            mu_show_changes_count(mu_api_state(api), wish.xml, &api->scratch);
+    }
+    number = api->host.submit(api->host.context, &wish);
+    if (number == 0 || !mu_api_wait(api, call->client, number)) {
+        mu_api_respond_error(api, call->client, -EAGAIN,
+                             "too many changes wait; try again in a moment");
+        return;
+    }
+    if (wish.type == MU_REQUEST_SURVEY) {
+        api->surveyors[api->next_surveyor++ % MU_API_SURVEYORS_COUNT] =
+            (struct mu_api_surveyor){.client = call->client, .request = number};
+    }
+}
+
+/* A survey without a name only collects facts about the nodes. */
+static bool
+needs_change_right(const struct mu_api_kind *kind, const json_t *request)
+{
+    return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
+                               json_is_string(json_object_get(request, "name")));
+}
+
+static void
+answer_request(struct mu_api *api, const struct mu_api_call *call)
+{
+    const char *name =
+        json_string_value(json_object_get(call->request, "request"));
+    const struct mu_api_kind *kind = name ? mu_api_answer_find(name) : NULL;
+    struct mu_errbuf err = {.text = ""};
+    int rc = 0;
+
+    if (!name) {
+        mu_errbuf_set(&err, "the request has no member \"request\"");
+        rc = -EBADMSG;
+    } else if (!kind) {
+        mu_errbuf_set(&err, "no request is called \"%.64s\"; is the tool of another "
+                            "version?",
+                      name);
+        rc = -ENOSYS;
+    } else if (needs_change_right(kind, call->request) && !call->credentials->may_change) {
+        mu_errbuf_set(&err, "%s may only look; changes are for root and the group "
+                            "muster",
+                      call->credentials->user);
+        rc = -EPERM;
+    } else if (call->credentials->is_job_only && !kind->is_job && !kind->is_open) {
+        mu_errbuf_set(&err, "%s may submit jobs and see its own, and nothing else; to see "
+                            "the cluster is for the group muster-view",
+                      call->credentials->user);
+        rc = -EPERM;
+    }
+    rc = rc < 0 ? rc : mu_api_access_admit(api, call, kind, &err);
+    rc = rc < 0 ? rc : mu_api_answer_check(kind, call->request, &err);
+    if (rc < 0) {
+        /* Nothing of it is about the cluster. */
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    } else if (kind->answer) {
+        kind->answer(api, call);
+    } else {
+        answer_wish(api, call);
+    }
+}
+
+void
+mu_api_request(struct mu_api *api, uint64_t client,
+               const struct mu_api_credentials *credentials, const char *json,
+               size_t size)
+{
+    json_error_t error;
+    json_t *request = json_loadb(json, size, JSON_REJECT_DUPLICATES, &error);
+
+    mu_assert(credentials);
+    mu_arena_reset(&api->scratch);
+    if (!json_is_object(request)) {
+        mu_api_respond_error(api, client, -EBADMSG,
+                      "the request is no JSON object; is the tool of another "
+                      "version?");
+    } else {
+        answer_request(api, &(struct mu_api_call){client, credentials, request});
+    }
+    json_decref(request);
+}
+
+static void
+waiter_remove(struct mu_api *api, uint32_t index)
+{
+    mu_assert(index < api->waiters_count);
+    api->waiters[index] = api->waiters[--api->waiters_count];
+}
+
+void
+mu_api_client_gone(struct mu_api *api, uint64_t client)
+{
+    mu_api_access_forget(api->access, client);
+    for (uint32_t i = api->waiters_count; i > 0; i--) {
+        if (api->waiters[i - 1].client == client) {
+            waiter_remove(api, i - 1);
+        }
+    }
+    for (uint32_t i = api->subscribers_count; i > 0; i--) {
+        if (api->subscribers[i - 1] == client) {
+            api->subscribers[i - 1] =
+                api->subscribers[--api->subscribers_count];
+        }
+    }
+}
+
+/* Nothing of it is about the cluster. */
+static void
+answer_job(struct mu_api *api, uint64_t client, const struct mu_effect_reply *reply)
+{
+    if (reply->error) {
+        mu_api_access_refuse(api, client, reply->error,
+                             reply->text ? reply->text : strerror(-reply->error));
+    } else {
+        mu_api_access_tell(api, client,
+                           json_pack("{s:s?, s:I}", "text", reply->text, "job",
+                                     (json_int_t)reply->job));
+    }
+}
+
+void
+mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply)
+{
+    for (uint32_t i = 0; i < api->waiters_count; i++) {
+        struct mu_api_waiter waiter = api->waiters[i];
+
+        if (waiter.request == 0 || waiter.request != reply->request) {
+            continue;
+        }
+        if (waiter.is_for_facts && !reply->error) {
+            return; /* They follow. */
+        }
+        waiter_remove(api, i);
+        if (waiter.is_job || waiter.is_for_facts) {
+            answer_job(api, waiter.client, reply);
+            return;
+        }
+        if (reply->error) {
+            mu_api_respond_error(api, waiter.client, reply->error, reply->text);
+        } else {
+            mu_api_respond(api, waiter.client,
+                           json_pack("{s:s?, s:s?}", "text", reply->text,
+                                     "revision", reply->revision));
+        }
+        return;
+    }
+}
+
+/* Asks another node, once, what has happened while this one was away. */
+static void
+catch_up(struct mu_api *api, const struct mu_sight *sight)
+{
+    const struct mu_state *state = sight->state;
+
+    if (api->has_caught_up || !state || sight->phase != MU_CORE_ACTIVE) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->id != sight->node_id && node->state == MU_NODE_STATE_ACTIVE) {
+            const struct mu_event_request wish = {
+                .type = MU_REQUEST_SURVEY,
+                .user = "musterd",
+                .name = mu_text_make(&api->scratch, "%s%s %s", MU_API_HISTORY_SURVEY,
+                                     node->name, mu_notes_newest(api->history))};
+
+            api->has_caught_up = api->host.submit(api->host.context, &wish) != 0;
+            return;
+        }
+    }
+}
+
+char *
+mu_api_missed(const struct mu_api *api, const char *survey, const char *own_name)
+{
+    const char *name = survey + strlen(MU_API_HISTORY_SURVEY);
+    size_t length = strlen(own_name);
+    json_t *answer;
+    char *text;
+
+    if (strncmp(name, own_name, length) != 0 || name[length] != ' ') {
+        return NULL;
+    }
+    answer = json_pack("{s:o}", "missed",
+                       mu_notes_after(api->history, name + length + 1));
+    text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
+    json_decref(answer);
+    return text;
+}
+
+/* Keeps each of 'items' for the next daemon; takes the reference. */
+static void
+keep(struct mu_api *api, const char *kind, json_t *items)
+{
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(items, i, one)
+    {
+        json_t *whole = api->host.keep ? json_pack("{s:O}", kind, one) : NULL;
+        char *line = whole ? json_dumps(whole, JSON_COMPACT) : NULL;
+
+        if (line) {
+            api->host.keep(api->host.context, line, strlen(line));
+        }
+        free(line);
+        json_decref(whole);
+    }
+    json_decref(items);
+}
+
+void
+mu_api_facts(struct mu_api *api, const struct mu_effect_survey *facts)
+{
+    json_t *found = json_loads(facts->facts, JSON_REJECT_DUPLICATES, NULL);
+    const json_t *missed = json_object_get(found, "missed");
+    json_t *note = json_pack("{s:s, s:O?}", "node", facts->node, "facts", found);
+    char *text = note ? json_dumps(note, JSON_COMPACT) : NULL;
+
+    if (missed) {
+        json_t *news = mu_notes_merge(api->history, missed);
+
+        keep(api, "note", json_incref(json_object_get(news, "notes")));
+        keep(api, "failover", json_incref(json_object_get(news, "failovers")));
+        json_decref(news);
+    }
+    for (uint32_t i = 0; text && i < MU_API_SURVEYORS_COUNT; i++) {
+        if (api->surveyors[i].client != 0 &&
+            api->surveyors[i].request == facts->request) {
+            mu_api_access_notify(api, api->surveyors[i].client, text,
+                             strlen(text));
+        }
+    }
+    for (uint32_t i = 0; i < api->waiters_count; i++) {
+        if (api->waiters[i].is_for_facts && api->waiters[i].request == facts->request) {
+            uint64_t client = api->waiters[i].client;
+
+            waiter_remove(api, i);
+            mu_api_access_tell(api, client, json_incref(note));
+            break;
+        }
+    }
+    free(text);
+    json_decref(note);
+    json_decref(found);
+}
+
+void
+mu_api_recall(struct mu_api *api, const char *line, size_t size)
+{
+    json_t *whole = json_loadb(line, size, 0, NULL);
+    json_t *note = json_object_get(whole, "note");
+    json_t *failover = json_object_get(whole, "failover");
+
+    if (note) {
+        mu_notes_recall_note(api->history, note);
+    }
+    if (failover) {
+        mu_notes_recall_timeline(api->history, failover);
+    }
+    json_decref(whole);
+}
+
+static void
+tell_subscribers(struct mu_api *api, json_t *notes)
+{
+    const json_t *note;
+    size_t i;
+
+    if (api->subscribers_count == 0) {
+        return;
+    }
+    json_array_foreach(notes, i, note)
+    {
+        char *text = json_dumps(note, JSON_COMPACT);
+
+        for (uint32_t j = 0; text && j < api->subscribers_count; j++) {
+            mu_api_access_notify(api, api->subscribers[j], text,
+                             strlen(text));
+        }
+        free(text);
+    }
+}
+
+void
+mu_api_changed(struct mu_api *api)
+{
+    /* The plan costs more than all else here, and most steps change nothing
+     * that a journal notes: look without it, and let the next question make
+     * one. */
+    const struct mu_sight *sight = mu_api_sight_glance(api);
+    const struct mu_core *core = api->host.core(api->host.context);
+    json_t *notes = mu_notes_update(api->history, sight);
+    json_t *failovers = mu_notes_take_ended(api->history);
+
+    mu_counts_add_notes(&api->counts, notes);
+    mu_counts_add_failovers(&api->counts, failovers);
+    tell_subscribers(api, notes);
+    keep(api, "note", notes);
+    keep(api, "failover", failovers);
+    catch_up(api, sight);
+    if (!core || !mu_core_is_at_rest(core)) {
+        return;
+    }
+    for (uint32_t i = api->waiters_count; i > 0; i--) {
+        if (api->waiters[i - 1].request == 0) {
+            uint64_t client = api->waiters[i - 1].client;
+
+            waiter_remove(api, i - 1);
+            mu_api_respond(api, client, json_pack("{s:b}", "idle", 1));
+        }
+    }
+}
+
+const struct mu_state *
+mu_api_state(struct mu_api *api)
+{
+    const struct mu_core *core = api->host.core(api->host.context);
+
+    return core ? mu_core_get_state(core) : NULL;
+}
+
+bool
+mu_api_wait(struct mu_api *api, uint64_t client, uint64_t request)
+{
+    if (api->waiters_count == WAITERS_COUNT_MAX) {
+        return false;
+    }
+    if (api->waiters_count == api->waiters_capacity) {
+        uint32_t capacity = api->waiters_capacity + 16;
+        struct mu_api_waiter *grown =
+            realloc(api->waiters, capacity * sizeof(*grown));
+
+        if (!grown) {
+            return false;
+        }
+        api->waiters = grown;
+        api->waiters_capacity = capacity;
+    }
+    api->waiters[api->waiters_count++] =
+        (struct mu_api_waiter){.client = client, .request = request};
+    return true;
+}
+
+bool
+mu_api_subscribe(struct mu_api *api, uint64_t client)
+{
+    for (uint32_t i = 0; i < api->subscribers_count; i++) {
+        if (api->subscribers[i] == client) {
+            return true;
+        }
+    }
+    if (api->subscribers_count == WAITERS_COUNT_MAX) {
+        return false;
+    }
+    if (api->subscribers_count == api->subscribers_capacity) {
+        uint32_t capacity = api->subscribers_capacity + 16;
+        uint64_t *grown = realloc(api->subscribers, capacity * sizeof(*grown));
+
+        if (!grown) {
+            return false;
+        }
+        api->subscribers = grown;
+        api->subscribers_capacity = capacity;
+    }
+    api->subscribers[api->subscribers_count++] = client;
+    return true;
+}

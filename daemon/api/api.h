@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_API_API_H
+#define MU_DAEMON_API_API_H
+
+/* Api: what does the JSON text of a client mean, and what is the answer?
+ *
+ * Reads the replicated state for questions, turns wishes into request events,
+ * and matches the core's replies to the clients that wait. It knows no
+ * sockets and no ring; its host carries text in and out.
+ *
+ * Each request gets exactly one response, at once or later. After a client is
+ * gone nothing is sent to it; a send to an unknown client is ignored by the
+ * host. */
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "alert/alert.h"
+#include "daemon/services/alerts.h"
+#include "daemon/services/resilience.h"
+#include "node/core.h"
+#include "node/effect.h"
+#include "node/event.h"
+
+enum { MU_API_USER_SIZE = 64, MU_API_CAUSE_SIZE = 96 };
+
+/* Who is asking, as the kernel says. Clients that may not even read never get
+ * here. */
+struct mu_api_credentials {
+    uint32_t uid;
+    uint32_t gid;
+    int32_t pid;
+    bool may_change;             /* Root, or member of the group muster. */
+    bool may_submit;             /* Jobs: member of the group muster-job. */
+    bool is_job_only;            /* And may do nothing else. */
+    char user[MU_API_USER_SIZE]; /* Name for the record. */
+    bool is_unnamed;             /* The uid has no name; 'user' is "uid N". */
+    const char *groups; /* Names, each followed by a newline, or null. Valid until the
+                           client is gone. */
+    char incomplete[MU_API_CAUSE_SIZE]; /* Why a name might be missing, or empty. */
+};
+
+/* How a survey begins that asks for what the run of a job has printed: its number, an
+ * offset and the name of the node follow. That one answers with {"offset", "size",
+ * "data"}, the bytes as hexadecimal digits; a size of -1: nothing is kept. */
+#define MU_API_JOB_SURVEY "job-output "
+
+/* How a survey begins that asks one node what has happened while another was away: the
+ * name of the node and a time follow. */
+#define MU_API_HISTORY_SURVEY "history "
+
+/* What the api may ask of the daemon around it. */
+struct mu_api_host {
+    void *context; /* First argument of the functions below. */
+
+    /* Queues a response to 'client'; 'json' is copied. */
+    void (*respond)(void *context, uint64_t client, const char *json,
+                    size_t size);
+
+    /* Queues an event to 'client'; 'json' is copied. */
+    void (*notify)(void *context, uint64_t client, const char *json,
+                   size_t size);
+
+    /* Queues 'request' as an event for the core and returns the number that it
+     * was given in place of 'request->request'; 0 when the queue is full. All
+     * that it points to is copied. mu_api_reply() brings the answer. */
+    uint64_t (*submit)(void *context, const struct mu_event_request *request);
+
+    /* The same for what a client wants of jobs; 'entry' is copied. */
+    uint64_t (*job)(void *context, uint64_t client, const struct mu_job_entry *entry);
+
+    /* The node's core, for reading. */
+    const struct mu_core *(*core)(void *context);
+
+    /* The wall clock, in milliseconds since 1970. */
+    int64_t (*wall_ms)(void *context);
+
+    /* Corosync's totem.cluster_name, or null. May be left out. */
+    const char *(*cluster_name)(void *context);
+
+    /* A sentence when the daemon cannot do its work ("waiting for Corosync:
+     * ..."), or null. */
+    const char *(*trouble)(void *context);
+
+    /* Tells whether that trouble is likely to end within seconds, as it does
+     * while node and Corosync start. May be left out. */
+    bool (*is_joining)(void *context);
+
+    /* What the cluster would survive, or null when that is not known yet. May
+     * be left out. */
+    const struct mu_resilience_answer *(*outlook)(void *context);
+
+    /* Brings the verdict up to date if that is cheap. May be left out. */
+    void (*outlook_refresh)(void *context);
+
+    /* Votes, results of fence checks and state disks. May be left out. */
+    struct mu_readings (*readings)(void *context);
+
+    /* Whether this node hears nothing of its cluster. */
+    bool (*is_deaf)(void *context);
+    /* What Corosync tells monitoring; see daemon/corosync/ring_facts.h. A new reference, or
+     * null. May be left out. */
+    struct json_t *(*ring_facts)(void *context);
+
+    /* Keeps a line for mu_api_recall() of the next daemon; copied. May be left
+     * out. */
+    void (*keep)(void *context, const char *line, size_t size);
+
+    /* Runs the alert 'id' (null: all) as a test; mu_api_alert_tested() brings what
+     * comes of it. Returns how many runs there will be. May be left out. */
+    uint32_t (*alert_test)(void *context, const char *id, uint64_t test);
+};
+
+struct mu_api;
+
+/* Allocates an api; 'host' is copied. Null when there is no memory. */
+struct mu_api *mu_api_new(const struct mu_api_host *host);
+
+/* Releases 'api'; null is accepted. */
+void mu_api_free(struct mu_api *api);
+
+/* Takes up a line that a daemon before this one kept; before all else. */
+void mu_api_recall(struct mu_api *api, const char *line, size_t size);
+
+/* Handles one request: 'size' bytes of text at 'json', hostile, followed by a
+ * NUL that is not counted. Answers through the host. */
+void mu_api_request(struct mu_api *api, uint64_t client,
+                    const struct mu_api_credentials *credentials,
+                    const char *json, size_t size);
+
+/* The client's connection is closed: forget what it waits for. */
+void mu_api_client_gone(struct mu_api *api, uint64_t client);
+
+/* The core has answered a request that was submitted. */
+void mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply);
+
+/* A node has answered a survey that was submitted: its client is told. */
+void mu_api_facts(struct mu_api *api, const struct mu_effect_survey *facts);
+
+/* Returns what 'survey', which begins as above, asks the node called 'own_name' for:
+ * JSON text on the heap, or null when it asks another. */
+char *mu_api_missed(const struct mu_api *api, const char *survey, const char *own_name);
+
+/* One run of an alert test has ended, or, with null, all have. */
+void mu_api_alert_tested(struct mu_api *api, uint64_t number,
+                         const struct mu_alerts_result *result);
+
+/* The state may have changed: tell those who subscribed. Called at most once
+ * for each batch of steps. */
+void mu_api_changed(struct mu_api *api);
+
+/* Finds out how things stand. What is returned is the api's until the next call of any
+ * function here. */
+struct mu_alert_stand mu_api_stand(struct mu_api *api);
+
+#endif /* MU_DAEMON_API_API_H */

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The test of the alerts: who asked for it hears of each recipient. */
+
+#include <errno.h>
+
+#include "base/text.h"
+#include "daemon/api/api_private.h"
+
+int
+mu_api_alerts_begin(struct mu_api *api, uint64_t client, const char *id,
+                    struct mu_errbuf *err)
+{
+    struct mu_api_alert_test *test = &api->alert_test;
+    const struct mu_core *core = api->host.core(api->host.context);
+    uint32_t count;
+
+    if (!api->host.alert_test || !core ||
+        (mu_core_get_phase(core) != MU_CORE_ACTIVE &&
+         !mu_core_list_awaited(core, &api->scratch))) {
+        mu_errbuf_set(err, "this node has not received the state of the cluster "
+                           "yet; try again in a moment");
+        return -EAGAIN;
+    }
+    if (test->results) {
+        mu_errbuf_set(err, "somebody else tests the alerts now; try again in a "
+                           "moment");
+        return -EBUSY;
+    }
+    /* What cannot even be started is told at once. */
+    test->client = client;
+    test->results = json_array();
+    count = api->host.alert_test(api->host.context, id, ++test->number);
+    if (count > 0) {
+        return 0;
+    }
+    json_decref(test->results);
+    test->results = NULL;
+    if (id) {
+        mu_errbuf_set(err,
+                      "there is no alert \"%.64s\" that is enabled; see which there "
+                      "are: muster configure show type:alert",
+                      id);
+    } else {
+        mu_errbuf_set(err, "there is no alert that is enabled; make one: muster "
+                           "configure alert ID PROGRAM to RECIPIENT");
+    }
+    return -ENOENT;
+}
+
+void
+mu_api_alert_tested(struct mu_api *api, uint64_t number,
+                    const struct mu_alerts_result *result)
+{
+    struct mu_api_alert_test *test = &api->alert_test;
+    const struct mu_core *core = api->host.core(api->host.context);
+    json_t *results = test->results;
+    char *fault;
+
+    if (!results || number != test->number) {
+        return;
+    }
+    if (result) {
+        fault = result->fault ? mu_arena_strdup(&api->scratch, result->fault)
+                              : NULL;
+        (void)json_array_append_new(
+            results, json_pack("{s:s, s:s?, s:s, s:b, s:I, s:s?}", "alert",
+                               result->alert, "recipient",
+                               *result->recipient ? result->recipient : NULL,
+                               "path", result->path, "ok", !result->fault, "ms",
+                               (json_int_t)result->ms, "fault",
+                               fault ? mu_show_clean(fault) : NULL));
+        return;
+    }
+    test->results = NULL;
+    mu_api_respond(api, test->client,
+                   json_pack("{s:s?, s:o}", "node",
+                             mu_show_node(mu_core_get_state(core),
+                                          mu_core_get_node_id(core)),
+                             "runs", results));
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/api/api_job.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "api/job_request.h"
+#include "base/text.h"
+#include "job/job.h"
+
+static bool
+is_own(const struct mu_job *job, const struct mu_api_credentials *credentials)
+{
+    return credentials->uid == 0 || strcmp(job->user, credentials->user) == 0;
+}
+
+/* Answers with what is about jobs; takes the reference. */
+static void
+jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
+{
+    /* Who sees nothing but its own jobs sees nothing that could be hidden. */
+    if (call->credentials->is_job_only) {
+        mu_api_access_tell(api, call->client, result);
+    } else {
+        mu_api_respond(api, call->client, result);
+    }
+}
+
+static void
+refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
+{
+    const char *trouble = api->host.trouble(api->host.context);
+
+    mu_api_access_refuse(api, call->client, -EAGAIN,
+                         trouble ? trouble
+                                 : "this node has not received the state of the cluster "
+                                   "yet; try again in a moment");
+}
+
+/* Whether this client may change anything of jobs, and jobs can be changed. */
+static bool
+is_admitted(struct mu_api *api, const struct mu_api_call *call)
+{
+    if (!call->credentials->may_change && !call->credentials->may_submit) {
+        mu_api_access_refuse(
+            api, call->client, -EPERM,
+            mu_text_make(&api->scratch,
+                         "%s may not submit jobs: that is for root and the groups "
+                         "muster and muster-job",
+                         call->credentials->user));
+        return false;
+    }
+    if (api->host.trouble(api->host.context) || !mu_api_state(api)) {
+        refuse_not_ready(api, call);
+        return false;
+    }
+    return true;
+}
+
+static void
+submit(struct mu_api *api, const struct mu_api_call *call,
+       const struct mu_job_entry *entry)
+{
+    uint64_t number = api->host.job(api->host.context, call->client, entry);
+
+    if (number == 0 || !mu_api_wait(api, call->client, number)) {
+        mu_api_access_refuse(api, call->client, -EAGAIN,
+                             "too many requests wait; try again in a moment");
+        return;
+    }
+    api->waiters[api->waiters_count - 1].is_job = true;
+}
+
+/* A submission, or a word about a job. */
+void
+mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
+{
+    struct mu_errbuf err = {.text = ""};
+    struct mu_job_entry entry;
+    int rc;
+
+    if (!is_admitted(api, call)) {
+        return;
+    }
+    rc = mu_job_request_read(call->request, call->credentials, &api->scratch, &entry, &err);
+    if (rc == 0 && entry.type == MU_JOB_ENTRY_SUBMIT) {
+        rc = mu_job_request_check_count(&mu_api_state(api)->jobs, call->credentials, &err);
+    }
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    } else {
+        submit(api, call, &entry);
+    }
+}
+
+/* The newest run of a part, with the node where it was; 0: none is known. */
+static uint64_t
+run_find(const struct mu_jobs *jobs, uint64_t id, uint32_t part, uint32_t *ret_node_id)
+{
+    for (uint32_t i = jobs->runs_count; i > 0; i--) {
+        const struct mu_job_run *run = &jobs->runs[i - 1];
+
+        if (run->job == id && run->part == part) {
+            *ret_node_id = run->node_id;
+            return run->number;
+        }
+    }
+    for (uint32_t i = jobs->ends_count; i > 0; i--) {
+        const struct mu_job_end *end = &jobs->ends[i - 1];
+
+        if (end->job == id && end->part == part) {
+            *ret_node_id = end->node_id;
+            return end->number;
+        }
+    }
+    return 0;
+}
+
+/* Asks all nodes, in the order like all else: the one that has it answers. */
+void
+mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
+{
+    json_int_t id = json_integer_value(json_object_get(call->request, "id"));
+    json_int_t part = json_integer_value(json_object_get(call->request, "part"));
+    json_int_t offset = json_integer_value(json_object_get(call->request, "offset"));
+    struct mu_event_request wish = {
+        .type = MU_REQUEST_SURVEY, .client = call->client, .user = call->credentials->user};
+    const struct mu_state *state = mu_api_state(api);
+    const struct mu_job *job = state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id)
+                                               : NULL;
+    const struct mu_state_node *node;
+    uint32_t node_id = 0;
+    uint64_t number;
+
+    part = part > 0 ? part : 1;
+    if (!state) {
+        refuse_not_ready(api, call);
+        return;
+    }
+    if (!job || !is_own(job, call->credentials)) {
+        mu_api_access_refuse(api, call->client, job ? -EACCES : -ENOENT,
+                             job ? "what a job prints is for its owner and root"
+                                 : "no such job is known; see: muster job list --all");
+        return;
+    }
+    number = part <= UINT32_MAX ? run_find(&state->jobs, job->id, (uint32_t)part, &node_id)
+                                : 0;
+    node = number ? mu_state_find_node(state, node_id) : NULL;
+    if (!node || node->state != MU_NODE_STATE_ACTIVE) {
+        mu_api_access_refuse(
+            api, call->client, node ? -EHOSTDOWN : -ENODATA,
+            node ? mu_text_make(&api->scratch,
+                                "what it printed lies on %s, which is not in the cluster "
+                                "now; ask again when it is back",
+                                node->name)
+                 : "this part has not run yet, or so long ago that nothing is kept");
+        return;
+    }
+    wish.name = mu_text_make(&api->scratch, "%s%" PRIu64 " %lld %s", MU_API_JOB_SURVEY,
+                             number, (long long)(offset > 0 ? offset : 0), node->name);
+    number = api->host.submit(api->host.context, &wish);
+    if (number == 0 || !mu_api_wait(api, call->client, number)) {
+        mu_api_access_refuse(api, call->client, -EAGAIN,
+                             "too many requests wait; try again in a moment");
+        return;
+    }
+    api->waiters[api->waiters_count - 1].is_for_facts = true;
+}
+
+void
+mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
+{
+    const struct mu_api_credentials *who = call->credentials;
+    const json_t *request = call->request;
+    const struct mu_show_jobs_call jobs = {
+        .id = json_integer_value(json_object_get(request, "id")),
+        .schedule = json_string_value(json_object_get(request, "schedule")),
+        .user = who->uid == 0 ? NULL : who->user,
+        .is_own_only = who->is_job_only,
+        .is_all = json_is_true(json_object_get(request, "all"))};
+    const struct mu_state *state = mu_api_state(api);
+    json_t *answer;
+
+    if (!state) {
+        mu_api_respond_not_ready(api, call->client);
+        return;
+    }
+    answer = mu_show_jobs(state, &jobs, api->host.wall_ms(api->host.context),
+                          &api->scratch);
+    if (answer) {
+        jobs_respond(api, call, answer);
+    } else {
+        mu_api_access_refuse(api, call->client, -ENOENT,
+                             "no such job is known; see: muster job list --all");
+    }
+}

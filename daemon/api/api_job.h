@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_API_API_JOB_H
+#define MU_DAEMON_API_API_JOB_H
+
+/* Api job: what clients may ask about jobs.
+ *
+ * Who submits, and as whom a job runs, is what the kernel says of the client; only root
+ * may name somebody else. Commands and outputs are for their owner and root; of an
+ * environment nobody is told more than the names. */
+
+#include "daemon/api/api_private.h"
+
+/* Answer the requests of these names; see muster-api(7). */
+void mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call);
+void mu_api_job_output(struct mu_api *api, const struct mu_api_call *call);
+void mu_api_job_list(struct mu_api *api, const struct mu_api_call *call);
+
+#endif /* MU_DAEMON_API_API_JOB_H */

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_API_API_PRIVATE_H
+#define MU_DAEMON_API_API_PRIVATE_H
+
+/* Api private: what the files of the api share.
+ *
+ * Answers are built from a 'struct mu_sight', which is made once for a position
+ * of the state and kept until the state or the time makes another plan. */
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/arena.h"
+#include "daemon/api/api.h"
+#include "node/core.h"
+#include "show/counts.h"
+#include "show/notes.h"
+#include "show/show.h"
+#include "show/sight.h"
+
+/* Something that a client waits for. */
+struct mu_api_waiter {
+    uint64_t client;
+    uint64_t request; /* Given by the host; 0: waits for idleness. */
+    bool is_job;      /* The answer is about a job, and hides nothing. */
+    bool is_for_facts; /* The answer is what the first node says. */
+};
+
+/* A client that gets facts as they come. */
+struct mu_api_surveyor {
+    uint64_t client;
+    uint64_t request;
+};
+
+enum { MU_API_SURVEYORS_COUNT = 8 };
+
+/* The client that tests the alerts, and what has come of it so far. */
+struct mu_api_alert_test {
+    uint64_t client;
+    uint64_t number; /* Of the newest test. */
+    json_t *results; /* Null: none is under way. */
+};
+
+/* The text of an answer that is asked for again and again, and what it was made
+ * of: as long as that is the same only the time in it differs. */
+struct mu_api_cache {
+    char *text; /* On the heap; null: none. */
+    size_t size;
+    size_t time_at; /* Where the time stands in it. */
+    uint64_t plans_count;
+    enum mu_core_phase phase;
+    uint32_t coordinator;
+    bool is_idle;
+    bool is_deaf;
+    bool has_verdict;
+    uint64_t readings_version;
+};
+
+struct mu_api_access;
+
+/* One request of one client; all borrowed. */
+struct mu_api_call {
+    uint64_t client;
+    const struct mu_api_credentials *credentials;
+    json_t *request;
+};
+
+/* Of the interface, as muster-api(7) tells it: it grows when something of it goes or
+ * means something else, not when something is added. */
+enum { MU_API_VERSION = 1 };
+
+enum mu_api_type { MU_API_TEXT, MU_API_NUMBER, MU_API_FLAG, MU_API_OBJECT };
+
+struct mu_api_member {
+    const char *name;
+    enum mu_api_type type;
+    bool is_needed;
+};
+
+enum { MU_API_MEMBERS_MAX = 8 };
+
+/* A kind of request. */
+struct mu_api_kind {
+    const char *name;
+    bool is_change; /* Only for those who may change something. */
+    bool is_whole;  /* Only for those who may see all of the CIB. */
+    bool is_work;   /* Lets programs run: not for those whose roles only read. */
+    bool is_raw;    /* Nothing can be taken out of the answer. */
+    bool is_open;   /* Tells nothing of the cluster: for all who may connect. */
+    bool is_job;    /* For those, too, who may do nothing but submit jobs. */
+    void (*answer)(struct mu_api *api, const struct mu_api_call *call); /* Null: it
+                                       goes to the core, see lib/api/request.h. */
+    struct mu_api_member members[MU_API_MEMBERS_MAX]; /* The last has no name. */
+};
+
+struct mu_api {
+    struct mu_api_host host;
+    struct mu_arena arena;     /* Of the plan and its snapshot. */
+    struct mu_arena scratch;   /* Of one answer. */
+    struct mu_sight sight; /* As of the newest look. */
+    uint64_t seen_position;    /* For which the plan was made. */
+    const struct mu_state *seen_state;
+    bool seen_quorate;
+    bool has_plan;
+    struct mu_api_waiter *waiters; /* On the heap. */
+    uint32_t waiters_count;
+    uint32_t waiters_capacity;
+    uint64_t *subscribers; /* Clients that get events; on the heap. */
+    uint32_t subscribers_count;
+    uint32_t subscribers_capacity;
+    struct mu_api_surveyor surveyors[MU_API_SURVEYORS_COUNT]; /* The newest. */
+    uint32_t next_surveyor;
+    struct mu_api_alert_test alert_test;
+    struct mu_api_access *access;
+    uint64_t plans_count; /* How many have been made. */
+    struct mu_counts counts;
+    struct mu_api_cache status_cache;
+    struct mu_api_cache cib_cache;
+    struct mu_notes *history;
+    bool has_caught_up; /* Another node was asked what we have missed. */
+    struct mu_arena origins_arenas[2]; /* One holds 'origins'. */
+    unsigned origins_at;       /* Which one. */
+    struct mu_origins origins; /* Of the configuration last shown. */
+};
+
+/* Looks at the core: makes the plan for what is known now, unless it is the
+ * one that is there. */
+const struct mu_sight *mu_api_sight_look(struct mu_api *api);
+
+/* What the core knows now; the plan in it may be an older one. */
+const struct mu_sight *mu_api_sight_facts(struct mu_api *api);
+
+/* Brings the verdict up to date for the next request, if the cluster is idle. */
+void mu_api_sight_refresh(struct mu_api *api);
+
+/* The same without a plan, which is dropped: the next look makes one. */
+const struct mu_sight *mu_api_sight_glance(struct mu_api *api);
+
+/* Finds out who set the overrides of the newest configuration, once for each;
+ * the sight has it then. To be called after mu_api_sight_look(). */
+void mu_api_override_look(struct mu_api *api);
+
+/* Return the whole answer to "status", or to "cib" with the status in it, as
+ * text, which is the api's until the next call; null when it cannot be made. */
+const char *mu_api_cache_status(struct mu_api *api, size_t *ret_size);
+const char *mu_api_cache_cib(struct mu_api *api, size_t *ret_size);
+
+/* What clients may see and change, by the access control lists of the configuration.
+ * Every request is admitted here first, and every text to a client comes by. */
+struct mu_api_access *mu_api_access_new(void);
+void mu_api_access_free(struct mu_api_access *access);
+void mu_api_access_forget(struct mu_api_access *access, uint64_t client);
+
+/* Tells whether a client may ask for this. 0, or negative errno with a sentence. */
+MU_NODISCARD int mu_api_access_admit(struct mu_api *api,
+                                     const struct mu_api_call *call,
+                                     const struct mu_api_kind *kind,
+                                     struct mu_errbuf *err);
+
+/* The same for what a client wants changed; of a configuration that it does not see
+ * all of the rest is put in again, on 'scratch' of the api. */
+MU_NODISCARD int mu_api_access_judge(struct mu_api *api, uint64_t client,
+                                     struct mu_event_request *wish,
+                                     struct mu_errbuf *err);
+
+/* Tells whether a client may not see or change all of the CIB. */
+bool mu_api_access_is_limited(struct mu_api *api, uint64_t client);
+
+/* Tells a client what it may not, and which rule says so: its own name and roles are
+ * no secret from it. */
+void mu_api_access_refuse(struct mu_api *api, uint64_t client, int error,
+                          const char *text);
+
+/* Send a response or an event without what the client may not see. */
+void mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
+                           size_t size);
+void mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text,
+                          size_t size);
+
+/* Begins a test of the alert 'id' (null: of all) for 'client'; the answer comes when
+ * all of it is done. Negative errno when there is nothing to test, with a
+ * sentence. */
+MU_NODISCARD int mu_api_alerts_begin(struct mu_api *api, uint64_t client,
+                                     const char *id, struct mu_errbuf *err);
+
+/* Answers a client with what tells nothing of the cluster; takes the reference. */
+void mu_api_access_tell(struct mu_api *api, uint64_t client, json_t *result);
+
+/* Returns the kind of request called 'name', or null. */
+const struct mu_api_kind *mu_api_answer_find(const char *name);
+
+/* Tells whether a request has what belongs to its kind, and nothing else. 0 or
+ * negative errno with a sentence. */
+MU_NODISCARD int mu_api_answer_check(const struct mu_api_kind *kind,
+                                     json_t *request,
+                                     struct mu_errbuf *err);
+
+/* Returns the text of an answer with 'xml' before what is in 'rest', on the heap; takes
+ * the reference to 'rest'. Null when it cannot be made. The general way costs more than
+ * all else that a long configuration costs. */
+char *mu_api_respond_make(struct mu_span xml, json_t *rest, size_t *ret_size);
+
+/* Answers a client; takes the reference to 'result'. */
+void mu_api_respond(struct mu_api *api, uint64_t client, json_t *result);
+
+/* The same with what 'make' returns as a whole, with an error, and with why this node
+ * cannot answer yet. */
+void mu_api_respond_text(struct mu_api *api, uint64_t client,
+                         const char *(*make)(struct mu_api *api,
+                                             size_t *ret_size));
+void mu_api_respond_error(struct mu_api *api, uint64_t client, int error,
+                          const char *text);
+void mu_api_respond_not_ready(struct mu_api *api, uint64_t client);
+
+/* Lets a client wait for the answer to 'request' (0: for idleness), or get events.
+ * False when too many do. */
+bool mu_api_wait(struct mu_api *api, uint64_t client, uint64_t request);
+bool mu_api_subscribe(struct mu_api *api, uint64_t client);
+
+/* What the cluster agrees on, or null before this node knows. */
+const struct mu_state *mu_api_state(struct mu_api *api);
+
+/* Releases what is kept. */
+void mu_api_cache_done(struct mu_api_cache *cache);
+
+#endif /* MU_DAEMON_API_API_PRIVATE_H */

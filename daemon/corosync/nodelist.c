@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/corosync/nodelist.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <limits.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/arena.h"
+#include "base/text.h"
+#include "model/ringconf.h"
+
+enum { CONF_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
+
+static const char conf_path[] = "/etc/corosync/corosync.conf";
+
+/* The newest change, for its undo; both on the heap. */
+static struct {
+    char *name;
+    char *before; /* Null: the file was not changed. */
+} newest;
+
+static int
+conf_read(struct mu_arena *arena, char **ret_text, struct mu_errbuf *err)
+{
+    FILE *file = fopen(conf_path, "re");
+    char *text = mu_arena_new(arena, char, CONF_SIZE_MAX);
+    size_t size = file ? fread(text, 1, CONF_SIZE_MAX - 1, file) : 0;
+    bool is_read = file && !ferror(file) && feof(file);
+
+    if (file) {
+        (void)fclose(file);
+    }
+    if (!is_read || strlen(text) != size) {
+        mu_errbuf_set(err, "%s cannot be read", conf_path);
+        return -EIO;
+    }
+    *ret_text = text;
+    return 0;
+}
+
+char *
+mu_nodelist_failover(void)
+{
+    struct mu_ringconf conf = {0};
+    struct mu_arena arena;
+    struct mu_errbuf err;
+    char *text;
+
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    if (conf_read(&arena, &text, &err) == 0) {
+        mu_ringconf_read(&arena, text, &conf);
+    }
+    text = conf.pace.name ? strdup(conf.pace.name) : NULL;
+    mu_arena_done(&arena);
+    return text;
+}
+
+/* A power cut leaves the old file or the new one. A symbolic link stays one. */
+static int
+conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
+{
+    char *target = mu_arena_new(arena, char, PATH_MAX);
+    const char *path = realpath(conf_path, target) ? target : conf_path;
+    const char *aside_path = mu_text_make(arena, "%s.new", path);
+    size_t size = strlen(text);
+    FILE *file = fopen(aside_path, "we");
+    struct stat before;
+    bool is_written =
+        file && stat(conf_path, &before) == 0 &&
+        fchown(fileno(file), before.st_uid, before.st_gid) == 0 &&
+        fchmod(fileno(file), before.st_mode & 0777) == 0 &&
+        fwrite(text, 1, size, file) == size && fflush(file) == 0 &&
+        fsync(fileno(file)) == 0;
+
+    if (file) {
+        is_written = fclose(file) == 0 && is_written;
+    }
+    if (!is_written || rename(aside_path, path) < 0) {
+        mu_errbuf_set(err, "%s cannot be written: %s", conf_path,
+                      strerror(errno));
+        (void)unlink(aside_path);
+        return -EIO;
+    }
+    return 0;
+}
+
+/* A network that is slower to the new node makes the token slower. */
+static char *
+pace_fit(struct mu_arena *arena, char *text, int64_t round_trip_us)
+{
+    struct mu_ringconf conf;
+    struct mu_pace pace;
+
+    mu_ringconf_read(arena, text, &conf);
+    if (round_trip_us <= 0 || round_trip_us > INT32_MAX || !conf.pace.name ||
+        !mu_pace_choose(conf.pace.name, (uint32_t)round_trip_us, &pace) ||
+        pace.token_ms <= conf.pace.token_ms) {
+        return text;
+    }
+    return mu_ringconf_set_pace(arena, text, &pace);
+}
+
+static int
+node_add(struct mu_arena *arena, const json_t *add, char **text,
+         struct mu_errbuf *err)
+{
+    const json_t *addresses = json_object_get(add, "addresses");
+    json_int_t id = json_integer_value(json_object_get(add, "id"));
+    struct mu_ringconf_node node = {
+        .name = json_string_value(json_object_get(add, "name")),
+        .id = id > 0 && id <= UINT32_MAX ? (uint32_t)id : 0,
+        .votes = json_string_value(json_object_get(add, "votes")),
+    };
+    int error;
+
+    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
+        node.addresses[i] = json_string_value(json_array_get(addresses, i));
+    }
+    error = mu_ringconf_add(arena, *text, &node, text, err);
+    if (!error) {
+        *text = pace_fit(arena, *text,
+                         json_integer_value(
+                             json_object_get(add, "round_trip_us")));
+    }
+    return error;
+}
+
+/* The command stops this daemon, so it runs outside of our unit. */
+static int
+destroy_spawn(bool is_with_all, struct mu_errbuf *err)
+{
+    char args[][24] = {"systemd-run", "--collect", "--unit=muster-destroy",
+                       "muster",      "cluster",   "destroy",
+                       "--yes",       "--force",   "--after-all"};
+    size_t first = access("/run/systemd/system", F_OK) == 0 ? 0 : 3;
+    size_t count = sizeof(args) / sizeof(args[0]) - (is_with_all ? 0 : 1);
+    char *argv[sizeof(args) / sizeof(args[0]) + 1] = {NULL};
+    posix_spawnattr_t how;
+    sigset_t none;
+    pid_t child;
+    int error;
+
+    for (size_t i = first; i < count; i++) {
+        argv[i - first] = args[i];
+    }
+    (void)sigemptyset(&none);
+    (void)posix_spawnattr_init(&how);
+    (void)posix_spawnattr_setsigmask(&how, &none);
+    (void)posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK |
+                                             POSIX_SPAWN_SETPGROUP);
+    error = posix_spawnp(&child, argv[0], NULL, &how, argv, environ);
+    (void)posix_spawnattr_destroy(&how);
+    if (error) {
+        mu_errbuf_set(err, "cannot run %s: %s", argv[0], strerror(error));
+    }
+    return -error;
+}
+
+/* All daemons get here by the same message. */
+static int
+stop(const json_t *change, const char *name, struct mu_errbuf *err)
+{
+    const char *except =
+        json_string_value(json_object_get(change, "destroy_except"));
+
+    if (!json_is_true(json_object_get(change, "stop"))) {
+        return 0;
+    }
+    (void)kill(getpid(), SIGTERM);
+    return except && strcmp(except, name) != 0 ? destroy_spawn(true, err) : 0;
+}
+
+static int
+edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
+{
+    const json_t *add = json_object_get(change, "add");
+    const char *gone = json_string_value(json_object_get(change, "remove"));
+    const char *name = json_string_value(json_object_get(change, "change"));
+    const char *undoes = json_string_value(json_object_get(change, "undoes"));
+    const char *before;
+    char *text;
+    int error;
+
+    if (undoes && mu_text_equal_or_null(undoes, newest.name)) {
+        return newest.before ? conf_write(arena, newest.before, err) : 0;
+    }
+    free(newest.name);
+    free(newest.before);
+    newest.name = name ? strdup(name) : NULL;
+    newest.before = NULL;
+    if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
+        mu_errbuf_set(err, MU_NODELIST_PROXMOX_REFUSAL);
+        return -ENOTSUP;
+    }
+    error = conf_read(arena, &text, err);
+    if (error) {
+        return error;
+    }
+    before = text;
+    error = add    ? node_add(arena, add, &text, err)
+            : gone ? mu_ringconf_remove(arena, text, gone, &text, err)
+                   : -ENOSYS;
+    if (!error) {
+        error = conf_write(arena, text, err);
+    }
+    newest.before = error ? NULL : strdup(before);
+    return error;
+}
+
+bool
+mu_nodelist_is_stop(const char *survey)
+{
+    json_t *change = json_loads(survey + strlen(MU_NODELIST_SURVEY), 0, NULL);
+    bool is_stop = json_is_true(json_object_get(change, "stop"));
+
+    json_decref(change);
+    return is_stop;
+}
+
+char *
+mu_nodelist_change(const char *survey, const char *name)
+{
+    json_t *change = json_loads(survey + strlen(MU_NODELIST_SURVEY), 0, NULL);
+    const char *leaver = json_string_value(json_object_get(change, "leave"));
+    struct mu_errbuf err = {.text = "this version does not know the change"};
+    struct mu_arena arena;
+    json_t *answer;
+    char *text;
+    int error;
+
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    if (leaver) {
+        error = strcmp(leaver, name) == 0 ? destroy_spawn(false, &err) : 0;
+    } else if (json_object_get(change, "stop")) {
+        error = stop(change, name, &err);
+    } else {
+        error = edit(&arena, change, &err);
+    }
+    answer = json_pack("{s:b, s:b, s:s*}", "nodelist", !error, "retires", 1,
+                       "problem", error ? err.text : NULL);
+    text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
+    json_decref(answer);
+    json_decref(change);
+    mu_arena_done(&arena);
+    return text;
+}

@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/corosync/ring_facts.h"
+
+#include <corosync/cfg.h>
+#include <corosync/cmap.h>
+#include <corosync/votequorum.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/limits.h"
+#include "base/panic.h"
+#include "base/text.h"
+#include "daemon/corosync/ring_map.h"
+
+/* Everything else of the daemon waits as long. */
+enum { SECOND_NS = 1000000000, ANSWER_NS_MAX = 200000000 };
+
+/* Null: Corosync does not say. */
+typedef json_t *question_function(uint32_t node_id);
+
+/* Corosync may stand still, and whoever asks it then waits until it goes on: a thread of
+ * its own does. */
+struct mu_ring_facts {
+    pthread_mutex_t lock; /* Of what follows. */
+    pthread_cond_t answered;
+    bool is_asking;
+    question_function *question; /* These two do not change meanwhile. */
+    uint32_t node_id;
+    json_t *answer;
+};
+
+/* What Corosync answers when it is asked for the members. */
+struct members {
+    votequorum_ring_id_t ring;
+    uint32_t ids[MU_NODES_COUNT_MAX];
+    uint32_t count;
+};
+
+/* ---- Members and votes ------------------------------------------------------------ */
+
+static void
+on_members(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ring,
+           uint32_t count, uint32_t ids[])
+{
+    struct members *members;
+    void *user;
+
+    (void)context;
+    if (votequorum_context_get(handle, &user) != CS_OK) {
+        return;
+    }
+    members = user;
+    members->ring = ring;
+    members->count = 0;
+    for (uint32_t i = 0; i < count && i < MU_NODES_COUNT_MAX; i++) {
+        members->ids[members->count++] = ids[i];
+    }
+}
+
+static bool
+members_fetch(votequorum_handle_t handle, struct members *members)
+{
+    /* The answer is there before the first call returns. */
+    return votequorum_context_set(handle, members) == CS_OK &&
+           votequorum_trackstart(handle, 0, CS_TRACK_CURRENT) == CS_OK &&
+           votequorum_dispatch(handle, CS_DISPATCH_ALL) == CS_OK && members->count > 0;
+}
+
+static json_t *
+votes_build(votequorum_handle_t handle, uint32_t node_id)
+{
+    struct votequorum_info info;
+
+    if (votequorum_getinfo(handle, node_id, &info) != CS_OK) {
+        return json_null();
+    }
+    return json_pack("{s:I, s:I, s:I, s:I}", "expected_votes",
+                     (json_int_t)info.node_expected_votes, "highest_expected",
+                     (json_int_t)info.highest_expected, "total_votes",
+                     (json_int_t)info.total_votes, "quorum", (json_int_t)info.quorum);
+}
+
+static json_t *
+members_build(votequorum_handle_t handle, const struct members *members)
+{
+    json_t *rows = json_array();
+
+    for (uint32_t i = 0; i < members->count; i++) {
+        struct votequorum_info info;
+
+        if (votequorum_getinfo(handle, members->ids[i], &info) == CS_OK) {
+            (void)json_array_append_new(
+                rows, json_pack("{s:I, s:I}", "id", (json_int_t)members->ids[i], "votes",
+                                (json_int_t)info.node_votes));
+        }
+    }
+    return rows;
+}
+
+/* ---- Links -------------------------------------------------------------------------- */
+
+/* Marks the links by which another member is not reached. */
+static void
+faults_find(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX_LINKS])
+{
+    struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
+    corosync_cfg_handle_t handle;
+
+    if (!status || corosync_cfg_initialize(&handle, NULL) != CS_OK) {
+        free(status);
+        return;
+    }
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->ids[i] == node_id ||
+            corosync_cfg_node_status_get(handle, members->ids[i], CFG_NODE_STATUS_V1,
+                                         status) != CS_OK) {
+            continue;
+        }
+        for (unsigned link = 0; link < CFG_MAX_LINKS; link++) {
+            faulty[link] = faulty[link] || (status->link_status[link].enabled &&
+                                            !status->link_status[link].connected);
+        }
+    }
+    (void)corosync_cfg_finalize(handle);
+    free(status);
+}
+
+/* Where the node stands in the nodelist; -1: nowhere. */
+static int
+position_find(cmap_handle_t map, uint32_t node_id)
+{
+    for (int i = 0; i < MU_NODES_COUNT_MAX; i++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        uint32_t id;
+
+        mu_text_format(key, sizeof(key), "nodelist.node.%d.nodeid", i);
+        if (cmap_get_uint32(map, key, &id) != CS_OK) {
+            return -1;
+        }
+        if (id == node_id) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static json_t *
+links_build(const struct members *members, uint32_t node_id)
+{
+    json_t *links = json_array();
+    bool faulty[CFG_MAX_LINKS] = {false};
+    cmap_handle_t map;
+    int position;
+
+    if (cmap_initialize(&map) != CS_OK) {
+        return links;
+    }
+    faults_find(members, node_id, faulty);
+    position = position_find(map, node_id);
+    for (int i = 0; position >= 0 && i < CFG_MAX_LINKS; i++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        char *address = NULL;
+
+        mu_text_format(key, sizeof(key), "nodelist.node.%d.ring%d_addr", position, i);
+        if (cmap_get_string(map, key, &address) == CS_OK) {
+            (void)json_array_append_new(links,
+                                        json_pack("{s:i, s:s, s:b}", "link", i, "address",
+                                                  address, "is_faulty", faulty[i]));
+            free(address);
+        }
+    }
+    (void)cmap_finalize(map);
+    return links;
+}
+
+static json_t *
+facts_build(votequorum_handle_t handle, const struct members *members, uint32_t node_id)
+{
+    char ring[48];
+
+    /* As corosync-quorumtool writes it. */
+    mu_text_format(ring, sizeof(ring), "%" PRIx32 ".%" PRIx64, members->ring.nodeid,
+                   members->ring.seq);
+    return json_pack("{s:I, s:s, s:o, s:o, s:o}", "node_id", (json_int_t)node_id, "ring",
+                     ring, "votes", votes_build(handle, node_id), "members",
+                     members_build(handle, members), "links",
+                     links_build(members, node_id));
+}
+
+static json_t *
+facts_ask(uint32_t node_id)
+{
+    votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_members};
+    struct members *members = calloc(1, sizeof(*members));
+    votequorum_handle_t handle;
+    json_t *facts = NULL;
+
+    if (members && votequorum_initialize(&handle, &callbacks) == CS_OK) {
+        if (members_fetch(handle, members)) {
+            facts = facts_build(handle, members, node_id);
+        }
+        (void)votequorum_finalize(handle);
+    }
+    free(members);
+    return facts;
+}
+
+/* ---- Who could be in the next ring -------------------------------------------------- */
+
+static uint32_t
+linked_count(const struct mu_ring_map *nodes, uint32_t node_id)
+{
+    struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
+    corosync_cfg_handle_t handle;
+    uint32_t count = 1;
+
+    if (!status || corosync_cfg_initialize(&handle, NULL) != CS_OK) {
+        free(status);
+        return count;
+    }
+    for (uint32_t i = 0; i < nodes->nodes_count; i++) {
+        count += nodes->nodes[i].id != node_id &&
+                 corosync_cfg_node_status_get(handle, nodes->nodes[i].id,
+                                              CFG_NODE_STATUS_V1, status) == CS_OK &&
+                 status->reachable;
+    }
+    (void)corosync_cfg_finalize(handle);
+    free(status);
+    return count;
+}
+
+static json_t *
+reach_ask(uint32_t node_id)
+{
+    struct mu_ring_map nodes = {0};
+    uint32_t token_ms;
+    uint32_t consensus_ms;
+    cmap_handle_t map;
+    json_t *reach = NULL;
+
+    if (cmap_initialize(&map) != CS_OK) {
+        return NULL;
+    }
+    if (cmap_get_uint32(map, "runtime.config.totem.token", &token_ms) == CS_OK &&
+        cmap_get_uint32(map, "runtime.config.totem.consensus", &consensus_ms) == CS_OK &&
+        mu_ring_map_read(map, &nodes) == 0) {
+        reach = json_pack("[I, I]", (json_int_t)linked_count(&nodes, node_id),
+                          (json_int_t)token_ms + consensus_ms);
+        mu_ring_map_done(&nodes);
+    }
+    (void)cmap_finalize(map);
+    return reach;
+}
+
+/* ---- Whoever may have to wait ------------------------------------------------------- */
+
+static void *
+ask_run(void *user)
+{
+    struct mu_ring_facts *facts = user;
+    json_t *answer = facts->question(facts->node_id);
+
+    (void)pthread_mutex_lock(&facts->lock);
+    json_decref(facts->answer);
+    facts->answer = answer;
+    facts->is_asking = false;
+    (void)pthread_cond_signal(&facts->answered);
+    (void)pthread_mutex_unlock(&facts->lock);
+    return NULL;
+}
+
+/* Begins to ask, unless the last question is still open. */
+static void
+ask_begin(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
+{
+    pthread_t thread;
+
+    if (facts->is_asking) {
+        return;
+    }
+    json_decref(facts->answer); /* It came too late for the last one who asked. */
+    facts->answer = NULL;
+    facts->question = question;
+    facts->node_id = node_id;
+    facts->is_asking = true;
+    if (pthread_create(&thread, NULL, ask_run, facts) != 0) {
+        facts->is_asking = false;
+        return;
+    }
+    (void)pthread_detach(thread);
+}
+
+struct mu_ring_facts *
+mu_ring_facts_new(void)
+{
+    struct mu_ring_facts *facts = calloc(1, sizeof(*facts));
+    pthread_condattr_t attributes;
+
+    mu_assert(facts);
+    (void)pthread_mutex_init(&facts->lock, NULL);
+    (void)pthread_condattr_init(&attributes);
+    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&facts->answered, &attributes);
+    (void)pthread_condattr_destroy(&attributes);
+    return facts;
+}
+
+void
+mu_ring_facts_free(struct mu_ring_facts *facts)
+{
+    bool is_asking;
+
+    if (!facts) {
+        return;
+    }
+    (void)pthread_mutex_lock(&facts->lock);
+    is_asking = facts->is_asking;
+    (void)pthread_mutex_unlock(&facts->lock);
+    if (is_asking) {
+        return; /* The thread ends with the process, and needs it until then. */
+    }
+    json_decref(facts->answer);
+    (void)pthread_cond_destroy(&facts->answered);
+    (void)pthread_mutex_destroy(&facts->lock);
+    free(facts);
+}
+
+static json_t *
+answer_await(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
+{
+    struct timespec deadline;
+    json_t *answer = NULL;
+    int error = 0;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &deadline);
+    deadline.tv_nsec += ANSWER_NS_MAX;
+    if (deadline.tv_nsec >= SECOND_NS) {
+        deadline.tv_sec++;
+        deadline.tv_nsec -= SECOND_NS;
+    }
+    (void)pthread_mutex_lock(&facts->lock);
+    ask_begin(facts, question, node_id);
+    while (facts->is_asking && error == 0) {
+        error = pthread_cond_timedwait(&facts->answered, &facts->lock, &deadline);
+    }
+    if (!facts->is_asking && facts->question == question) {
+        answer = facts->answer;
+        facts->answer = NULL;
+    }
+    (void)pthread_mutex_unlock(&facts->lock);
+    return answer;
+}
+
+json_t *
+mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
+{
+    return answer_await(facts, facts_ask, node_id);
+}
+
+void
+mu_ring_facts_reach(struct mu_ring_facts *facts, uint32_t node_id,
+                    struct mu_event_quorum *quorum)
+{
+    json_t *reach = answer_await(facts, reach_ask, node_id);
+
+    quorum->linked_count = (uint32_t)json_integer_value(json_array_get(reach, 0));
+    quorum->round_ms = json_integer_value(json_array_get(reach, 1));
+    json_decref(reach);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_COROSYNC_RING_FACTS_H
+#define MU_DAEMON_COROSYNC_RING_FACTS_H
+
+/* Ring facts: what does Corosync tell who asks?
+ *
+ * Asks Corosync on this machine for votes, members and links; it judges nothing but
+ * this: a link is faulty when a member is not reached by it. */
+
+#include <jansson.h>
+#include <stdint.h>
+
+#include "node/event.h"
+
+struct mu_ring_facts;
+
+/* Never null. */
+struct mu_ring_facts *mu_ring_facts_new(void);
+/* Null is accepted. */
+void mu_ring_facts_free(struct mu_ring_facts *facts);
+
+/* Returns {"node_id": ..., "ring": ..., "votes": {...}, "members": [...], "links": [...]}, as in
+ * muster-api(7), counts; null when Corosync does not answer soon. */
+json_t *mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id);
+
+/* Fills in 'linked_count' and 'round_ms'; 0 when Corosync does not answer soon. */
+void mu_ring_facts_reach(struct mu_ring_facts *facts, uint32_t node_id,
+                         struct mu_event_quorum *quorum);
+
+#endif /* MU_DAEMON_COROSYNC_RING_FACTS_H */

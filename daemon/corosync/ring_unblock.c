@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/corosync/ring_unblock.h"
+
+#include <corosync/cmap.h>
+#include <corosync/votequorum.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "sys/log.h"
+
+static cs_error_t
+key_set(const char *key, const void *value, size_t size,
+        cmap_value_types_t type)
+{
+    cmap_handle_t map;
+    cs_error_t error = cmap_initialize(&map);
+
+    if (error == CS_OK) {
+        error = cmap_set(map, key, value, size, type);
+        (void)cmap_finalize(map);
+    }
+    return error;
+}
+
+static cs_error_t
+device_votes_set(uint32_t votes)
+{
+    return key_set("quorum.device.votes", &votes, sizeof(votes),
+                   CMAP_VALUETYPE_UINT32);
+}
+
+static cs_error_t
+expected_votes_lower(uint32_t node_id, uint32_t *device_votes)
+{
+    struct votequorum_info info;
+    votequorum_handle_t handle;
+    cs_error_t error = votequorum_initialize(&handle, NULL);
+
+    if (error != CS_OK) {
+        return error;
+    }
+    error = votequorum_getinfo(handle, node_id, &info);
+    if (error == CS_OK && info.total_votes < info.quorum) {
+        /* Corosync expects the votes of a device even while it casts none. */
+        if (info.qdevice_votes > 0 &&
+            (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) == 0) {
+            *device_votes = info.qdevice_votes;
+            error = device_votes_set(0);
+        }
+        mu_log(MU_TRACE_WARNING,
+               "lowering Corosync's expected votes from %u to %u",
+               info.highest_expected, info.total_votes);
+        if (error == CS_OK) {
+            error = votequorum_setexpected(handle, info.total_votes);
+        }
+    }
+    (void)votequorum_finalize(handle);
+    return error;
+}
+
+void
+mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
+{
+    cs_error_t error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1},
+                               sizeof(uint8_t), CMAP_VALUETYPE_UINT8);
+
+    if (error == CS_OK) {
+        error = expected_votes_lower(node_id, device_votes);
+    }
+    if (error != CS_OK) {
+        mu_log(
+            MU_TRACE_ERROR,
+            "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
+            cs_strerror(error));
+    }
+}
+
+/* corosync-qdevice has exited when it lost its votes, often enough to reach
+ * systemd's start limit. The shell returns at once: the event loop must not
+ * wait for systemd. */
+static bool
+device_restart(void)
+{
+    char shell[] = "/bin/sh";
+    char option[] = "-c";
+    char script[] = "{ systemctl reset-failed corosync-qdevice; "
+                    "systemctl restart --no-block corosync-qdevice; } &";
+    posix_spawnattr_t attributes;
+    sigset_t none;
+    pid_t child;
+    int error;
+
+    if (access("/run/systemd/system", F_OK) < 0) {
+        return false;
+    }
+    (void)sigemptyset(&none);
+    (void)posix_spawnattr_init(&attributes);
+    (void)posix_spawnattr_setsigmask(&attributes, &none);
+    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+    error = posix_spawn(&child, shell, NULL, &attributes,
+                        (char *[]){shell, option, script, NULL}, environ);
+    (void)posix_spawnattr_destroy(&attributes);
+    return !error && waitpid(child, NULL, 0) == child;
+}
+
+void
+mu_ring_unblock_end(uint32_t *device_votes)
+{
+    if (*device_votes > 0 && device_votes_set(*device_votes) == CS_OK) {
+        mu_log(MU_TRACE_WARNING,
+               "the quorum device has its votes back after a forced start; %s",
+               device_restart() ? "restarting corosync-qdevice"
+                                : "restart corosync-qdevice on this node");
+        *device_votes = 0;
+    }
+}

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/corosync/sensor.h"
+
+#include <corosync/cmap.h>
+#include <corosync/votequorum.h>
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "daemon/corosync/ring_map.h"
+
+enum {
+    INTERVAL_MS = 1000,
+    FREE_BYTES_MIN = 64 << 10, /* With less, a disk counts as full. */
+    STACK_SIZE = 1 << 20,
+};
+
+/* The thread releases it after mu_sensor_free(). */
+struct mu_sensor {
+    struct mu_loop *loop;
+    mu_sensor_function *function;
+    void *user;
+    char *directory;
+    int wake_fd;          /* From the loop to the thread. */
+    int ready_fd;         /* From the thread to the loop. */
+    pthread_mutex_t lock; /* Protects the next two fields. */
+    json_t *reading;      /* Not yet taken by the loop, or null. */
+    bool is_stopped;
+};
+
+struct connection {
+    cmap_handle_t map;
+    votequorum_handle_t quorum;
+    bool is_open;
+};
+
+/* ---- In the thread ------------------------------------------------------- */
+
+static json_t *
+string_get(cmap_handle_t map, const char *key, const char *otherwise)
+{
+    char *text = NULL;
+    json_t *value = json_string(
+        cmap_get_string(map, key, &text) == CS_OK ? text : otherwise);
+
+    free(text);
+    return value;
+}
+
+/* The device counts as configured even if corosync-qdevice has never run. */
+static json_t *
+device_read(cmap_handle_t map, const struct votequorum_info *own)
+{
+    json_t *model = string_get(map, "quorum.device.model", NULL);
+    uint32_t votes = own->qdevice_votes;
+
+    if (!model) {
+        return NULL;
+    }
+    if (votes == 0) {
+        (void)cmap_get_uint32(map, "quorum.device.votes", &votes);
+    }
+    return json_pack("{s:o, s:o?, s:o?, s:I}", "model", model, "host",
+                     string_get(map, "quorum.device.net.host", NULL),
+                     "algorithm",
+                     string_get(map, "quorum.device.net.algorithm", "ffsplit"),
+                     "votes", (json_int_t)votes);
+}
+
+static json_t *
+nodes_read(const struct connection *connection)
+{
+    struct mu_ring_map map = {0};
+    json_t *nodes;
+
+    if (mu_ring_map_read(connection->map, &map) < 0) {
+        return NULL;
+    }
+    nodes = json_array();
+    for (uint32_t i = 0; i < map.nodes_count; i++) {
+        struct votequorum_info info = {0};
+        bool is_member = votequorum_getinfo(connection->quorum, map.nodes[i].id,
+                                            &info) == CS_OK &&
+                         info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
+
+        (void)json_array_append_new(
+            nodes,
+            json_pack("{s:s, s:I, s:I, s:b, s:b}", "name", map.nodes[i].name,
+                      "id", (json_int_t)map.nodes[i].id, "votes",
+                      (json_int_t)(is_member ? info.node_votes : 0), "member",
+                      is_member, "device_vote",
+                      is_member &&
+                          (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)));
+    }
+    mu_ring_map_done(&map);
+    return nodes;
+}
+
+static void
+connection_close(struct connection *connection)
+{
+    if (connection->is_open) {
+        (void)votequorum_finalize(connection->quorum);
+        (void)cmap_finalize(connection->map);
+        connection->is_open = false;
+    }
+}
+
+static bool
+connection_open(struct connection *connection)
+{
+    if (!connection->is_open && cmap_initialize(&connection->map) == CS_OK) {
+        connection->is_open =
+            votequorum_initialize(&connection->quorum, NULL) == CS_OK;
+        if (!connection->is_open) {
+            (void)cmap_finalize(connection->map);
+        }
+    }
+    return connection->is_open;
+}
+
+static json_t *
+votes_read(struct connection *connection)
+{
+    struct votequorum_info own;
+    json_t *nodes;
+
+    /* For getinfo, node 0 is the local node. */
+    if (!connection_open(connection) ||
+        votequorum_getinfo(connection->quorum, 0, &own) != CS_OK) {
+        connection_close(connection);
+        return NULL;
+    }
+    nodes = nodes_read(connection);
+    if (!nodes) {
+        return NULL;
+    }
+    return json_pack(
+        "{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o}", "expected",
+        (json_int_t)(own.total_votes > own.highest_expected
+                         ? own.total_votes
+                         : own.highest_expected),
+        "total", (json_int_t)own.total_votes, "quorum", (json_int_t)own.quorum,
+        "two_node", (own.flags & VOTEQUORUM_INFO_TWONODE) != 0, "tie_breaker",
+        own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER
+            ? string_get(connection->map, "quorum.auto_tie_breaker_node",
+                         "lowest")
+            : NULL,
+        "device", device_read(connection->map, &own), "nodes", nodes);
+}
+
+static json_t *
+disk_read(const char *directory)
+{
+    struct statvfs disk;
+    const char *fault = NULL;
+
+    if (statvfs(directory, &disk) < 0) {
+        fault = "not accessible";
+    } else if (disk.f_flag & ST_RDONLY) {
+        fault = "read-only";
+    } else if (disk.f_blocks > 0 &&
+               disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN) {
+        fault = "full";
+    } else if (disk.f_files > 0 && disk.f_favail == 0) {
+        fault = "out of inodes";
+    }
+    return fault ? json_sprintf("the disk of %s is %s", directory, fault)
+                 : NULL;
+}
+
+static void
+sensor_release(struct mu_sensor *sensor)
+{
+    (void)close(sensor->wake_fd);
+    (void)close(sensor->ready_fd);
+    (void)pthread_mutex_destroy(&sensor->lock);
+    json_decref(sensor->reading);
+    free(sensor->directory);
+    free(sensor);
+}
+
+static void *
+thread_run(void *user)
+{
+    struct mu_sensor *sensor = user;
+    struct connection connection = {0};
+    json_t *last = NULL;
+
+    for (bool is_stopped = false; !is_stopped;) {
+        struct pollfd wake = {.fd = sensor->wake_fd, .events = POLLIN};
+        json_t *reading =
+            json_pack("{s:o?, s:o?}", "votes", votes_read(&connection), "disk",
+                      disk_read(sensor->directory));
+        eventfd_t count;
+
+        if (!json_equal(reading, last)) {
+            (void)pthread_mutex_lock(&sensor->lock);
+            json_decref(sensor->reading);
+            sensor->reading = json_deep_copy(reading);
+            (void)pthread_mutex_unlock(&sensor->lock);
+            (void)eventfd_write(sensor->ready_fd, 1);
+        }
+        json_decref(last);
+        last = reading;
+        (void)poll(&wake, 1, INTERVAL_MS);
+        (void)eventfd_read(sensor->wake_fd, &count);
+        (void)pthread_mutex_lock(&sensor->lock);
+        is_stopped = sensor->is_stopped;
+        (void)pthread_mutex_unlock(&sensor->lock);
+    }
+    json_decref(last);
+    connection_close(&connection);
+    sensor_release(sensor);
+    return NULL;
+}
+
+/* ---- In the loop --------------------------------------------------------- */
+
+static void
+on_ready(void *user, int fd, int events)
+{
+    struct mu_sensor *sensor = user;
+    json_t *reading;
+    eventfd_t count;
+
+    (void)events;
+    (void)eventfd_read(fd, &count);
+    (void)pthread_mutex_lock(&sensor->lock);
+    reading = sensor->reading;
+    sensor->reading = NULL;
+    (void)pthread_mutex_unlock(&sensor->lock);
+    if (reading) {
+        sensor->function(sensor->user, reading);
+        json_decref(reading);
+    }
+}
+
+/* Signals are for the loop. Returns 0 or a positive errno. */
+static int
+thread_start(struct mu_sensor *sensor)
+{
+    pthread_attr_t attributes;
+    pthread_t thread;
+    sigset_t all;
+    sigset_t before;
+    int error;
+
+    (void)pthread_attr_init(&attributes);
+    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
+    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    error = pthread_create(&thread, &attributes, thread_run, sensor);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    (void)pthread_attr_destroy(&attributes);
+    return error;
+}
+
+struct mu_sensor *
+mu_sensor_new(struct mu_loop *loop, const char *directory,
+              mu_sensor_function *function, void *user)
+{
+    struct mu_sensor *sensor = malloc(sizeof(*sensor));
+    int error;
+
+    mu_assert(sensor);
+    *sensor =
+        (struct mu_sensor){.loop = loop,
+                           .function = function,
+                           .user = user,
+                           .directory = strdup(directory),
+                           .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                           .ready_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                           .lock = PTHREAD_MUTEX_INITIALIZER};
+    error =
+        !sensor->directory || sensor->wake_fd < 0 || sensor->ready_fd < 0
+            ? errno
+            : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_ready, sensor);
+    if (!error) {
+        error = thread_start(sensor);
+        if (!error) {
+            return sensor;
+        }
+        mu_loop_fd_remove(loop, sensor->ready_fd);
+    }
+    sensor_release(sensor);
+    errno = error;
+    return NULL;
+}
+
+void
+mu_sensor_wake(struct mu_sensor *sensor)
+{
+    (void)eventfd_write(sensor->wake_fd, 1);
+}
+
+void
+mu_sensor_free(struct mu_sensor *sensor)
+{
+    if (sensor) {
+        mu_loop_fd_remove(sensor->loop, sensor->ready_fd);
+        (void)pthread_mutex_lock(&sensor->lock);
+        sensor->is_stopped = true;
+        mu_sensor_wake(sensor);
+        (void)pthread_mutex_unlock(&sensor->lock);
+    }
+}

@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Operations on fence devices: one of them may take several calls of the agent.
+ * Before the first, the agent is asked what it can do; before a node is ended,
+ * the device may be asked whether it knows it. */
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "daemon/exec/agent_fence.h"
+#include "daemon/exec/exec_private.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+
+enum {
+    LIST_AGE_MS_MAX =
+        60000,            /* Guests move: older answers are asked for anew. */
+    LEARN_MS_MAX = 20000, /* Then the agent is taken to do what it is asked. */
+};
+
+/* What an agent says that it can do. */
+struct mu_exec_agent {
+    struct mu_exec_agent *next;
+    char *type;
+    struct timespec changed; /* Of its program: another one may say more. */
+    struct mu_ability ability;
+};
+
+/* What a device answered to "list". */
+struct mu_exec_list {
+    struct mu_exec_list *next;
+    char *resource;
+    struct mu_instant asked;
+    unsigned char *data;
+    size_t size;
+};
+
+static struct timespec
+agent_changed(struct mu_exec *exec, const char *type)
+{
+    const struct mu_agent_name name = {.agent_class = MU_AGENT_FENCE,
+                                       .type = type};
+    struct timespec changed = {0};
+    struct mu_errbuf err;
+    struct stat status;
+    char *path;
+
+    if (mu_agent_locate(&exec->arena, &exec->config, &name, &path, &err) == 0 &&
+        stat(path, &status) == 0) {
+        changed = status.st_mtim;
+    }
+    mu_arena_reset(&exec->arena);
+    return changed;
+}
+
+static const struct mu_exec_agent *
+agent_find(struct mu_exec *exec, const char *type)
+{
+    struct timespec changed = agent_changed(exec, type);
+
+    for (struct mu_exec_agent *agent = exec->agents; agent;
+         agent = agent->next) {
+        if (strcmp(agent->type, type) == 0) {
+            return agent->changed.tv_sec == changed.tv_sec &&
+                           agent->changed.tv_nsec == changed.tv_nsec
+                       ? agent
+                       : NULL;
+        }
+    }
+    return NULL;
+}
+
+static const struct mu_exec_agent *
+agent_keep(struct mu_exec *exec, const char *type,
+           const struct mu_ability *ability)
+{
+    struct mu_exec_agent *agent = exec->agents;
+
+    while (agent && strcmp(agent->type, type) != 0) {
+        agent = agent->next;
+    }
+    if (!agent) {
+        agent = calloc(1, sizeof(*agent));
+        mu_assert(agent);
+        agent->type = strdup(type);
+        mu_assert(agent->type);
+        agent->next = exec->agents;
+        exec->agents = agent;
+    }
+    agent->changed = agent_changed(exec, type);
+    agent->ability = *ability;
+    return agent;
+}
+
+static void
+list_forget(struct mu_exec *exec, const char *resource)
+{
+    struct mu_exec_list **at = &exec->lists;
+
+    while (*at) {
+        struct mu_exec_list *list = *at;
+
+        if (resource && strcmp(list->resource, resource) != 0) {
+            at = &list->next;
+            continue;
+        }
+        *at = list->next;
+        free(list->resource);
+        free(list->data);
+        free(list);
+    }
+}
+
+static void
+list_keep(struct mu_exec_op *op, struct mu_span answer)
+{
+    struct mu_exec_list *list = calloc(1, sizeof(*list));
+
+    mu_assert(list);
+    list_forget(op->exec, op->effect.resource);
+    list->resource = strdup(op->effect.resource);
+    list->data = malloc(answer.size + 1);
+    mu_assert(list->resource && list->data);
+    if (answer.size > 0) {
+        memcpy(list->data, answer.data, answer.size);
+    }
+    list->size = answer.size;
+    list->asked = op->started;
+    list->next = op->exec->lists;
+    op->exec->lists = list;
+}
+
+void
+mu_exec_fence_forget(struct mu_exec *exec, const char *resource)
+{
+    list_forget(exec, resource);
+    while (!resource && exec->agents) {
+        struct mu_exec_agent *agent = exec->agents;
+
+        exec->agents = agent->next;
+        free(agent->type);
+        free(agent);
+    }
+}
+
+/* What the device is to know the node by: what the configuration calls it
+ * there, else its name. */
+static const char *
+wanted_of(const struct mu_exec_op *op)
+{
+    const char *port = op->effect.target_port;
+
+    return port ? port : op->effect.target ? op->effect.target : "";
+}
+
+/* Answers from the list that was asked for last, if that was just now. */
+static bool
+list_recall(struct mu_exec_op *op)
+{
+    for (const struct mu_exec_list *list = op->exec->lists; list;
+         list = list->next) {
+        if (strcmp(list->resource, op->effect.resource) == 0 &&
+            !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX),
+                               mu_clock_now())) {
+            return mu_ability_find_plug(
+                       (struct mu_span){list->data, list->size}, wanted_of(op),
+                       op->plug, sizeof(op->plug)) == 0;
+        }
+    }
+    return false;
+}
+
+/* Gives the next call its share of the time: a question that hangs must leave
+ * some for the deed. */
+static void
+call_prepare(struct mu_exec_op *op)
+{
+    const struct mu_call *call = &op->calls[op->call];
+    int64_t limit_ms = 0;
+
+    if (op->is_learning) {
+        limit_ms = op->effect.timeout_ms / 3;
+        limit_ms = limit_ms < LEARN_MS_MAX ? limit_ms : LEARN_MS_MAX;
+        op->tries_left = 1;
+    } else {
+        op->tries_left = mu_agent_fence_tries(&op->effect, call->name);
+        limit_ms = mu_agent_fence_timeout_ms(&op->effect, call->name);
+        if (limit_ms <= 0 && call->purpose != MU_CALL_ACT) {
+            limit_ms = op->effect.timeout_ms / 3;
+        }
+    }
+    if (limit_ms > 0 && !op->is_learning && strcmp(call->name, "off") == 0 &&
+        strcmp(op->effect.op_name, "reboot") == 0) {
+        /* The time was meant for a reboot, which this agent cannot do. */
+        op->deadline = mu_instant_after(mu_clock_now(), limit_ms);
+    }
+    op->record.deadline = op->deadline;
+    if (limit_ms > 0) {
+        op->record.deadline = mu_instant_min(
+            op->deadline, mu_instant_after(mu_clock_now(), limit_ms));
+    }
+}
+
+/* Some agents let in whoever runs them: elsewhere they would let in another
+ * node, and say that all is well. */
+static bool
+is_misplaced(const struct mu_exec_op *op, const struct mu_ability *ability)
+{
+    return ability->is_on_target && !op->effect.is_return &&
+           strcmp(op->effect.op_name, "on") == 0 && op->effect.target &&
+           mu_text_casecmp(op->effect.target, op->exec->config.node_name) != 0;
+}
+
+static bool
+calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
+{
+    const struct mu_call_wish wish = {.op_name = op->effect.op_name,
+                                      .is_return = op->effect.is_return,
+                                      .type = op->effect.type,
+                                      .params = op->effect.params,
+                                      .params_count = op->effect.params_count};
+    struct mu_errbuf err;
+
+    if (is_misplaced(op, ability)) {
+        mu_exec_op_reason(op,
+                          "%s lets in only the node that runs it: remove the "
+                          "location constraint that keeps %s off %s",
+                          op->effect.type, op->effect.resource,
+                          op->effect.target);
+        mu_exec_op_result(op, MU_OP_END_ERROR, 1);
+        return false;
+    }
+    op->call = 0;
+    op->calls_count = mu_ability_calls(ability, &wish, op->calls, &err);
+    if (op->calls_count < 0) {
+        mu_exec_op_reason(op, "%s", err.text);
+        mu_exec_op_result(op, MU_OP_END_ERROR, 1);
+        return false;
+    }
+    if (op->calls_count > 0 && op->calls[0].purpose == MU_CALL_LIST &&
+        list_recall(op)) {
+        op->call++;
+    }
+    if (op->calls_count == 0) {
+        mu_exec_op_result(op, MU_OP_END_EXITED, 0);
+        return false;
+    }
+    call_prepare(op);
+    return true;
+}
+
+bool
+mu_exec_fence_begin(struct mu_exec_op *op)
+{
+    static const struct mu_ability unknown;
+    bool is_metadata = strcmp(op->effect.op_name, "metadata") == 0;
+    const struct mu_exec_agent *agent = agent_find(op->exec, op->effect.type);
+
+    op->deadline = op->record.deadline;
+    op->plug[0] = '\0';
+    if (is_metadata ||
+        (!agent && (mu_agent_fence_is_power(&op->effect) ||
+                    strcmp(op->effect.op_name, "check") == 0))) {
+        op->is_learning = true;
+        call_prepare(op);
+        return true;
+    }
+    return calls_begin(op, agent ? &agent->ability : &unknown);
+}
+
+/* Reads the metadata that has come. */
+static bool
+learn(struct mu_exec_op *op)
+{
+    const struct mu_exec_output *output = op->streams;
+    struct mu_ability ability = {0};
+    struct mu_errbuf err;
+
+    op->is_learning = false;
+    if (op->end == MU_OP_END_EXITED && op->rc == 0 && output &&
+        mu_ability_read((struct mu_span){output->data, output->size}, &ability,
+                        &err) == 0) {
+        (void)agent_keep(op->exec, op->effect.type, &ability);
+    } else {
+        mu_log(MU_TRACE_WARNING,
+               "%s does not say what it can do: it is taken to reboot",
+               op->effect.type);
+    }
+    if (strcmp(op->effect.op_name, "metadata") == 0) {
+        return false;
+    }
+    op->reason[0] = '\0';
+    return calls_begin(op, &ability);
+}
+
+/* Reads the list that has come. Returns whether the node can be switched by
+ * this device, for all that is known. */
+static bool
+list_judge(struct mu_exec_op *op)
+{
+    const struct mu_exec_output *output = op->streams;
+    struct mu_span answer = {output->data, output->size};
+    bool is_cut = answer.size >= MU_OUTPUT_SIZE_MAX;
+    int rc = -ENODATA;
+
+    while (is_cut && answer.size > 0 && answer.data[answer.size - 1] != '\n') {
+        answer.size--; /* Half a name may be another one's. */
+    }
+    if (op->end == MU_OP_END_EXITED && op->rc == 0) {
+        rc = mu_ability_find_plug(answer, wanted_of(op), op->plug,
+                                  sizeof(op->plug));
+        if (rc != -ENODATA && !is_cut) {
+            list_keep(op, answer);
+        }
+    }
+    if (rc == 0 || ((rc == -ENODATA || (rc == -ENOENT && is_cut)) &&
+                    op->calls[op->call].may_fail)) {
+        return true;
+    }
+    if (rc == -ENOTUNIQ) {
+        mu_exec_op_reason(
+            op,
+            "%s has several plugs called %s: name them all in its "
+            "pcmk_host_map",
+            op->effect.resource, wanted_of(op));
+    } else if (rc == -ENOENT) {
+        mu_exec_op_reason(op,
+                          "%s does not know %s: its list has no such name; "
+                          "pcmk_host_map says what a device calls a node",
+                          op->effect.resource, wanted_of(op));
+    } else if (op->reason[0] == '\0') {
+        mu_exec_op_reason(op, "%s does not say which nodes it knows",
+                          op->effect.resource);
+    }
+    if (op->end == MU_OP_END_EXITED) {
+        mu_exec_op_result(op, MU_OP_END_EXITED, 1);
+    }
+    return false;
+}
+
+/* The node is down, that is what counts: its return keeps nobody waiting. */
+static void
+return_start(struct mu_exec_op *op)
+{
+    struct mu_effect_exec effect = op->effect;
+    int64_t own_ms = mu_agent_fence_timeout_ms(&op->effect, "on");
+
+    effect.exec_id = 0;
+    effect.op_name = "on";
+    effect.is_return = true;
+    effect.delay_ms = 0;
+    effect.target_port = op->plug[0] != '\0' ? op->plug : effect.target_port;
+    effect.timeout_ms = own_ms > 0 ? own_ms : effect.timeout_ms;
+    mu_exec_start_own(op->exec, &effect);
+}
+
+bool
+mu_exec_fence_advance(struct mu_exec_op *op)
+{
+    const struct mu_call *call = &op->calls[op->call];
+    bool is_good = op->end == MU_OP_END_EXITED && op->rc == 0;
+
+    if (op->is_learning) {
+        return learn(op);
+    }
+    switch (call->purpose) {
+    case MU_CALL_LIST:
+        if (!list_judge(op)) {
+            return false;
+        }
+        break;
+    case MU_CALL_STATUS:
+        if (!is_good) {
+            return false;
+        }
+        break;
+    case MU_CALL_ACT:
+    case MU_CALL_RETURN:
+        if (is_good && op->call + 1 < op->calls_count) {
+            return_start(op);
+        }
+        return false;
+    }
+    op->call++;
+    op->reason[0] = '\0';
+    call_prepare(op);
+    return true;
+}
+
+int
+mu_exec_fence_command(const struct mu_exec_op *op,
+                      const struct mu_agent_context *context,
+                      struct mu_agent_command *ret_command,
+                      struct mu_errbuf *err)
+{
+    return op->is_learning
+               ? mu_agent_fence_metadata(context, ret_command, err)
+               : mu_agent_fence_command(
+                     context, &op->calls[op->call],
+                     op->plug[0] != '\0' ? op->plug : op->effect.target_port,
+                     ret_command, err);
+}
+
+int32_t
+mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc)
+{
+    return op->is_learning || op->is_recovered
+               ? rc
+               : mu_agent_fence_rc(&op->calls[op->call], rc);
+}
+
+void
+mu_exec_fence_learn(struct mu_exec_op *op)
+{
+    const struct mu_effect_exec effect = {.agent_class = MU_AGENT_FENCE,
+                                          .type = op->effect.type,
+                                          .resource = op->effect.type,
+                                          .op_name = "metadata",
+                                          .timeout_ms =
+                                              INT64_C(3) * LEARN_MS_MAX};
+
+    if (!agent_find(op->exec, op->effect.type)) {
+        mu_exec_start_own(op->exec, &effect);
+    }
+}

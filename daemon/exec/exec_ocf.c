@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What OCF agents say about themselves. Each is asked once, before it runs or
+ * finds a resource for the first time: only what is recorded with the result
+ * tells later whether a changed parameter needs a restart. */
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "daemon/exec/exec_private.h"
+#include "model/names.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+
+enum {
+    ASK_MS_MAX = 5000,     /* Then its resources go on without an answer, */
+    AGAIN_MS = 10 * 60000, /* and so long nobody asks again. */
+};
+
+struct mu_exec_ocf {
+    struct mu_exec_ocf *next;
+    struct mu_exec *exec;
+    char *name;              /* ocf:PROVIDER:TYPE */
+    struct timespec changed; /* Of its program: another one may say more. */
+    bool is_asked;           /* The answer is not here yet. */
+    struct mu_instant until; /* Ask again then. */
+    struct mu_arena arena;   /* Holds the texts of 'reload'. */
+    struct mu_reload reload;
+};
+
+/* Tells whether the result of the operation is compared with parameters of
+ * later, or the operation itself depends on what the agent can do. */
+static bool
+is_concerned(const struct mu_effect_exec *effect)
+{
+    return effect->agent_class == MU_AGENT_OCF && effect->provider &&
+           effect->type && effect->interval_ms == 0 &&
+           mu_names_is_among(effect->op_name, "monitor start promote "
+                                              "migrate_from reload-agent");
+}
+
+static bool
+is_of(const struct mu_exec_ocf *agent, const struct mu_effect_exec *effect)
+{
+    char name[2 * MU_NAME_SIZE_MAX];
+
+    return mu_text_format(name, sizeof(name), "ocf:%s:%s", effect->provider,
+                          effect->type) &&
+           strcmp(agent->name, name) == 0;
+}
+
+static struct mu_exec_ocf *
+agent_find(const struct mu_exec_op *op)
+{
+    struct mu_exec_ocf *agent = op->exec->ocf_agents;
+
+    while (agent && !is_of(agent, &op->effect)) {
+        agent = agent->next;
+    }
+    return agent;
+}
+
+/* Takes the answer, whatever it is, and lets go on what has waited for it. */
+static void
+on_metadata(void *user, const struct mu_event_op_result *result)
+{
+    struct mu_exec_ocf *agent = user;
+    struct mu_errbuf err = {.text = "it does not answer"};
+
+    agent->is_asked = false;
+    agent->until = MU_INSTANT_NEVER;
+    if (result->end != MU_OP_END_EXITED || result->rc != 0 ||
+        mu_reload_read(&agent->arena, result->output, &agent->reload, &err) <
+            0) {
+        agent->until = mu_instant_after(mu_clock_now(), AGAIN_MS);
+        mu_log(MU_TRACE_WARNING,
+               "%s does not say which parameters it can reload: each change of "
+               "one will restart its resources (%s)",
+               agent->name, err.text);
+    }
+    for (struct mu_exec_queue *queue = agent->exec->queues; queue;
+         queue = queue->next) {
+        struct mu_exec_op *op = queue->head;
+
+        if (op && op->is_waiting && op->state == MU_EXEC_OP_DELAYED &&
+            is_of(agent, &op->effect)) {
+            op->is_waiting = false;
+            mu_exec_op_run(op);
+        }
+    }
+}
+
+static void
+agent_ask(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
+{
+    const struct mu_effect_exec effect = {.agent_class = MU_AGENT_OCF,
+                                          .provider = op->effect.provider,
+                                          .type = op->effect.type,
+                                          .resource = agent->name,
+                                          .op_name = "meta-data",
+                                          .timeout_ms = ASK_MS_MAX};
+
+    mu_arena_reset(&agent->arena);
+    agent->reload = (struct mu_reload){0};
+    agent->is_asked = true;
+    mu_exec_ask(op->exec, &effect, on_metadata, agent);
+}
+
+bool
+mu_exec_ocf_begin(struct mu_exec_op *op)
+{
+    struct mu_agent_name name = {MU_AGENT_OCF, op->effect.provider,
+                                 op->effect.type};
+    struct mu_exec_ocf *agent;
+    struct mu_errbuf err;
+    struct stat status;
+    char *path;
+
+    if (!is_concerned(&op->effect) ||
+        mu_agent_locate(&op->exec->arena, &op->exec->config, &name, &path,
+                        &err) < 0 ||
+        stat(path, &status) < 0) {
+        return true;
+    }
+    agent = agent_find(op);
+    if (!agent) {
+        agent = calloc(1, sizeof(*agent));
+        mu_assert(agent);
+        mu_arena_init(&agent->arena, MU_OUTPUT_SIZE_MAX);
+        agent->exec = op->exec;
+        agent->name = strdup(mu_text_make(&op->exec->arena, "ocf:%s:%s",
+                                          name.provider, name.type));
+        mu_assert(agent->name);
+        agent->next = op->exec->ocf_agents;
+        op->exec->ocf_agents = agent;
+    }
+    if (!agent->is_asked &&
+        (agent->changed.tv_sec != status.st_mtim.tv_sec ||
+         agent->changed.tv_nsec != status.st_mtim.tv_nsec ||
+         mu_instant_is_due(agent->until, mu_clock_now()))) {
+        agent->changed = status.st_mtim;
+        agent_ask(agent, op);
+    }
+    op->is_waiting = agent->is_asked;
+    return !op->is_waiting;
+}
+
+const char *
+mu_exec_ocf_action(const struct mu_exec_op *op)
+{
+    const struct mu_exec_ocf *agent =
+        is_concerned(&op->effect) ? agent_find(op) : NULL;
+
+    return agent && agent->reload.action &&
+                   strcmp(op->effect.op_name, "reload-agent") == 0
+               ? agent->reload.action
+               : op->effect.op_name;
+}
+
+void
+mu_exec_ocf_tell(const struct mu_exec_op *op, struct mu_event_op_result *result)
+{
+    const struct mu_exec_ocf *agent =
+        is_concerned(&op->effect) ? agent_find(op) : NULL;
+
+    if (agent && !agent->is_asked) {
+        result->restart_params = agent->reload.restart_params;
+        result->private_params = agent->reload.private_params;
+    }
+}
+
+void
+mu_exec_ocf_forget(struct mu_exec *exec)
+{
+    while (exec->ocf_agents) {
+        struct mu_exec_ocf *agent = exec->ocf_agents;
+
+        exec->ocf_agents = agent->next;
+        mu_arena_done(&agent->arena);
+        free(agent->name);
+        free(agent);
+    }
+}

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/job/job_link.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/panic.h"
+#include "base/text.h"
+#include "daemon/api/api.h"
+#include "daemon/job/job_run.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+
+enum {
+    WAITING_COUNT_MAX = 4096,
+    ARENA_SIZE_MAX = 1 << 20,
+    PATIENCE_MS = 10 * 1000,
+    OUTPUT_SIZE_MAX = 32 << 10, /* In one answer. */
+};
+
+/* A wish of a client, as bytes. */
+struct wish {
+    struct wish *next;
+    uint64_t client;
+    uint64_t request;
+    size_t size;
+    unsigned char bytes[];
+};
+
+struct mu_job_link {
+    struct mu_job_link_config config;
+    struct mu_job_runner *runner;
+    struct mu_loop_timer timer; /* Armed while wishes wait. */
+    struct wish *first;
+    struct wish *last;
+    uint32_t count;
+};
+
+static void
+on_end(void *user, uint64_t number, const struct mu_job_result *result)
+{
+    struct mu_job_link *link = user;
+    struct mu_event event = {
+        .type = MU_EVENT_JOB_END,
+        .job_end = {.number = number,
+                    .how = result->how,
+                    .rc = result->rc,
+                    .text = result->text[0] ? result->text : NULL}};
+
+    link->config.step(link->config.user, &event);
+}
+
+static void
+on_wish(void *user)
+{
+    struct mu_job_link *link = user;
+    struct wish *wish = link->first;
+    struct mu_job_entry entry = {.text = ""};
+    struct mu_arena arena;
+    struct mu_reader reader;
+    struct mu_archive archive = {.reader = &reader, .arena = &arena};
+    struct mu_event event = {.type = MU_EVENT_JOB};
+
+    link->first = wish->next;
+    link->last = link->first ? link->last : NULL;
+    link->count--;
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    mu_reader_init(&reader, (struct mu_span){wish->bytes, wish->size});
+    mu_job_entry_visit(&archive, &entry);
+    mu_assert(mu_reader_is_done(&reader));
+    event.job = (struct mu_event_job){wish->client, wish->request, &entry};
+    link->config.step(link->config.user, &event);
+    mu_arena_done(&arena);
+    free(wish);
+    if (link->first) {
+        mu_loop_timer_arm(&link->timer, mu_clock_now());
+    }
+}
+
+int
+mu_job_link_new(const struct mu_job_link_config *config, struct mu_job_link **ret_link,
+                struct mu_errbuf *err)
+{
+    struct mu_job_link *link = calloc(1, sizeof(*link));
+    int rc;
+
+    if (!link) {
+        mu_errbuf_set(err, "out of memory");
+        return -ENOMEM;
+    }
+    link->config = *config;
+    mu_loop_timer_init(&link->timer, config->loop, on_wish, link);
+    rc = mu_job_runner_new(&(struct mu_job_run_config){.loop = config->loop,
+                                                       .folder = config->folder,
+                                                       .function = on_end,
+                                                       .user = link},
+                           &link->runner, err);
+    if (rc < 0) {
+        free(link);
+        return rc;
+    }
+    *ret_link = link;
+    return 0;
+}
+
+int
+mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
+                const struct mu_job_entry *entry)
+{
+    struct mu_job_entry copy = *entry;
+    struct mu_arena arena;
+    struct mu_writer writer;
+    struct mu_archive archive = {.writer = &writer};
+    struct wish *wish;
+
+    if (link->count == WAITING_COUNT_MAX) {
+        return -E2BIG;
+    }
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    mu_writer_init(&writer, &arena);
+    mu_job_entry_visit(&archive, &copy);
+    wish = malloc(sizeof(*wish) + writer.size);
+    if (wish) {
+        *wish = (struct wish){.client = client, .request = request, .size = writer.size};
+        memcpy(wish->bytes, writer.data, writer.size);
+        if (link->last) {
+            link->last->next = wish;
+        } else {
+            link->first = wish;
+            mu_loop_timer_arm(&link->timer, mu_clock_now());
+        }
+        link->last = wish;
+        link->count++;
+    }
+    mu_arena_done(&arena);
+    return wish ? 0 : -ENOMEM;
+}
+
+static void
+begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *node)
+{
+    const struct mu_job *job = effect->job;
+    struct mu_job_order order = {.number = effect->run->number,
+                                 .job = job->id,
+                                 .part = effect->run->part,
+                                 .parts = job->parts,
+                                 .tries = effect->run->tries,
+                                 .due_ms = job->due_ms,
+                                 .limit_ms = job->limit_ms,
+                                 .patience_ms = PATIENCE_MS,
+                                 .node = node,
+                                 .name = job->name,
+                                 .user = job->user,
+                                 .schedule = job->resource[0] ? job->series : ""};
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    if (mu_job_spec_read(job->spec, &arena, &order.spec) < 0) {
+        /* From a newer version: the parent refuses an order without a command. */
+        mu_log(MU_TRACE_ERROR, "job %" PRIu64 ": what it is to run cannot be read", job->id);
+        order.spec = (struct mu_job_spec){.folder = "", .output = ""};
+    }
+    mu_job_run_begin(link->runner, &order, job->resource);
+    mu_arena_done(&arena);
+}
+
+void
+mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
+                    const char *node)
+{
+    if (effect->type == MU_EFFECT_JOB_BEGIN) {
+        begin(link, &effect->job, node);
+    } else if (effect->type == MU_EFFECT_JOB_STOP) {
+        mu_job_run_stop(link->runner, effect->job.number);
+    } else {
+        mu_assert(effect->type == MU_EFFECT_JOB_TAKEN);
+        mu_job_run_taken(link->runner, effect->job.number);
+    }
+}
+
+void
+mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
+                  const char *resource)
+{
+    char id[MU_NAME_SIZE_MAX]; /* Without the number of an instance. */
+    uint32_t at;
+
+    (void)mu_text_format(id, sizeof(id), "%.*s", (int)strcspn(resource, ":"), resource);
+    at = config ? mu_config_find_resource(config, id) : MU_CONFIG_NONE;
+    while (at != MU_CONFIG_NONE) {
+        mu_job_run_leave(link->runner, config->resources[at].id);
+        at = config->resources[at].parent;
+    }
+}
+
+char *
+mu_job_link_output(const struct mu_job_link *link, const char *survey, const char *node)
+{
+    static const char digits[] = "0123456789abcdef";
+    unsigned char *bytes;
+    char *text;
+    char *end = NULL;
+    uint64_t number = strtoull(survey + strlen(MU_API_JOB_SURVEY), &end, 10);
+    uint64_t offset = strtoull(end, &end, 10);
+    int64_t size;
+    int length;
+
+    if (*end != ' ' || strcmp(end + 1, node) != 0) {
+        return NULL;
+    }
+    bytes = malloc(OUTPUT_SIZE_MAX);
+    text = malloc(2 * OUTPUT_SIZE_MAX + 128);
+    if (!bytes || !text) {
+        free(bytes);
+        free(text);
+        return NULL;
+    }
+    size = mu_job_run_output(link->runner, number, offset, bytes, OUTPUT_SIZE_MAX);
+    length = snprintf(text, 100, "{\"offset\":%" PRIu64 ",\"size\":%" PRId64 ",\"data\":\"",
+                      offset, size < 0 ? -1 : size);
+    for (int64_t i = 0; i < size; i++) {
+        text[length++] = digits[bytes[i] >> 4];
+        text[length++] = digits[bytes[i] & 15];
+    }
+    memcpy(text + length, "\"}", 3);
+    free(bytes);
+    return text;
+}
+
+void
+mu_job_link_free(struct mu_job_link *link)
+{
+    struct wish *next;
+
+    if (!link) {
+        return;
+    }
+    mu_loop_timer_disarm(&link->timer);
+    mu_job_runner_free(link->runner);
+    for (struct wish *wish = link->first; wish; wish = next) {
+        next = wish->next;
+        free(wish);
+    }
+    free(link);
+}

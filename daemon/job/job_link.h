@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_JOB_JOB_LINK_H
+#define MU_DAEMON_JOB_JOB_LINK_H
+
+/* Job link: what passes between the core, the runner of jobs and clients?
+ *
+ * Turns effects of the core into calls of the runner, and ends of runs and wishes of
+ * clients into events, one at a time from the loop: the core is never entered from
+ * inside a call. */
+
+#include <stdint.h>
+
+#include "base/attr.h"
+#include "base/errbuf.h"
+#include "node/effect.h"
+#include "node/event.h"
+#include "sys/loop.h"
+
+struct mu_job_link;
+
+struct mu_job_link_config {
+    struct mu_loop *loop;
+    const char *folder; /* For runs. */
+    void (*step)(void *user, struct mu_event *event); /* Gives the core an event. */
+    void *user;
+};
+
+/* Returns a new link; 0 or negative errno with a sentence. */
+MU_NODISCARD int mu_job_link_new(const struct mu_job_link_config *config,
+                                 struct mu_job_link **ret_link, struct mu_errbuf *err);
+
+/* Queues what client 'client' wants as 'request'; 'entry' is copied. 0, -E2BIG when too
+ * much waits, or another negative errno. */
+MU_NODISCARD int mu_job_link_add(struct mu_job_link *link, uint64_t client,
+                                 uint64_t request, const struct mu_job_entry *entry);
+
+/* Performs a JOB effect on node 'node'. */
+void mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
+                         const char *node);
+
+/* Resource 'resource' is about to stop here: what is only to run beside it, or beside what
+ * it belongs to, is asked to end. 'config' may be null. */
+void mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
+                       const char *resource);
+
+/* Answers a survey that begins with MU_API_JOB_SURVEY on node 'node', as JSON on the heap;
+ * null when another node is asked. */
+char *mu_job_link_output(const struct mu_job_link *link, const char *survey,
+                         const char *node);
+
+/* Forgets what waits; runs go on. Null is accepted. */
+void mu_job_link_free(struct mu_job_link *link);
+
+#endif /* MU_DAEMON_JOB_JOB_LINK_H */

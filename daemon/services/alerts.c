@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/services/alerts_private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+#include "sys/passwd.h"
+
+enum {
+    KEEP_PAUSE_MS = 10, /* From one writing of the book to the next: what happens
+                           meanwhile is kept together. */
+    SEEN_DELAY_MS = 1000, /* What nobody wants to hear of can wait: if it is seen
+                             again, nobody is told again. */
+    WAIT_CHECK_MS = 5000, /* While the node cannot start the cluster. */
+    BOOK_SLACK = 1 << 20, /* Bytes of dead rows before they are swept out. */
+    BOOK_SIZE_MAX = 64 << 20,
+};
+#define ARENA_SIZE_MAX ((size_t)1 << 30)
+
+static const char user_name[] = "hacluster";
+static const char user_name_else[] = "nobody";
+
+/* ---- The book on file ------------------------------------------------------ */
+
+static bool
+book_path(const struct mu_alerts *alerts, char path[MU_ALERTS_PATH_SIZE],
+          const char *suffix)
+{
+    return mu_text_format(path, MU_ALERTS_PATH_SIZE, "%s/.book%s", alerts->folder,
+                          suffix);
+}
+
+static int
+book_write(const struct mu_alerts *alerts, struct mu_span bytes)
+{
+    char path[MU_ALERTS_PATH_SIZE];
+    char next[MU_ALERTS_PATH_SIZE];
+    size_t written = 0;
+    int rc = 0;
+    int fd;
+
+    if (!book_path(alerts, path, "") || !book_path(alerts, next, ".new")) {
+        return -ENAMETOOLONG;
+    }
+    fd = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return -errno;
+    }
+    while (written < bytes.size && rc == 0) {
+        ssize_t got = write(fd, bytes.data + written, bytes.size - written);
+
+        rc = got < 0 && errno != EINTR ? -errno : 0;
+        written += got > 0 ? (size_t)got : 0;
+    }
+    (void)close(fd);
+    return rc == 0 && rename(next, path) < 0 ? -errno : rc;
+}
+
+static void
+book_read(struct mu_alerts *alerts)
+{
+    char path[MU_ALERTS_PATH_SIZE];
+    struct stat status;
+    unsigned char *data = NULL;
+    size_t size = 0;
+    int fd = book_path(alerts, path, "") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+
+    if (fd >= 0 && fstat(fd, &status) == 0 && status.st_size <= BOOK_SIZE_MAX) {
+        size_t wanted = (size_t)status.st_size;
+
+        data = malloc(wanted + 1);
+        while (data && size < wanted) {
+            ssize_t got = read(fd, data + size, wanted - size);
+
+            if (got <= 0) {
+                break;
+            }
+            size += (size_t)got;
+        }
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    if (data && mu_alert_queue_decode(&alerts->book,
+                                      (struct mu_span){data, size}) < 0) {
+        mu_log(MU_TRACE_WARNING,
+               "%s is not readable: alerts begin anew, and some may be missing",
+               path);
+    }
+    free(data);
+}
+
+void
+mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE])
+{
+    mu_text_format(marker, MU_EXEC_MARKER_SIZE, "alert-%llu",
+                   (unsigned long long)number);
+}
+
+/* Keeps the book; only then may the records of what has ended go. */
+static void
+book_keep(struct mu_alerts *alerts)
+{
+    struct mu_span bytes;
+    int rc;
+
+    mu_arena_reset(&alerts->scratch);
+    bytes = mu_alert_queue_encode(&alerts->book, &alerts->scratch);
+    rc = book_write(alerts, bytes);
+    if (rc < 0) {
+        mu_log(MU_TRACE_ERROR,
+               "cannot write to %s: %s; alerts go on, but a daemon that ends now "
+               "may leave some out",
+               alerts->folder, strerror(-rc));
+        return;
+    }
+    for (uint32_t i = 0; i < alerts->ended_count; i++) {
+        char marker[MU_EXEC_MARKER_SIZE];
+
+        mu_alerts_marker(alerts->ended[i], marker);
+        mu_exec_record_remove(alerts->folder, marker);
+    }
+    alerts->ended_count = 0;
+    if (alerts->arena.used > 4 * bytes.size + BOOK_SLACK) {
+        rc = mu_alert_queue_decode(&alerts->book, bytes);
+        mu_assert(rc == 0);
+    }
+}
+
+static void
+keep_at(struct mu_alerts *alerts, struct mu_instant at)
+{
+    if (at.ms < alerts->keep.deadline.ms) {
+        mu_loop_timer_arm(&alerts->keep, at);
+    }
+}
+
+void
+mu_alerts_keep_soon(struct mu_alerts *alerts)
+{
+    struct mu_instant now = mu_clock_now();
+    struct mu_instant next = mu_instant_after(alerts->kept, KEEP_PAUSE_MS);
+
+    keep_at(alerts, next.ms > now.ms ? next : now);
+}
+
+/* After events have been looked at: somebody is to hear of them, or nobody is. */
+static void
+keep_seen(struct mu_alerts *alerts, bool is_for_people)
+{
+    if (is_for_people) {
+        mu_alerts_keep_soon(alerts);
+    } else {
+        keep_at(alerts, mu_instant_after(mu_clock_now(), SEEN_DELAY_MS));
+    }
+}
+
+static void
+on_keep(void *user)
+{
+    struct mu_alerts *alerts = user;
+
+    alerts->kept = mu_clock_now();
+    book_keep(alerts);
+    mu_alerts_start(alerts);
+}
+
+/* ---- Life ---------------------------------------------------------------------- */
+
+static bool
+user_find(struct mu_alerts *alerts, const char *name)
+{
+    struct mu_passwd user;
+
+    alerts->has_user = mu_passwd_find(name, &user);
+    if (alerts->has_user) {
+        alerts->user = (struct mu_exec_child_user){user.uid, user.gid};
+        mu_text_format(alerts->home, sizeof(alerts->home), "%s", user.home);
+        alerts->user_name = name;
+    }
+    return alerts->has_user;
+}
+
+int
+mu_alerts_new(const struct mu_alerts_config *config,
+              struct mu_alerts **ret_alerts, struct mu_errbuf *err)
+{
+    struct mu_alerts *alerts = calloc(1, sizeof(*alerts));
+
+    if (!alerts) {
+        mu_errbuf_set(err, "out of memory");
+        return -ENOMEM;
+    }
+    alerts->config = *config;
+    mu_arena_init(&alerts->arena, ARENA_SIZE_MAX);
+    mu_arena_init(&alerts->scratch, ARENA_SIZE_MAX);
+    mu_alert_queue_init(&alerts->book, &alerts->arena);
+    mu_loop_timer_init(&alerts->keep, config->loop, on_keep, alerts);
+    if (!mu_text_format(alerts->folder, sizeof(alerts->folder), "%s/alerts",
+                        config->exec->run_folder) ||
+        (mkdir(alerts->folder, 0700) < 0 && errno != EEXIST)) {
+        int error = -errno;
+
+        mu_errbuf_set(err, "cannot make the folder %s: %s", alerts->folder,
+                      strerror(-error));
+        mu_alerts_free(alerts);
+        return error;
+    }
+    if (geteuid() == 0 && !user_find(alerts, user_name)) {
+        (void)user_find(alerts, user_name_else);
+    }
+    book_read(alerts);
+    mu_alerts_recover(alerts);
+    if (alerts->book.runs_count > 0) {
+        mu_alerts_keep_soon(alerts);
+    }
+    *ret_alerts = alerts;
+    return 0;
+}
+
+void
+mu_alerts_free(struct mu_alerts *alerts)
+{
+    if (!alerts) {
+        return;
+    }
+    if (alerts->book.seen.has_looked) {
+        alerts->test.left = 0;
+        book_keep(alerts);
+        mu_alerts_start(alerts);
+        book_keep(alerts);
+    }
+    mu_alerts_forget(alerts);
+    mu_loop_timer_disarm(&alerts->keep);
+    mu_arena_done(&alerts->arena);
+    mu_arena_done(&alerts->scratch);
+    free(alerts->ended);
+    free(alerts);
+}
+
+/* ---- Events ---------------------------------------------------------------------- */
+
+static struct mu_alert_moment
+moment_make(const struct mu_core *core, const struct mu_zone *zone)
+{
+    return (struct mu_alert_moment){.node_id = mu_core_get_node_id(core),
+                                    .wall_ms = mu_clock_wall_ms(),
+                                    .zone = zone,
+                                    .now = mu_clock_now()};
+}
+
+static void
+lost_tell(struct mu_alerts *alerts, uint32_t lost)
+{
+    if (lost > 0 && !alerts->is_lost_told) {
+        mu_log(MU_TRACE_ERROR,
+               "%d alerts wait already: more are dropped until their programs "
+               "have caught up",
+               MU_ALERT_RUNS_MAX);
+    }
+    alerts->is_lost_told = lost > 0;
+}
+
+struct mu_instant
+mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
+                  const struct mu_zone *zone, const struct mu_alert_stand *stand)
+{
+    const struct mu_alert_moment moment = moment_make(core, zone);
+    uint32_t before = alerts->book.runs_count;
+
+    mu_arena_reset(&alerts->scratch);
+    lost_tell(alerts, mu_alert_queue_compare(&alerts->book, mu_core_get_state(core),
+                                             stand, &moment, &alerts->scratch));
+    keep_seen(alerts, alerts->book.runs_count > before);
+    return mu_instant_min(mu_alert_next(&alerts->book.seen),
+                          mu_alert_incident_next(&alerts->book.incidents, moment.now));
+}
+
+struct mu_instant
+mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
+               const struct mu_zone *zone)
+{
+    const struct mu_alert_moment moment = moment_make(core, zone);
+    const struct mu_state *state = mu_core_get_state(core);
+    uint32_t before = alerts->book.runs_count;
+
+    if (!state->config || state->config->alerts_count == 0) {
+        return MU_INSTANT_NEVER;
+    }
+    mu_arena_reset(&alerts->scratch);
+    lost_tell(alerts, mu_alert_queue_wait(&alerts->book, state,
+                                          mu_core_list_awaited(core, &alerts->scratch),
+                                          &moment, &alerts->scratch));
+    keep_seen(alerts, alerts->book.runs_count > before);
+    return mu_instant_after(moment.now, WAIT_CHECK_MS);
+}
+
+struct mu_instant
+mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
+               const struct mu_zone *zone)
+{
+    const struct mu_alert_moment moment = moment_make(core, zone);
+    uint32_t before = alerts->book.runs_count;
+    bool is_changed = false;
+    uint32_t lost;
+
+    if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
+        return MU_INSTANT_NEVER; /* What we have is old, or not the cluster's. */
+    }
+    mu_arena_reset(&alerts->scratch);
+    lost = mu_alert_queue_look(&alerts->book, mu_core_get_state(core), &moment,
+                               &alerts->scratch, &is_changed);
+    lost_tell(alerts, lost);
+    if (is_changed) {
+        keep_seen(alerts, alerts->book.runs_count > before);
+    }
+    return mu_alert_incident_next(&alerts->book.incidents, moment.now);
+}
+
+uint32_t
+mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,
+               const struct mu_zone *zone, const char *id, uint64_t test)
+{
+    const struct mu_alert_moment moment = moment_make(core, zone);
+    uint64_t before = alerts->book.next_number;
+    uint32_t count;
+
+    mu_arena_reset(&alerts->scratch);
+    count = mu_alert_queue_test(&alerts->book, mu_core_get_state(core), id,
+                                &moment, &alerts->scratch);
+    if (count > 0) {
+        alerts->test = (struct mu_alerts_trial){.id = test,
+                                     .first = before + 1,
+                                     .last = alerts->book.next_number,
+                                     .left = count};
+        mu_alerts_keep_soon(alerts);
+    }
+    return count;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_SERVICES_ALERTS_H
+#define MU_DAEMON_SERVICES_ALERTS_H
+
+/* Alerts: runs the programs that are told of events.
+ *
+ * What is an event, who is told, and with which words decides alert/alert_queue.h;
+ * here are the processes, their deadlines and the file that keeps the book from one
+ * daemon to the next. Nobody waits for any of it.
+ *
+ * Invariant: before a program runs, its call is in the book on file; as the first
+ * thing that it does, its process puts itself on record. So a daemon that finds both
+ * knows what has begun, and runs nothing twice and leaves nothing out, wherever the
+ * one before it ended. Both are in memory: a reboot forgets them. */
+
+#include "alert/alert.h"
+#include "base/attr.h"
+#include "base/errbuf.h"
+#include "daemon/exec/exec.h"
+#include "model/zone.h"
+#include "node/core.h"
+#include "sys/loop.h"
+
+struct mu_alerts;
+
+/* How one run of a test has ended. */
+struct mu_alerts_result {
+    const char *alert;
+    const char *recipient; /* Empty when there is none. */
+    const char *path;
+    const char *fault; /* Null when all went well. */
+    int64_t ms;        /* How long it took. */
+};
+
+/* Called once for each run of the test 'test', and with null when all have been. */
+typedef void mu_alerts_function(void *user, uint64_t test,
+                                const struct mu_alerts_result *result);
+
+struct mu_alerts_config {
+    struct mu_loop *loop;
+    const struct mu_exec_config *exec; /* Where things are; must outlive it. */
+    mu_alerts_function *tested;
+    void *user;
+};
+
+/* Takes up what a daemon before this one has left. 0 or negative errno with a
+ * sentence. */
+MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config,
+                               struct mu_alerts **ret_alerts,
+                               struct mu_errbuf *err);
+
+/* The state of 'core' has changed; programs run soon after. Returns the time by which
+ * mu_alerts_compare() must be called. */
+struct mu_instant mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
+                                 const struct mu_zone *zone);
+
+/* So it stands. Returns when to say so again though nothing changes. */
+struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
+                                    const struct mu_zone *zone,
+                                    const struct mu_alert_stand *stand);
+
+/* Replaces mu_alerts_compare() while the node is not active. */
+struct mu_instant mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
+                                 const struct mu_zone *zone);
+
+/* Runs the alert 'id' (null: all) for each recipient. Returns how many runs there
+ * will be. */
+uint32_t mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,
+                        const struct mu_zone *zone, const char *id,
+                        uint64_t test);
+
+/* Starts what still waits and forgets it; programs run on. Null is accepted. */
+void mu_alerts_free(struct mu_alerts *alerts);
+
+#endif /* MU_DAEMON_SERVICES_ALERTS_H */

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_SERVICES_ALERTS_PRIVATE_H
+#define MU_DAEMON_SERVICES_ALERTS_PRIVATE_H
+
+/* Alerts private: what the files of the alerts share.
+ *
+ * alerts.c keeps the book and decides when it is read and written, alerts_run.c runs
+ * the programs. */
+
+#include "alert/alert_queue.h"
+#include "daemon/exec/exec_child.h"
+#include "daemon/exec/exec_record.h"
+#include "daemon/services/alerts.h"
+
+enum { MU_ALERTS_PATH_SIZE = 512 };
+
+struct mu_alerts_process;
+
+/* A test of the alerts. */
+struct mu_alerts_trial {
+    uint64_t id;
+    uint64_t first; /* Numbers of its runs. */
+    uint64_t last;
+    uint32_t left;
+};
+
+struct mu_alerts {
+    struct mu_alerts_config config;
+    struct mu_arena arena; /* Of the book. */
+    struct mu_arena scratch;
+    struct mu_alert_queue book;
+    struct mu_loop_timer keep;
+    struct mu_instant kept; /* When it was kept last. */
+    struct mu_alerts_process *processes;
+    uint32_t processes_count;
+    uint64_t *ended; /* Runs whose records go once the book is kept; on the
+                        heap. */
+    uint32_t ended_count;
+    uint32_t ended_capacity;
+    struct mu_alerts_trial test; /* The newest; one at a time. */
+    bool is_lost_told;
+    bool has_user;
+    struct mu_exec_child_user user;
+    char home[MU_ALERTS_PATH_SIZE];
+    const char *user_name;
+    char folder[MU_ALERTS_PATH_SIZE];
+};
+
+/* Writes the name under which a run stands on record. */
+void mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE]);
+
+/* Keeps the book, at once if it was not kept a moment ago, and starts what waits. */
+void mu_alerts_keep_soon(struct mu_alerts *alerts);
+
+/* Starts the programs whose turn it is; their calls must be in the book on file. */
+void mu_alerts_start(struct mu_alerts *alerts);
+
+/* Takes up the programs that a daemon before this one has left. */
+void mu_alerts_recover(struct mu_alerts *alerts);
+
+/* Forgets all programs; they run on. */
+void mu_alerts_forget(struct mu_alerts *alerts);
+
+#endif /* MU_DAEMON_SERVICES_ALERTS_PRIVATE_H */

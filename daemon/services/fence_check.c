@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/services/fence_check.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "model/device.h"
+#include "model/params.h"
+#include "replica/fence.h"
+
+enum {
+    /* For a device; the asker waits a little longer. */
+    CHECK_MS_MAX = 20000,
+};
+static const size_t arena_size_max = 16 << 20;
+
+struct mu_fence_checks {
+    struct mu_exec *exec;
+    mu_fence_check_function *function;
+    void *user;
+    struct check *first;
+};
+
+/* One device and one node. */
+struct question {
+    struct question *next;
+    struct check *check;
+    json_t *way; /* Borrowed. */
+};
+
+/* One survey. */
+struct check {
+    struct mu_fence_checks *checks;
+    struct check *next;
+    char *asker;
+    uint64_t request;
+    json_t *ways;
+    json_t *hints; /* By node: a near miss in the parameters of a device. */
+    struct question *questions;
+    uint32_t waiting; /* For so many answers. */
+};
+
+/* Where a survey looks while it begins. */
+struct sight {
+    const struct mu_state *state;
+    uint32_t node_id; /* Ours. */
+    struct mu_arena *arena;
+};
+
+struct mu_fence_checks *
+mu_fence_checks_new(struct mu_exec *exec, mu_fence_check_function *function,
+                    void *user)
+{
+    struct mu_fence_checks *checks = calloc(1, sizeof(*checks));
+
+    mu_assert(checks);
+    *checks = (struct mu_fence_checks){
+        .exec = exec, .function = function, .user = user};
+    return checks;
+}
+
+static void
+check_free(struct check *check)
+{
+    while (check->questions) {
+        struct question *question = check->questions;
+
+        check->questions = question->next;
+        free(question);
+    }
+    json_decref(check->ways);
+    json_decref(check->hints);
+    free(check->asker);
+    free(check);
+}
+
+void
+mu_fence_checks_free(struct mu_fence_checks *checks)
+{
+    while (checks && checks->first) {
+        struct check *check = checks->first;
+
+        checks->first = check->next;
+        check_free(check);
+    }
+    free(checks);
+}
+
+/* Gives the answer when it is complete. */
+static void
+check_settle(struct check *check)
+{
+    const struct mu_effect_survey survey = {.node = check->asker,
+                                            .request = check->request};
+    struct mu_fence_checks *checks = check->checks;
+    struct check **at = &checks->first;
+    json_t *facts;
+    char *text;
+
+    if (check->waiting > 0) {
+        return;
+    }
+    while (*at != check) {
+        at = &(*at)->next;
+    }
+    *at = check->next;
+    facts = json_pack("{s:O, s:O}", "fencing", check->ways, "hints", check->hints);
+    text = json_dumps(facts, JSON_COMPACT);
+    if (text) {
+        checks->function(checks->user, &survey, text);
+    }
+    free(text);
+    json_decref(facts);
+    check_free(check);
+}
+
+static void
+on_answer(void *user, const struct mu_event_op_result *result)
+{
+    struct question *question = user;
+    struct check *check = question->check;
+    const char *state = "failed";
+
+    if (result->end == MU_OP_END_EXITED && result->rc == 2) {
+        state = "off";
+    } else if (result->end == MU_OP_END_EXITED && result->rc == 0) {
+        state = "on";
+    }
+    (void)json_object_set_new(question->way, "state", json_string(state));
+    if (strcmp(state, "failed") == 0) {
+        (void)json_object_set_new(question->way, "text",
+                                  json_string(result->exit_reason
+                                                  ? result->exit_reason
+                                                  : "it does not say why"));
+    }
+    check->waiting--;
+    check_settle(check);
+}
+
+static void
+way_ask(struct check *check, const struct sight *sight,
+        const struct mu_state_node *target, const struct mu_fence_way *way)
+{
+    const struct mu_state *state = sight->state;
+    const struct mu_config_resource *device =
+        &state->config->resources[way->device];
+    const struct mu_params_context context = {
+        .config = state->config,
+        .resource = way->device,
+        .node = mu_state_node_status(state, sight->node_id, sight->arena),
+        .now_ms = state->wall_ms};
+    struct question *question;
+    struct mu_params params;
+    json_t *row =
+        json_pack("{s:s, s:s, s:i, s:s}", "node", target->name, "device",
+                  device->id, "level", (int)way->level, "state", "nobody");
+
+    mu_assert(row);
+    (void)json_array_append_new(check->ways, row);
+    if (way->executor_id != sight->node_id) {
+        return; /* Nobody may run it; somebody has to say so. */
+    }
+    mu_params_resolve(sight->arena, &context, "monitor", 0, &params);
+    question = calloc(1, sizeof(*question));
+    mu_assert(question);
+    *question =
+        (struct question){.next = check->questions, .check = check, .way = row};
+    check->questions = question;
+    check->waiting++;
+    mu_exec_ask(check->checks->exec,
+                &(struct mu_effect_exec){.agent_class = MU_AGENT_FENCE,
+                                         .type = device->type,
+                                         .resource = device->id,
+                                         .op_name = "check",
+                                         .timeout_ms = CHECK_MS_MAX,
+                                         .params = params.params,
+                                         .params_count = params.params_count,
+                                         .target = target->name,
+                                         .target_port = way->port},
+                on_answer, question);
+}
+
+static void
+hint_add(struct check *check, const struct sight *sight, const char *target)
+{
+    const struct mu_params_context context = {.config = sight->state->config,
+                                              .now_ms = sight->state->wall_ms};
+    const char *hint = mu_device_near_miss(sight->arena, &context, target);
+
+    if (hint) {
+        (void)json_object_set_new(check->hints, target, json_string(hint));
+    }
+}
+
+void
+mu_fence_checks_begin(struct mu_fence_checks *checks,
+                      const struct mu_state *state, uint32_t node_id,
+                      const struct mu_effect_survey *survey)
+{
+    struct check *check = calloc(1, sizeof(*check));
+    struct mu_arena arena;
+    const struct sight sight = {state, node_id, &arena};
+
+    mu_assert(check);
+    check->checks = checks;
+    check->asker = strdup(survey->node);
+    check->request = survey->request;
+    check->ways = json_array();
+    check->hints = json_object();
+    mu_assert(check->asker && check->ways && check->hints);
+    check->next = checks->first;
+    checks->first = check;
+    mu_arena_init(&arena, arena_size_max);
+    for (uint32_t i = 0; state->config && i < state->nodes_count; i++) {
+        const struct mu_fence_way *ways;
+        uint32_t count =
+            mu_fence_ways(state, state->nodes[i].id, &arena, &ways);
+
+        if (count == 0) {
+            hint_add(check, &sight, state->nodes[i].name);
+        }
+        for (uint32_t k = 0; k < count; k++) {
+            if (ways[k].executor_id == node_id ||
+                (ways[k].executor_id == 0 && state->members_count > 0 &&
+                 state->members[0].node_id == node_id)) {
+                way_ask(check, &sight, &state->nodes[i], &ways[k]);
+            }
+        }
+    }
+    mu_arena_done(&arena);
+    check_settle(check);
+}

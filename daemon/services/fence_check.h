@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_SERVICES_FENCE_CHECK_H
+#define MU_DAEMON_SERVICES_FENCE_CHECK_H
+
+/* Fence check: could the nodes be fenced right now?
+ *
+ * Asks the devices that this node would use, for each node that it would use
+ * them on: nothing is switched. Whether the answers are good is judged by who
+ * asked. */
+
+#include "daemon/exec/exec.h"
+#include "node/effect.h"
+#include "replica/state.h"
+
+struct mu_fence_checks; /* Those under way. */
+
+/* 'facts' is JSON: {"fencing": [{"node", "device", "level", "state", "text"}]};
+ * state is on, off, good (it answers, and cannot tell), failed or nobody. */
+typedef void mu_fence_check_function(void *user,
+                                     const struct mu_effect_survey *survey,
+                                     const char *facts);
+
+struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec,
+                                            mu_fence_check_function *function,
+                                            void *user);
+
+/* Begins to ask; the answer comes later, once, from the loop. */
+void mu_fence_checks_begin(struct mu_fence_checks *checks,
+                           const struct mu_state *state, uint32_t node_id,
+                           const struct mu_effect_survey *survey);
+
+/* Only after the exec is gone: it may still owe answers. */
+void mu_fence_checks_free(struct mu_fence_checks *checks);
+
+#endif /* MU_DAEMON_SERVICES_FENCE_CHECK_H */

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_SERVICES_FENCE_WATCH_H
+#define MU_DAEMON_SERVICES_FENCE_WATCH_H
+
+/* Fence watch: which nodes could not be fenced, before one has to be?
+ *
+ * The coordinator has all fence devices asked from time to time, and soon after
+ * something about them has changed. The answers go to every node, which keeps
+ * the newest ones. Nothing is switched. */
+
+#include <jansson.h>
+
+#include "node/core.h"
+#include "sys/loop.h"
+
+struct mu_fence_watch_config {
+    struct mu_loop *loop;
+
+    /* The node's core, for reading. */
+    const struct mu_core *(*core)(void *user);
+
+    /* All nodes are to ask their devices. */
+    void (*ask)(void *user);
+    void *user; /* First argument of both. */
+};
+
+struct mu_fence_watch;
+
+/* 'config' is copied. */
+struct mu_fence_watch *
+mu_fence_watch_new(const struct mu_fence_watch_config *config);
+
+/* Null is accepted. */
+void mu_fence_watch_free(struct mu_fence_watch *watch);
+
+/* The state has changed. */
+void mu_fence_watch_changed(struct mu_fence_watch *watch);
+
+/* Somebody has all devices asked. */
+void mu_fence_watch_asked(struct mu_fence_watch *watch);
+
+/* 'node' has answered with 'facts', JSON as the other daemon made it. */
+void mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
+                         const char *facts);
+
+/* Returns what the answers of the present members mean, as
+ * mu_fence_answers_judge() does; a new reference. */
+json_t *mu_fence_watch_judge(const struct mu_fence_watch *watch);
+
+#endif /* MU_DAEMON_SERVICES_FENCE_WATCH_H */

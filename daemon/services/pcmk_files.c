@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/services/pcmk_files.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "doc/doc.h"
+#include "replica/body.h"
+#include "replica/state.h"
+#include "show/show.h"
+#include "sys/clock.h"
+#include "sys/log.h"
+#include "sys/pcmk_disk.h"
+#include "wire/msg.h"
+
+enum {
+    CIB_WRITER = 0,    /* The others write scheduler inputs. */
+    WRITERS_COUNT = 5, /* An input for which none is free is left out. */
+    REAP_MS = 200,     /* Also the least time between two copies of the CIB. */
+    WRITER_SECONDS_MAX = 120,
+    WRITER_PRIORITY = 10,
+    EXIT_WAIT_MS = 3000,
+    EXIT_PAUSE_US = 5000,
+};
+#define ARENA_SIZE_MAX ((size_t)1 << 32)
+
+struct mu_pcmk_files {
+    const struct mu_core *core;
+    struct mu_loop_timer timer;
+    pid_t writers[WRITERS_COUNT]; /* 0: free. */
+    struct mu_digest digest;      /* Of the configuration in cib.xml. */
+    int64_t epoch;                /* Of the configuration in cib.xml. */
+    uint32_t next_input;
+    int cib_error; /* The last results, so that each is logged once. */
+    int input_error;
+    bool has_plan;       /* The current step has sent a plan, */
+    bool has_actions;    /* and the plan has actions. */
+    uint64_t open_plan;  /* The saved plan whose end is not logged; 0: none. */
+    uint32_t open_input; /* The number of its input. */
+};
+
+/* Like Pacemaker's, cib.xml has nothing that changes between configurations. */
+static struct mu_span
+status_strip(struct mu_arena *arena, struct mu_span xml)
+{
+    static const char *const names[] = {"execution-date", "dc-uuid",
+                                        "have-quorum", "no-quorum-panic"};
+    struct mu_errbuf err = {0};
+    struct mu_text_buffer text;
+    struct mu_doc_element *root;
+    struct mu_doc *doc;
+
+    if (mu_doc_parse(xml, &doc, &err) < 0) {
+        return xml;
+    }
+    root = mu_doc_edit(doc, mu_doc_root(doc));
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        mu_doc_unset(root, names[i]);
+    }
+    mu_doc_set(root, "num_updates", "0");
+    (void)mu_doc_add(root, "status");
+    mu_text_buffer_init(&text, arena);
+    mu_doc_write_file(doc, &text);
+    mu_doc_free(doc);
+    return (struct mu_span){(const unsigned char *)text.data, text.length};
+}
+
+/* Runs in the child. Returns its exit status: 0, an errno, or
+ * MU_PCMK_DISK_FOUND. */
+static int
+writer_run(const struct mu_pcmk_files *files, bool is_input)
+{
+    struct mu_sight sight = {
+        .state = mu_core_get_state(files->core),
+        .phase = mu_core_get_phase(files->core),
+        .coordinator = mu_core_get_coordinator(files->core),
+        .is_quorate = mu_core_is_quorate(files->core),
+        .wall_ms = mu_clock_wall_ms(),
+    };
+    struct mu_span xml = {0};
+    struct mu_arena arena;
+
+    (void)prctl(PR_SET_NAME, "muster-files");
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)syscall(SYS_close_range, STDERR_FILENO + 1U, ~0U, 0U);
+    (void)signal(SIGALRM, SIG_DFL);
+    (void)alarm(WRITER_SECONDS_MAX);
+    (void)setpriority(PRIO_PROCESS, 0, WRITER_PRIORITY);
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    if (is_input) {
+        sight.snapshot =
+            mu_core_make_snapshot(files->core, &arena, sight.wall_ms);
+    }
+    json_decref(mu_show_cib_apart(&sight, is_input, &arena, &xml));
+    return abs(is_input ? mu_pcmk_disk_write_input(MU_PCMK_DISK_TOP,
+                                                   files->next_input, xml)
+                        : mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP,
+                                                 status_strip(&arena, xml)));
+}
+
+static void
+result_log(struct mu_pcmk_files *files, size_t writer, int result)
+{
+    int *last = writer == CIB_WRITER ? &files->cib_error : &files->input_error;
+
+    if (result == MU_PCMK_DISK_FOUND) {
+        mu_log(MU_TRACE_WARNING,
+               "another program, such as \"pcs config restore\", has replaced "
+               "cib.xml, which Muster does not read; to use that "
+               "configuration, run \"muster configure load replace "
+               "%s/cib/cib.xml.found\"",
+               MU_PCMK_DISK_TOP);
+    } else if (result && result != *last) {
+        mu_log(MU_TRACE_WARNING, "cannot write %s: %s; %s",
+               writer == CIB_WRITER ? MU_PCMK_DISK_TOP "/cib/cib.xml"
+                                    : "to " MU_PCMK_DISK_TOP "/pengine",
+               result == ENOEXEC ? "bzip2 is missing or has failed"
+                                 : strerror(result),
+               writer == CIB_WRITER
+                   ? "until that is fixed, \"pcs config backup\" saves an "
+                     "outdated configuration"
+                   : "to save no scheduler inputs, set pe-input-series-max=0");
+    }
+    *last = result;
+}
+
+static void
+timer_arm(struct mu_pcmk_files *files)
+{
+    if (files->timer.deadline.ms == INT64_MAX) {
+        mu_loop_timer_arm(&files->timer,
+                          mu_instant_after(mu_clock_now(), REAP_MS));
+    }
+}
+
+static void
+writer_start(struct mu_pcmk_files *files, size_t writer)
+{
+    pid_t pid = fork();
+
+    if (pid == 0) {
+        _exit(writer_run(files, writer != CIB_WRITER));
+    }
+    if (pid < 0) {
+        result_log(files, writer, errno);
+        return;
+    }
+    files->writers[writer] = pid;
+    timer_arm(files);
+}
+
+/* Returns whether a writer is still running. */
+static bool
+writers_reap(struct mu_pcmk_files *files)
+{
+    bool is_running = false;
+
+    for (size_t i = 0; i < WRITERS_COUNT; i++) {
+        int status = 0;
+
+        if (files->writers[i] &&
+            waitpid(files->writers[i], &status, WNOHANG) != 0) {
+            files->writers[i] = 0;
+            result_log(files, i,
+                       WIFEXITED(status) ? WEXITSTATUS(status) : ETIMEDOUT);
+        }
+        is_running |= files->writers[i] != 0;
+    }
+    return is_running;
+}
+
+static void
+cib_update(struct mu_pcmk_files *files)
+{
+    const struct mu_state *state = mu_core_get_state(files->core);
+
+    if (!files->writers[CIB_WRITER] && state && state->config &&
+        (state->config_epoch != files->epoch ||
+         !mu_digest_is_equal(state->config_digest, files->digest))) {
+        files->epoch = state->config_epoch;
+        files->digest = state->config_digest;
+        writer_start(files, CIB_WRITER);
+    }
+}
+
+static void
+input_save(struct mu_pcmk_files *files)
+{
+    const struct mu_state *state = mu_core_get_state(files->core);
+    int64_t count_max = state->config ? state->config->options.inputs_max : 0;
+    size_t writer = CIB_WRITER + 1;
+
+    while (writer < WRITERS_COUNT && files->writers[writer]) {
+        writer++;
+    }
+    if (count_max == 0 || writer == WRITERS_COUNT) {
+        return;
+    }
+    if (count_max > 0 && files->next_input >= count_max) {
+        files->next_input = 0;
+    }
+    writer_start(files, writer);
+    /* "crm history" finds transitions by this form. */
+    if (!files->input_error) {
+        files->open_plan = state->plan_number + 1;
+        files->open_input = files->next_input;
+        mu_log(MU_TRACE_INFO,
+               "pengine: calculated transition %llu, saving inputs in "
+               "%s/pengine/pe-input-%u.bz2",
+               (unsigned long long)files->open_plan, MU_PCMK_DISK_TOP,
+               files->next_input);
+    }
+    files->next_input++;
+}
+
+/* "crm history" finds the end of a transition by this form. */
+static void
+transition_end(struct mu_pcmk_files *files)
+{
+    const struct mu_state *state = mu_core_get_state(files->core);
+    uint32_t finished = 0;
+
+    if (state->plan_number == files->open_plan) {
+        for (uint32_t i = 0; i < state->actions_count; i++) {
+            finished += state->actions[i].run == MU_RUN_DONE ||
+                        state->actions[i].run == MU_RUN_FAILED;
+        }
+        mu_log(MU_TRACE_INFO,
+               "crmd: Transition %llu (Complete=%u, Incomplete=%u, "
+               "Source=%s/pengine/pe-input-%u.bz2): %s",
+               (unsigned long long)files->open_plan, finished,
+               state->actions_count - finished, MU_PCMK_DISK_TOP,
+               files->open_input,
+               finished == state->actions_count ? "Complete" : "Stopped");
+    }
+    files->open_plan = 0;
+}
+
+static void
+on_timer(void *user)
+{
+    struct mu_pcmk_files *files = user;
+
+    if (writers_reap(files)) {
+        timer_arm(files);
+    }
+    cib_update(files);
+}
+
+struct mu_pcmk_files *
+mu_pcmk_files_new(struct mu_loop *loop, const struct mu_core *core)
+{
+    struct mu_pcmk_files *files = calloc(1, sizeof(*files));
+
+    mu_assert(files);
+    files->core = core;
+    files->next_input = mu_pcmk_disk_next_input(MU_PCMK_DISK_TOP);
+    mu_loop_timer_init(&files->timer, loop, on_timer, files);
+    return files;
+}
+
+void
+mu_pcmk_files_free(struct mu_pcmk_files *files)
+{
+    struct mu_instant end = mu_instant_after(mu_clock_now(), EXIT_WAIT_MS);
+
+    if (!files) {
+        return;
+    }
+    while (!mu_instant_is_due(end, mu_clock_now())) {
+        bool is_running = writers_reap(files);
+
+        cib_update(files);
+        if (!is_running && !files->writers[CIB_WRITER]) {
+            break;
+        }
+        (void)usleep(EXIT_PAUSE_US);
+    }
+    mu_loop_timer_disarm(&files->timer);
+    free(files);
+}
+
+void
+mu_pcmk_files_note(struct mu_pcmk_files *files, const struct mu_effect *effect)
+{
+    struct mu_body_decide decide = {0};
+    struct mu_arena arena;
+    struct mu_msg msg;
+
+    if (effect->type != MU_EFFECT_SEND || effect->send.lane != MU_LANE_DECIDE ||
+        mu_msg_decode(effect->send.bytes, &msg) < 0 ||
+        msg.type != MU_MSG_DECIDE || msg.offset > 0) {
+        return;
+    }
+    files->has_plan = true;
+    if (msg.total > msg.body.size) {
+        files->has_actions = true; /* It is the first part of a long plan. */
+        return;
+    }
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    (void)mu_body_decode(&arena, msg.body, mu_body_decide, &decide);
+    mu_arena_done(&arena);
+    files->has_actions = decide.actions_count > 0;
+}
+
+void
+mu_pcmk_files_update(struct mu_pcmk_files *files)
+{
+    if (files->open_plan &&
+        (files->has_plan ||
+         (mu_core_get_state(files->core)->plan_number >= files->open_plan &&
+          mu_core_is_idle(files->core)))) {
+        transition_end(files);
+    }
+    if (files->has_actions) {
+        input_save(files);
+    }
+    files->has_plan = false;
+    files->has_actions = false;
+    cib_update(files);
+}

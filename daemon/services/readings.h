@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_SERVICES_READINGS_H
+#define MU_DAEMON_SERVICES_READINGS_H
+
+/* Readings: collects what the verdict needs besides the replicated state.
+ *
+ * These are Corosync's votes, the results of fence checks and the state disks.
+ * A node announces a fault of its disk as an unsolicited reply to a survey,
+ * which older daemons ignore, and repeats it when the membership
+ * changes. A disk without an announcement counts as good. */
+
+#include "daemon/services/fence_watch.h"
+#include "node/core.h"
+#include "show/sight.h"
+#include "sys/loop.h"
+
+struct mu_readings_config {
+    struct mu_loop *loop;
+    const struct mu_core *core;
+    const struct mu_fence_watch *fence_watch;
+    const char *state_directory;
+
+    /* Sends 'facts' to all nodes. */
+    void (*announce)(void *user, const char *facts);
+    void (*changed)(void *user);
+    void *user; /* First argument of both. */
+};
+
+struct mu_readings_keeper;
+
+/* 'config' is copied. Returns null with errno set on failure. */
+struct mu_readings_keeper *
+mu_readings_new(const struct mu_readings_config *config);
+
+/* Null is accepted. */
+void mu_readings_free(struct mu_readings_keeper *keeper);
+
+/* Is called after the replicated state has changed. */
+void mu_readings_update(struct mu_readings_keeper *keeper);
+
+/* Takes the reply of 'node' to any survey, after the fence watch has. */
+void mu_readings_hear(struct mu_readings_keeper *keeper, const char *node,
+                      const char *facts);
+
+/* Takes the result of a write to the state directory: 0 or a negative errno. */
+void mu_readings_stored(struct mu_readings_keeper *keeper, int error);
+
+/* The result is valid until control returns to the loop. */
+struct mu_readings mu_readings_get(const struct mu_readings_keeper *keeper);
+
+#endif /* MU_DAEMON_SERVICES_READINGS_H */

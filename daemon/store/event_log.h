@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_STORE_EVENT_LOG_H
+#define MU_DAEMON_STORE_EVENT_LOG_H
+
+/* Journal: what did the daemons before this one see?
+ *
+ * Lines of text in two files of bounded size, 'history' and the older
+ * 'history.1'. A thread of its own writes them, so that nobody waits for a disk,
+ * and nothing is synced: after a power cut the last seconds may be missing here,
+ * and the other nodes have them. Lines that do not fit into memory while the disk
+ * is stuck are dropped. */
+
+#include <stddef.h>
+
+#include "base/attr.h"
+
+struct mu_event_log;
+
+typedef void mu_event_log_function(void *user, const char *line, size_t size);
+
+/* Hands all lines in 'folder' to 'function', oldest first, then begins to write.
+ * Returns null when that is not possible; errno says why. */
+MU_NODISCARD struct mu_event_log *mu_event_log_open(const char *folder,
+                                                    mu_event_log_function *function,
+                                                    void *user);
+
+/* Adds a line, without its end; copied. Null is accepted as 'journal'. */
+void mu_event_log_add(struct mu_event_log *journal, const char *line, size_t size);
+
+/* Writes what is left, for a second at most; null is accepted. */
+void mu_event_log_close(struct mu_event_log *journal);
+
+#endif /* MU_DAEMON_STORE_EVENT_LOG_H */

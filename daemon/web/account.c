@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/web/account.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <jansson.h>
+#include <poll.h>
+#include <pwd.h>
+#include <security/pam_appl.h>
+#include <shadow.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "client/muster_ipc.h"
+#include "daemon/api/ipc_peer.h"
+#include "sys/clock.h"
+
+enum {
+    REFUSAL_MS = 3000,
+    /* PAM may ask a directory server, so it is not asked for each request. */
+    PAM_INTERVAL_MS = 30 * 1000,
+    ASK_MS = 2000,
+    CHECK_S = 30,
+    DAY_MS = 24 * 3600 * 1000,
+    PAM_FLAGS = PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK,
+};
+
+enum rights {
+    RIGHTS_SOME,
+    RIGHTS_NONE,
+    RIGHTS_UNKNOWN, /* musterd does not answer. */
+};
+
+/* ---- PAM ---------------------------------------------------------------------------- */
+
+/* Answers PAM's questions: what is not shown while it is typed is the password. */
+static int
+converse(int count, const struct pam_message **messages,
+         struct pam_response **ret_answers, void *password)
+{
+    struct pam_response *answers = calloc((size_t)count, sizeof(*answers));
+
+    if (!answers) {
+        return PAM_BUF_ERR;
+    }
+    for (int i = 0; i < count; i++) {
+        if (password && messages[i]->msg_style == PAM_PROMPT_ECHO_OFF) {
+            answers[i].resp = strdup(password);
+        }
+    }
+    *ret_answers = answers;
+    return PAM_SUCCESS;
+}
+
+/* PAM's own delay follows only a wrong password, and would reveal a right one. */
+static void
+skip_delay(int result, unsigned delay_us, void *user)
+{
+    (void)result;
+    (void)delay_us;
+    (void)user;
+}
+
+/* With a null 'password' only the account is checked. Updates the name. */
+static bool
+ask_pam(struct mu_web_account *account, char *password)
+{
+    const struct pam_conv talk = {converse, password};
+    const union {
+        void (*function)(int, unsigned, void *);
+        const void *item;
+    } delay = {skip_delay};
+    const void *name = NULL;
+    pam_handle_t *pam = NULL;
+    int result = pam_start("muster-web", account->name, &talk, &pam);
+
+    if (result == PAM_SUCCESS) {
+        (void)pam_set_item(pam, PAM_RHOST, account->from);
+        (void)pam_set_item(pam, PAM_TTY, "muster-web");
+        (void)pam_set_item(pam, PAM_FAIL_DELAY, delay.item);
+        result = password ? pam_authenticate(pam, PAM_FLAGS) : PAM_SUCCESS;
+    }
+    if (result == PAM_SUCCESS) {
+        result = pam_acct_mgmt(pam, PAM_FLAGS);
+    }
+    if (result == PAM_SUCCESS) {
+        result = pam_get_item(pam, PAM_USER, &name);
+    }
+    if (result == PAM_SUCCESS &&
+        !mu_text_format(account->name, sizeof(account->name), "%s", (const char *)name)) {
+        result = PAM_USER_UNKNOWN;
+    }
+    (void)pam_end(pam, result);
+    account->pam_checked = mu_clock_now();
+    return result == PAM_SUCCESS;
+}
+
+/* ---- Rights ------------------------------------------------------------------------- */
+
+bool
+mu_web_account_become(struct mu_web_account *account)
+{
+    const struct passwd *user = getpwnam(account->name);
+    uid_t uid = user ? user->pw_uid : 0;
+    gid_t gid = user ? user->pw_gid : 0;
+
+    explicit_bzero(account->hash, sizeof(account->hash));
+    return uid != 0 && initgroups(account->name, gid) == 0 &&
+           setresgid(gid, gid, gid) == 0 && setresuid(uid, uid, uid) == 0 && setuid(0) < 0;
+}
+
+static bool
+is_in_group(const char *name)
+{
+    const struct group *group = getgrnam(name);
+
+    return group && group_member(group->gr_gid);
+}
+
+/* musterd knows the roles. While it takes no requests, the groups decide. */
+static enum rights
+find_own_rights(void)
+{
+    static const char question[] = "{\"request\":\"nodes\"}";
+    struct mu_muster_ipc *daemon = NULL;
+    struct mu_errbuf err = {0};
+    char *text = NULL;
+    int error = mu_muster_ipc_open(NULL, ASK_MS, &daemon, &err);
+
+    if (!error) {
+        error = mu_muster_ipc_request(daemon, question, strlen(question), ASK_MS, &text, &err);
+    }
+    mu_muster_ipc_close(daemon);
+    if (!error) {
+        json_t *answer = json_loads(text, 0, NULL);
+        const json_t *code = json_object_get(json_object_get(answer, "error"), "code");
+        /* A user who may only submit jobs gets EPERM. */
+        bool is_denied = json_integer_value(code) == -EACCES || json_integer_value(code) == -EPERM;
+
+        json_decref(answer);
+        free(text);
+        return is_denied ? RIGHTS_NONE : RIGHTS_SOME;
+    }
+    if (is_in_group(MU_IPC_PEER_CHANGE_GROUP) ||
+        is_in_group(MU_IPC_PEER_PACEMAKER_GROUP) || is_in_group(MU_IPC_PEER_VIEW_GROUP)) {
+        return RIGHTS_SOME;
+    }
+    return error == -EACCES ? RIGHTS_NONE : RIGHTS_UNKNOWN;
+}
+
+static enum rights
+find_rights(struct mu_web_account *account)
+{
+    pid_t pid = fork();
+    int status = 0;
+
+    if (pid == 0) {
+        (void)alarm(CHECK_S);
+        _exit(mu_web_account_become(account) ? (int)find_own_rights() : RIGHTS_NONE);
+    }
+    return pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status)
+               ? (enum rights)WEXITSTATUS(status)
+               : RIGHTS_NONE;
+}
+
+/* ---- Login and session -------------------------------------------------------------- */
+
+static bool
+is_root(const char *name)
+{
+    const struct passwd *user = getpwnam(name);
+
+    return user && user->pw_uid == 0;
+}
+
+static bool
+deny(const struct mu_web_account *account, const char *reason)
+{
+    (void)fprintf(stderr, "access denied for user \"%s\" from %s: %s\n", account->name,
+                  account->from, reason);
+    return false;
+}
+
+/* PAM logs its own refusals. If it maps the name to root, no rights are found. */
+static bool
+admit(struct mu_web_account *account, char *password)
+{
+    const struct spwd *shadow;
+
+    if (is_root(account->name)) {
+        return deny(account, "root cannot log in");
+    }
+    if (!ask_pam(account, password)) {
+        return false;
+    }
+    shadow = getspnam(account->name);
+    mu_text_format(account->hash, sizeof(account->hash), "%s", shadow ? shadow->sp_pwdp : "");
+    return find_rights(account) == RIGHTS_SOME ||
+           deny(account, "no rights in the cluster; see muster-web(8)");
+}
+
+bool
+mu_web_account_log_in(const char *user, char *password, const char *from,
+                      struct mu_web_account *ret_account)
+{
+    struct mu_instant end = mu_instant_after(mu_clock_now(), REFUSAL_MS);
+    int64_t left_ms;
+
+    if (mu_text_format(ret_account->name, sizeof(ret_account->name), "%s", user) &&
+        mu_text_format(ret_account->from, sizeof(ret_account->from), "%s", from) &&
+        admit(ret_account, password)) {
+        return true;
+    }
+    left_ms = end.ms - mu_clock_now().ms;
+    (void)poll(NULL, 0, left_ms > 0 ? (int)left_ms : 0);
+    return false;
+}
+
+/* pam_unix's account check ignores "usermod --lock", which changes only the hash. */
+bool
+mu_web_account_is_valid(struct mu_web_account *account)
+{
+    const struct spwd *shadow = getspnam(account->name);
+
+    if (strcmp(account->hash, shadow ? shadow->sp_pwdp : "") != 0) {
+        return deny(account, "the account was locked or deleted, or its password changed");
+    }
+    if (shadow && shadow->sp_expire >= 0 && shadow->sp_expire <= mu_clock_wall_ms() / DAY_MS) {
+        return deny(account, "the account has expired");
+    }
+    /* PAM's account check makes pam_faillock forget failed logins, so it is repeated only
+     * for an account that has no local password to watch. */
+    if (account->hash[0] != '$' &&
+        mu_instant_is_due(mu_instant_after(account->pam_checked, PAM_INTERVAL_MS),
+                          mu_clock_now()) &&
+        !ask_pam(account, NULL)) {
+        return deny(account, "PAM no longer accepts the account");
+    }
+    return find_rights(account) != RIGHTS_NONE ||
+           deny(account, "the user has lost all rights in the cluster");
+}

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Login: one person at the page, from the password to the end of the session.
+ *
+ * systemd starts this program for each connection of muster-web to its socket. It
+ * authenticates the user, and stays root only to check the account again. Each request
+ * is read and served by a child that runs as the user: the kernel tells musterd who it is, so that rights, lists of roles and
+ * the record of changes hold as on a terminal. muster-web itself never can be
+ * anybody else.
+ *
+ * Standard input is that connection. Its first frame is the name and the password;
+ * after that each byte brings a socket with one request on it. */
+
+#include "config.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/errbuf.h"
+#include "client/muster_ipc.h"
+#include "daemon/web/account.h"
+#include "daemon/web/action.h"
+#include "daemon/web/run.h"
+#include "sys/frame.h"
+
+enum {
+    LOGIN_S = 60,      /* For the name, the password and PAM. */
+    REQUEST_S = 700,   /* For one request, a move of ten minutes among them. */
+    REQUEST_SIZE_MAX = 8192,
+    IDLE_CHECK_MS = 15 * 1000,
+    ASK_MS = 10 * 1000,
+    RUN_MS = (REQUEST_S - 20) * 1000,
+};
+
+/* One text for every cause, so that it never confirms a password. */
+static const char denied[] = "name or password is wrong, or the account has no access: root "
+                             "cannot log in, and users need the group muster or muster-view";
+
+/* The request that is being read: each process has one at a time. */
+static char request_text[REQUEST_SIZE_MAX + 1];
+
+/* ---- Frames ------------------------------------------------------------------- */
+
+/* Reads a frame into 'request_text'. */
+static int
+frame_read(int fd)
+{
+    unsigned char header[MU_FRAME_HEADER_SIZE];
+    size_t size;
+
+    if (recv(fd, header, sizeof(header), MSG_WAITALL) != (ssize_t)sizeof(header) ||
+        memcmp(header, "MUS1", 4) != 0) {
+        return -EBADMSG;
+    }
+    size = (size_t)header[8] | (size_t)header[9] << 8 | (size_t)header[10] << 16 |
+           (size_t)header[11] << 24;
+    if (size > REQUEST_SIZE_MAX ||
+        recv(fd, request_text, size, MSG_WAITALL) != (ssize_t)size) {
+        return -EBADMSG;
+    }
+    request_text[size] = '\0';
+    return 0;
+}
+
+static int
+frame_write(int fd, const char *text, size_t size)
+{
+    unsigned char header[MU_FRAME_HEADER_SIZE];
+
+    mu_frame_encode_header(header, MU_FRAME_RESPONSE, (uint32_t)size);
+    if (send(fd, header, sizeof(header), MSG_NOSIGNAL) != (ssize_t)sizeof(header)) {
+        return -EPIPE;
+    }
+    while (size > 0) {
+        ssize_t count = send(fd, text, size, MSG_NOSIGNAL);
+
+        if (count < 0 && errno != EINTR) {
+            return -errno;
+        }
+        text += count > 0 ? count : 0;
+        size -= count > 0 ? (size_t)count : 0;
+    }
+    return 0;
+}
+
+/* Takes the reference to 'answer'. */
+static int
+answer_write(int fd, json_t *answer)
+{
+    char *text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
+    int error = text ? frame_write(fd, text, strlen(text)) : -ENOMEM;
+
+    free(text);
+    json_decref(answer);
+    return error;
+}
+
+static int
+refuse(int fd, int code, const char *text)
+{
+    return answer_write(
+        fd, json_pack("{s:{s:i, s:s}}", "error", "code", code, "text", text));
+}
+
+/* ---- What do they want? -------------------------------------------------------- */
+
+/* Questions that musterd answers itself go there as they are. */
+static int
+ask(int fd, const json_t *question)
+{
+    static const char *const allowed[] = {"hello", "nodes", "status", "history", "timeline"};
+    const char *name = json_string_value(json_object_get(question, "request"));
+    struct mu_muster_ipc *daemon = NULL;
+    struct mu_errbuf err = {0};
+    bool is_allowed = false;
+    char *answer = NULL;
+    char *text;
+    int error;
+
+    for (size_t i = 0; name && i < sizeof(allowed) / sizeof(allowed[0]); i++) {
+        is_allowed |= strcmp(name, allowed[i]) == 0;
+    }
+    if (!is_allowed) {
+        return refuse(fd, -EINVAL, "this cannot be asked from the page");
+    }
+    text = json_dumps(question, JSON_COMPACT);
+    error = text ? mu_muster_ipc_open(NULL, ASK_MS, &daemon, &err) : -ENOMEM;
+    if (!error) {
+        error = mu_muster_ipc_request(daemon, text, strlen(text), ASK_MS, &answer,
+                                      &err);
+    }
+    mu_muster_ipc_close(daemon);
+    free(text);
+    error = error ? refuse(fd, error, err.text)
+                  : frame_write(fd, answer, strlen(answer));
+    free(answer);
+    return error;
+}
+
+static int
+act(int fd, const json_t *request)
+{
+    struct mu_web_run_answer answer = {0};
+    struct mu_errbuf err = {0};
+    struct mu_web_action deed;
+    json_t *said;
+    int error = mu_web_action_read(request, &deed, &err);
+
+    if (error) {
+        return refuse(fd, error, err.text);
+    }
+    error = mu_web_run(deed.words, RUN_MS, &answer);
+    if (error) {
+        return refuse(fd, error, "the command has not ended in time, or could not "
+                                 "be run; see the state of the cluster");
+    }
+    said = json_loadb(answer.out, answer.out_size, JSON_DECODE_ANY, NULL);
+    error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code",
+                                       answer.code, "answer", said ? said : json_null(),
+                                       "said", answer.said));
+    free(answer.out);
+    free(answer.said);
+    return error;
+}
+
+/* One request on a socket of its own, in a process of its own. */
+static int
+serve(int fd)
+{
+    const json_t *question;
+    json_t *request;
+    int error;
+
+    (void)alarm(REQUEST_S);
+    if (frame_read(fd) < 0) {
+        return 1;
+    }
+    request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
+    question = json_object_get(request, "ask");
+    error = question ? ask(fd, question) : act(fd, request);
+    json_decref(request);
+    return error ? 1 : 0;
+}
+
+/* Waits for the next socket. Returns it, -1 for none within IDLE_CHECK_MS,
+ * or -ECONNRESET at the end. */
+static int
+next_socket(void)
+{
+    char byte;
+    struct iovec bytes = {&byte, 1};
+    union {
+        struct cmsghdr head;
+        char space[CMSG_SPACE(sizeof(int))];
+    } control = {0};
+    struct msghdr message = {.msg_iov = &bytes,
+                             .msg_iovlen = 1,
+                             .msg_control = &control,
+                             .msg_controllen = sizeof(control)};
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    const struct cmsghdr *head;
+    ssize_t count;
+    int fd = -1;
+
+    if (poll(&input, 1, IDLE_CHECK_MS) <= 0) {
+        return -1;
+    }
+    count = recvmsg(STDIN_FILENO, &message, MSG_CMSG_CLOEXEC);
+    head = CMSG_FIRSTHDR(&message);
+    if (count <= 0) {
+        return count < 0 && errno == EINTR ? -1 : -ECONNRESET;
+    }
+    if (head && head->cmsg_level == SOL_SOCKET && head->cmsg_type == SCM_RIGHTS) {
+        memcpy(&fd, CMSG_DATA(head), sizeof(fd));
+    }
+    return fd;
+}
+
+static int
+log_in(struct mu_web_account *account)
+{
+    char *password = NULL;
+    const char *user = NULL;
+    const char *from = "";
+    bool is_admitted;
+    json_t *request = NULL;
+
+    if (frame_read(STDIN_FILENO) == 0) {
+        request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
+    }
+    explicit_bzero(request_text, sizeof(request_text));
+    is_admitted = json_unpack(request, "{s:s, s:s, s:s}", "user", &user, "password",
+                              &password, "from", &from) == 0 &&
+                  mu_web_account_log_in(user, password, from, account);
+    if (password) {
+        explicit_bzero(password, strlen(password));
+    }
+    json_decref(request);
+    if (!is_admitted) {
+        (void)refuse(STDIN_FILENO, -EACCES, denied);
+        return -EACCES;
+    }
+    return answer_write(STDIN_FILENO,
+                        json_pack("{s:{s:s}}", "result", "user", account->name));
+}
+
+int
+main(int argc, char **argv)
+{
+    struct mu_web_account account = {0};
+    int fd;
+
+    if (argc > 1 || isatty(STDIN_FILENO)) {
+        (void)fprintf(stderr, "%s: is started by muster-web-login.socket; see "
+                              "muster-web(8)\n",
+                      argv[0]);
+        return 2;
+    }
+    (void)alarm(LOGIN_S);
+    (void)!chdir("/"); /* It only keeps a folder free. */
+    if (log_in(&account) < 0) {
+        return 0;
+    }
+    (void)alarm(0);
+    while ((fd = next_socket()) != -ECONNRESET) {
+        (void)alarm(LOGIN_S);
+        if (!mu_web_account_is_valid(&account)) {
+            break;
+        }
+        (void)alarm(0);
+        if (fd >= 0 && fork() == 0) {
+            _exit(mu_web_account_become(&account) ? serve(fd) : 1);
+        }
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        while (waitpid(-1, NULL, WNOHANG) > 0) {
+        }
+    }
+    /* Children share the connection, and would keep the session alive. */
+    (void)shutdown(STDIN_FILENO, SHUT_RDWR);
+    return 0;
+}

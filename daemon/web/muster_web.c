@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Main: the options of muster-web, and which listener gets what. */
+
+#include "config.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <malloc.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/web/open.h"
+#include "daemon/web/server.h"
+#include "daemon/web/session.h"
+#include "daemon/web/site.h"
+#include "daemon/web/watch.h"
+
+enum {
+    PAGE_CONNECTIONS = 64,
+    OPEN_CONNECTIONS = MU_WEB_SERVER_CONNECTIONS_MAX,
+    PEM_SIZE_MAX = 64 * 1024,
+    LARGE_SIZE = 64 * 1024, /* Goes back to the system when it is released. */
+};
+
+struct options {
+    const char *page;    /* ADDRESS:PORT of the page; null: none. */
+    const char *metrics; /* The same of what needs no login. */
+    const char *certificate;
+    const char *key;
+    const char *login;
+};
+
+static const char usage[] =
+    "usage: muster-web [OPTION]...\n\n"
+    "  --page ADDRESS:PORT      serve the page\n"
+    "  --metrics ADDRESS:PORT   serve /metrics and /health, which need no login\n"
+    "  --certificate FILE       speak TLS: PEM, with what leads to its authority\n"
+    "  --key FILE               the key of the certificate\n"
+    "  --login SOCKET           where logins are taken\n"
+    "  --version                print the version\n\n"
+    "See muster-web(8).\n";
+
+/* Returns an exit code, or -1 to go on. */
+static int
+options_read(int argc, char **argv, struct options *options)
+{
+    static const struct option known[] = {
+        {"page", required_argument, NULL, 'p'},
+        {"metrics", required_argument, NULL, 'm'},
+        {"certificate", required_argument, NULL, 'c'},
+        {"key", required_argument, NULL, 'k'},
+        {"login", required_argument, NULL, 'l'},
+        {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},
+        {0},
+    };
+    int found;
+
+    while ((found = getopt_long(argc, argv, "h", known, NULL)) != -1) {
+        switch (found) {
+        case 'p':
+            options->page = optarg;
+            break;
+        case 'm':
+            options->metrics = optarg;
+            break;
+        case 'c':
+            options->certificate = optarg;
+            break;
+        case 'k':
+            options->key = optarg;
+            break;
+        case 'l':
+            options->login = optarg;
+            break;
+        case 'v':
+            (void)puts("muster-web " PACKAGE_VERSION);
+            return 0;
+        case 'h':
+            (void)fputs(usage, stdout);
+            return 0;
+        default:
+            return 2;
+        }
+    }
+    return -1;
+}
+
+/* Reads a PEM file. Null, after a message, when that fails. */
+static char *
+pem_read(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    char *text = calloc(1, PEM_SIZE_MAX + 1);
+    size_t size = file && text ? fread(text, 1, PEM_SIZE_MAX, file) : 0;
+
+    if (size == 0) {
+        (void)fprintf(stderr, "muster-web: cannot read %s: %s; the user muster-web must "
+                              "be able to\n",
+                      path, file ? "it is empty" : strerror(errno));
+        free(text);
+        text = NULL;
+    }
+    if (file) {
+        (void)fclose(file);
+    }
+    return text;
+}
+
+/* Tells what is wrong with the options taken together; null: nothing. */
+static const char *
+options_judge(const struct options *options)
+{
+    if (!options->page && !options->metrics) {
+        return "there is nothing to serve: give --page, --metrics or both";
+    }
+    if (!options->certificate != !options->key) {
+        return "--certificate and --key belong together";
+    }
+    if (options->page && !options->certificate &&
+        !mu_web_server_is_local(options->page)) {
+        return "passwords must not cross a network in clear: give --certificate and "
+               "--key, or serve the page at 127.0.0.1:7630 and reach it through ssh";
+    }
+    return NULL;
+}
+
+static int
+serve(const struct options *options, struct mu_errbuf *err)
+{
+    struct mu_web_server_options page = {
+        .address = options->page,
+        .certificate = options->certificate ? pem_read(options->certificate) : NULL,
+        .key = options->key ? pem_read(options->key) : NULL,
+        .connections_count_max = PAGE_CONNECTIONS,
+        .handle = mu_web_site_handle,
+    };
+    struct mu_web_watch *watch = mu_web_watch_new();
+    struct mu_web_sessions *people = mu_web_sessions_new(options->login);
+    struct mu_web_server_options open = {
+        .address = options->metrics,
+        .connections_count_max = OPEN_CONNECTIONS,
+        .is_vital = mu_web_open_is_health,
+        .handle = mu_web_open_handle,
+        .context = watch,
+    };
+    struct mu_web_server *server;
+    int error = 0;
+
+    page.context = watch && people ? mu_web_site_new(people, watch) : NULL;
+    if (!page.context) {
+        mu_errbuf_set(err, "out of memory");
+        return -ENOMEM;
+    }
+    if (options->certificate && (!page.certificate || !page.key)) {
+        mu_errbuf_set(err, "no page without its certificate");
+        return -EINVAL;
+    }
+    if (options->metrics) {
+        error = mu_web_server_new(&open, &server, err);
+    }
+    if (!error && options->page) {
+        error = mu_web_server_new(&page, &server, err);
+    }
+    return error;
+}
+
+int
+main(int argc, char **argv)
+{
+    struct options options = {.login = LOGIN_SOCKET};
+    struct mu_errbuf err = {0};
+    const char *trouble;
+    sigset_t ends;
+    int code = options_read(argc, argv, &options);
+    int number;
+
+    if (code >= 0) {
+        return code;
+    }
+    trouble = optind < argc ? "there is a word too many" : options_judge(&options);
+    if (trouble) {
+        (void)fprintf(stderr, "muster-web: %s\n", trouble);
+        return 2;
+    }
+    /* Answers are large and short-lived; nothing of them is to stay. */
+    (void)mallopt(M_ARENA_MAX, 2);
+    (void)mallopt(M_MMAP_THRESHOLD, LARGE_SIZE);
+    (void)mallopt(M_TRIM_THRESHOLD, LARGE_SIZE);
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)sigemptyset(&ends);
+    (void)sigaddset(&ends, SIGTERM);
+    (void)sigaddset(&ends, SIGINT);
+    (void)sigprocmask(SIG_BLOCK, &ends, NULL);
+    if (serve(&options, &err) < 0) {
+        (void)fprintf(stderr, "muster-web: %s\n", err.text);
+        return 1;
+    }
+    (void)sigwait(&ends, &number);
+    /* The sessions' processes end with their sockets. */
+    return 0;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_WEB_OPEN_H
+#define MU_DAEMON_WEB_OPEN_H
+
+/* Open: what is told without a login, to monitoring and load balancers?
+ *
+ * GET /metrics, and GET /health/NODE, which says yes (200) or no (503). Nothing here
+ * changes anything. */
+
+#include "daemon/web/server.h"
+
+/* Handles a request; 'context' is a struct mu_web_watch. */
+enum MHD_Result mu_web_open_handle(void *context, const struct mu_web_request *request);
+
+/* Returns whether 'path' is that of a health check. */
+bool mu_web_open_is_health(const char *path);
+
+#endif /* MU_DAEMON_WEB_OPEN_H */

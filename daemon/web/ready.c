@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/web/ready.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#include "base/text.h"
+
+enum { DEPTH_MAX = 8 }; /* Of a resource below others. */
+
+static const char *
+text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text ? text : "";
+}
+
+static const json_t *
+find(const json_t *list, const char *key, const char *name)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(list, i, one)
+    {
+        if (strcmp(text_of(one, key), name) == 0) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
+/* Whether 'one' is 'name', an instance of it, or below it. */
+static bool
+is_part(const json_t *resources, const json_t *one, const char *name)
+{
+    size_t length = strlen(name);
+
+    for (unsigned depth = 0; one && depth < DEPTH_MAX; depth++) {
+        const char *id = text_of(one, "id");
+
+        if (strncmp(id, name, length) == 0 &&
+            (id[length] == '\0' || id[length] == ':')) {
+            return true;
+        }
+        one = find(resources, "id", text_of(one, "parent"));
+    }
+    return false;
+}
+
+static bool
+is_here(const json_t *one, const char *node, const char *role)
+{
+    const char *has = text_of(one, "role");
+    const json_t *name;
+    size_t i;
+
+    if (strcmp(role, "started") == 0 ? strcmp(has, "Stopped") == 0
+                                     : mu_text_casecmp(has, role) != 0) {
+        return false;
+    }
+    json_array_foreach(json_object_get(one, "nodes"), i, name)
+    {
+        if (strcmp(json_string_value(name), node) == 0) {
+            return !json_is_true(json_object_get(one, "failed"));
+        }
+    }
+    return false;
+}
+
+/* Of a clone one instance here is enough, of a group every member must be. */
+static enum mu_web_ready_word
+judge_resource(const json_t *resources, const struct mu_web_ready_question *question,
+               const char *role)
+{
+    enum mu_web_ready_word word = MU_WEB_READY_UNKNOWN;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(resources, i, one)
+    {
+        const char *id = text_of(one, "id");
+        size_t length = strcspn(id, ":");
+        bool is_found = false;
+        const json_t *twin;
+        size_t k;
+
+        if (strcmp(text_of(one, "kind"), "primitive") != 0 ||
+            !is_part(resources, one, question->resource)) {
+            continue;
+        }
+        json_array_foreach(resources, k, twin)
+        {
+            const char *other = text_of(twin, "id");
+
+            is_found |= strncmp(other, id, length) == 0 &&
+                        (other[length] == '\0' || other[length] == ':') &&
+                        is_here(twin, question->node, role);
+        }
+        if (!is_found) {
+            return MU_WEB_READY_NO;
+        }
+        word = MU_WEB_READY_YES;
+    }
+    return word;
+}
+
+enum mu_web_ready_word
+mu_web_ready_judge(const json_t *status,
+                    const struct mu_web_ready_question *question,
+                    char text[MU_WEB_READY_TEXT_SIZE])
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *node =
+        find(json_object_get(status, "nodes"), "name", question->node);
+    const char *role = question->role ? question->role : "started";
+    enum mu_web_ready_word word;
+
+    if (!mu_text_is_id(role) || (strcmp(role, "started") != 0 &&
+                                 strcmp(role, "promoted") != 0 &&
+                                 strcmp(role, "unpromoted") != 0)) {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
+                       "role is one of started, promoted, unpromoted");
+        return MU_WEB_READY_WRONG;
+    }
+    if (!node) {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "there is no such node");
+        return MU_WEB_READY_UNKNOWN;
+    }
+    if (!json_is_true(json_object_get(cluster, "quorate"))) {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
+                       "this part of the cluster has no quorum");
+        return MU_WEB_READY_NO;
+    }
+    if (!json_is_true(json_object_get(node, "online")) ||
+        json_is_true(json_object_get(node, "unclean"))) {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s is %s", question->node,
+                       text_of(node, "state"));
+        return MU_WEB_READY_NO;
+    }
+    if (!question->resource) {
+        bool is_standby = json_is_true(json_object_get(node, "standby"));
+
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s is %s", question->node,
+                       is_standby ? "in standby" : "online");
+        return is_standby ? MU_WEB_READY_NO : MU_WEB_READY_YES;
+    }
+    word = judge_resource(json_object_get(status, "resources"), question, role);
+    mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
+                   word == MU_WEB_READY_UNKNOWN ? "there is no such resource"
+                   : word == MU_WEB_READY_YES   ? "%s is %s on %s"
+                                                 : "%s is not %s on %s",
+                   question->resource, role, question->node);
+    return word;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_WEB_RUN_H
+#define MU_DAEMON_WEB_RUN_H
+
+/* Run: what does a command of muster answer?
+ *
+ * The page judges nothing itself: what a person can ask or do there is a command of
+ * the operator's tool, run for them with a deadline. No shell is involved. */
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/attr.h"
+
+enum { MU_WEB_RUN_WORDS_MAX = 16 };
+
+struct mu_web_run_answer {
+    int code;  /* The command's exit status. */
+    char *out; /* What it printed, NUL-terminated; on the heap, the caller's. */
+    size_t out_size;
+    char *said; /* The same of its remarks and errors. */
+};
+
+/* Runs muster with 'words', which end with null, and waits for it. 0, -ETIMEDOUT
+ * (it was ended), or another negative errno. */
+MU_NODISCARD int mu_web_run(const char *const *words, int64_t timeout_ms,
+                            struct mu_web_run_answer *ret_answer);
+
+#endif /* MU_DAEMON_WEB_RUN_H */

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_WEB_SERVER_H
+#define MU_DAEMON_WEB_SERVER_H
+
+/* Server: how does a request come in, and an answer go out?
+ *
+ * Puts libmicrohttpd between an address and a handler, and bounds what strangers can
+ * do to it: connections in all and of one address, requests of one address, the size
+ * of a request, and the time from its first byte to its last. It knows no page.
+ *
+ * Each connection has a thread: a handler may wait. */
+
+#include <microhttpd.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/attr.h"
+#include "base/errbuf.h"
+
+enum {
+    MU_WEB_SERVER_BODY_SIZE = 4096,
+    MU_WEB_SERVER_CONNECTIONS_MAX = 256,
+};
+
+struct mu_web_server;
+
+/* A whole request. */
+struct mu_web_request {
+    struct MHD_Connection *connection;
+    const char *method;
+    const char *path;
+    const char *body; /* NUL-terminated; of a POST. */
+    char address[64]; /* Who asks. */
+};
+
+struct mu_web_server_options {
+    const char *address; /* ADDRESS:PORT; [ADDRESS]:PORT for version 6. */
+    char *certificate;   /* PEM text; null: no TLS. */
+    char *key;
+    unsigned connections_count_max; /* At most MU_WEB_SERVER_CONNECTIONS_MAX. */
+    /* Null, or tells which paths must always be answered. They are not rate-limited, and
+     * old connections are closed instead of refusing new ones. */
+    bool (*is_vital)(const char *path);
+    /* Answers with mu_web_server_answer() or another MHD_queue_response(). */
+    enum MHD_Result (*handle)(void *context, const struct mu_web_request *request);
+    void *context;
+};
+
+/* Begins to serve. 0, or negative errno with a sentence. */
+MU_NODISCARD int mu_web_server_new(const struct mu_web_server_options *options,
+                                   struct mu_web_server **ret_server,
+                                   struct mu_errbuf *err);
+
+/* Tells whether 'address' can be reached from this machine alone. */
+bool mu_web_server_is_local(const char *address);
+
+struct mu_web_answer {
+    unsigned status;
+    const char *type; /* Of the content. */
+    char *text;       /* On the heap; taken over. Null: empty. */
+    size_t size;
+    const char *const *headers; /* Name, value, ..., null; or null. */
+};
+
+/* Sends 'answer', with what keeps browsers from guessing and keeping. */
+enum MHD_Result mu_web_server_answer(const struct mu_web_request *request,
+                                     const struct mu_web_answer *answer);
+
+/* As before, with a content that is made while it is sent; takes 'response' over. */
+enum MHD_Result mu_web_server_send(const struct mu_web_request *request,
+                                   struct MHD_Response *response,
+                                   const struct mu_web_answer *answer);
+
+/* Lets the answer to this request take as long as it likes: it is a stream. */
+void mu_web_server_is_endless(const struct mu_web_request *request);
+
+#endif /* MU_DAEMON_WEB_SERVER_H */

@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/web/session.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "client/muster_ipc.h"
+#include "sys/clock.h"
+
+enum {
+    SESSIONS_COUNT_MAX = 16,
+    SILENCE_MS = 30 * 60 * 1000,
+    SESSION_MS = 12 * 60 * 60 * 1000,
+    CONNECT_MS = 5 * 1000,
+    LOGIN_MS = 60 * 1000,
+    ANSWER_MS = 700 * 1000, /* A move may take ten minutes. */
+    SECRET_BYTES = 23,      /* Two letters each. */
+};
+
+struct session {
+    struct mu_muster_ipc *process; /* Null: the place is free. */
+    struct mu_web_person person;
+    int64_t began_ms;
+    int64_t asked_ms;
+};
+
+struct mu_web_sessions {
+    pthread_mutex_t lock;
+    const char *socket;
+    struct session sessions[SESSIONS_COUNT_MAX];
+};
+
+struct mu_web_sessions *
+mu_web_sessions_new(const char *socket)
+{
+    struct mu_web_sessions *people = calloc(1, sizeof(*people));
+
+    if (people) {
+        people->socket = socket;
+        (void)pthread_mutex_init(&people->lock, NULL);
+    }
+    return people;
+}
+
+static void
+session_end(struct session *session)
+{
+    mu_muster_ipc_close(session->process);
+    explicit_bzero(session, sizeof(*session));
+}
+
+/* Whether the process at the other end still lives. */
+static bool
+is_alive(const struct session *session)
+{
+    char byte;
+    ssize_t count =
+        recv(mu_muster_ipc_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+
+    return count > 0 || (count < 0 && errno != ECONNRESET);
+}
+
+static void
+sweep(struct mu_web_sessions *people, int64_t now_ms)
+{
+    for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
+        struct session *session = &people->sessions[i];
+
+        if (session->process && (now_ms - session->asked_ms >= SILENCE_MS ||
+                                 now_ms - session->began_ms >= SESSION_MS ||
+                                 !is_alive(session))) {
+            session_end(session);
+        }
+    }
+}
+
+/* Two secrets are compared to their end, wherever they differ. */
+static bool
+is_same(const char *a, const char *b)
+{
+    unsigned difference = 0;
+
+    if (strlen(a) != strlen(b)) {
+        return false;
+    }
+    for (size_t i = 0; a[i]; i++) {
+        difference |= (unsigned char)a[i] ^ (unsigned char)b[i];
+    }
+    return difference == 0;
+}
+
+/* The caller has the lock. */
+static struct session *
+session_find(struct mu_web_sessions *people, const char *secret)
+{
+    sweep(people, mu_clock_now().ms);
+    for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
+        struct session *session = &people->sessions[i];
+
+        if (session->process && is_same(session->person.secret, secret)) {
+            return session;
+        }
+    }
+    return NULL;
+}
+
+static int
+secret_make(char secret[MU_WEB_SESSIONS_SECRET_SIZE])
+{
+    unsigned char bytes[SECRET_BYTES];
+
+    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
+        return -EIO;
+    }
+    for (size_t i = 0; i < sizeof(bytes); i++) {
+        mu_text_format(secret + 2 * i, 3, "%02x", bytes[i]);
+    }
+    return 0;
+}
+
+/* Frees the least recently used session of the user who has most, unless each has only
+ * one. The caller has the lock. */
+static struct session *
+session_evict(struct mu_web_sessions *people)
+{
+    struct session *victim = NULL;
+    unsigned most = 1;
+
+    for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
+        struct session *session = &people->sessions[i];
+        unsigned count = 0;
+
+        for (unsigned k = 0; k < SESSIONS_COUNT_MAX; k++) {
+            count += strcmp(people->sessions[k].person.name, session->person.name) == 0;
+        }
+        if (count > most || (victim && count == most && session->asked_ms < victim->asked_ms)) {
+            victim = session;
+            most = count;
+        }
+    }
+    if (victim) {
+        session_end(victim);
+    }
+    return victim;
+}
+
+/* Gives the process to a session. -EAGAIN when there are too many. */
+static int
+session_begin(struct mu_web_sessions *people, struct mu_muster_ipc *process,
+              const struct mu_web_person *person)
+{
+    struct session *free_one = NULL;
+    int64_t now_ms = mu_clock_now().ms;
+
+    (void)pthread_mutex_lock(&people->lock);
+    sweep(people, now_ms);
+    for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
+        if (!people->sessions[i].process) {
+            free_one = &people->sessions[i];
+        }
+    }
+    if (!free_one) {
+        free_one = session_evict(people);
+    }
+    if (free_one) {
+        *free_one = (struct session){.process = process,
+                                     .person = *person,
+                                     .began_ms = now_ms,
+                                     .asked_ms = now_ms};
+    }
+    (void)pthread_mutex_unlock(&people->lock);
+    return free_one ? 0 : -EAGAIN;
+}
+
+/* Takes the name out of the answer to a login, or the sentence that refuses it. */
+static int
+answer_read(const char *text, struct mu_web_person *person, struct mu_errbuf *err)
+{
+    json_t *answer = json_loads(text, 0, NULL);
+    const json_t *error = json_object_get(answer, "error");
+    const char *name =
+        json_string_value(json_object_get(json_object_get(answer, "result"), "user"));
+    const char *why = json_string_value(json_object_get(error, "text"));
+
+    if (name) {
+        mu_text_format(person->name, sizeof(person->name), "%s", name);
+    } else {
+        mu_errbuf_set(err, "%s", why ? why : "the login was not understood");
+    }
+    json_decref(answer);
+    return name ? 0 : -EACCES;
+}
+
+int
+mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
+                      struct mu_web_person *ret_person, struct mu_errbuf *err)
+{
+    struct mu_web_person person = {0};
+    struct mu_muster_ipc *process = NULL;
+    char *text = json_dumps(request, JSON_COMPACT);
+    char *answer = NULL;
+    int error = text ? mu_muster_ipc_open(people->socket, CONNECT_MS, &process, err)
+                     : -ENOMEM;
+
+    if (!error) {
+        error = mu_muster_ipc_request(process, text, strlen(text), LOGIN_MS, &answer,
+                                      err);
+    }
+    if (error) {
+        mu_errbuf_set(err, "nobody can log in now; on the node see: systemctl status "
+                           "muster-web-login.socket");
+    } else {
+        error = answer_read(answer, &person, err);
+    }
+    if (text) {
+        explicit_bzero(text, strlen(text));
+    }
+    free(text);
+    free(answer);
+    if (!error && (secret_make(person.secret) || secret_make(person.guard) ||
+                   session_begin(people, process, &person))) {
+        mu_errbuf_set(err, "too many people are logged in; try again later");
+        error = -EAGAIN;
+    }
+    if (error) {
+        mu_muster_ipc_close(process);
+        return error;
+    }
+    *ret_person = person;
+    return 0;
+}
+
+bool
+mu_web_sessions_find(struct mu_web_sessions *people, const char *secret,
+                     struct mu_web_person *ret_person)
+{
+    struct session *session;
+    bool is_found;
+
+    (void)pthread_mutex_lock(&people->lock);
+    session = session_find(people, secret);
+    is_found = session != NULL;
+    if (session) {
+        session->asked_ms = mu_clock_now().ms;
+        *ret_person = session->person;
+    }
+    (void)pthread_mutex_unlock(&people->lock);
+    return is_found;
+}
+
+void
+mu_web_sessions_leave(struct mu_web_sessions *people, const struct mu_web_person *person)
+{
+    struct session *session;
+
+    (void)pthread_mutex_lock(&people->lock);
+    session = session_find(people, person->secret);
+    if (session) {
+        session_end(session);
+    }
+    (void)pthread_mutex_unlock(&people->lock);
+}
+
+/* Hands 'fd' to the process of a session. */
+static int
+socket_give(int to, int fd)
+{
+    char byte = 0;
+    struct iovec bytes = {&byte, 1};
+    union {
+        struct cmsghdr head;
+        char space[CMSG_SPACE(sizeof(int))];
+    } control = {0};
+    struct msghdr message = {.msg_iov = &bytes,
+                             .msg_iovlen = 1,
+                             .msg_control = &control,
+                             .msg_controllen = sizeof(control)};
+    struct cmsghdr *head = CMSG_FIRSTHDR(&message);
+
+    head->cmsg_level = SOL_SOCKET;
+    head->cmsg_type = SCM_RIGHTS;
+    head->cmsg_len = CMSG_LEN(sizeof(int));
+    memcpy(CMSG_DATA(head), &fd, sizeof(fd));
+    return sendmsg(to, &message, MSG_NOSIGNAL | MSG_DONTWAIT) == 1 ? 0 : -errno;
+}
+
+/* A new socket with the person's process at its other end. */
+static int
+process_reach(struct mu_web_sessions *people, const struct mu_web_person *person,
+              struct mu_muster_ipc **ret_ipc)
+{
+    int ends[2];
+    const struct session *session;
+    int error = -ECONNRESET;
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
+        return -errno;
+    }
+    (void)pthread_mutex_lock(&people->lock);
+    session = session_find(people, person->secret);
+    if (session) {
+        error = socket_give(mu_muster_ipc_get_fd(session->process), ends[1]);
+    }
+    (void)pthread_mutex_unlock(&people->lock);
+    (void)close(ends[1]);
+    if (error) {
+        (void)close(ends[0]);
+        return error;
+    }
+    return mu_muster_ipc_adopt(ends[0], ret_ipc);
+}
+
+int
+mu_web_sessions_ask(struct mu_web_sessions *people, const struct mu_web_person *person,
+                    const json_t *request, char **ret_answer, struct mu_errbuf *err)
+{
+    struct mu_muster_ipc *ipc = NULL;
+    char *text = json_dumps(request, JSON_COMPACT);
+    int error = text ? process_reach(people, person, &ipc) : -ENOMEM;
+
+    if (!error) {
+        error = mu_muster_ipc_request(ipc, text, strlen(text), ANSWER_MS, ret_answer,
+                                      err);
+    }
+    if (error) {
+        mu_errbuf_set(err, "no answer came; log in again if this goes on");
+    }
+    mu_muster_ipc_close(ipc);
+    free(text);
+    return error;
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_WEB_SESSION_H
+#define MU_DAEMON_WEB_SESSION_H
+
+/* People: who is logged in, and how are their requests made in their name?
+ *
+ * Each has a process of their own behind the login socket (login.c). It ends with the
+ * session, and the session with it. Functions may be called from any thread.
+ *
+ * Invariant: a bounded number of sessions, none longer than half a day nor silent for
+ * longer than half an hour. No user can take all of them from the others. */
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/attr.h"
+#include "base/errbuf.h"
+
+enum { MU_WEB_SESSIONS_SECRET_SIZE = 48 };
+
+struct mu_web_sessions;
+
+/* Who asks; a copy. */
+struct mu_web_person {
+    char secret[MU_WEB_SESSIONS_SECRET_SIZE]; /* Identifies the session. */
+    char guard[MU_WEB_SESSIONS_SECRET_SIZE];  /* Is sent only at login; a POST with the
+                                               cookie must repeat it. */
+    char name[64];
+};
+
+/* 'socket' is where logins are taken. Null when there is no memory. */
+struct mu_web_sessions *mu_web_sessions_new(const char *socket);
+
+/* Begins a session for {"user": ..., "password": ..., "from": ...}. 0, -EACCES, or
+ * another negative errno, with a sentence. */
+MU_NODISCARD int mu_web_sessions_enter(struct mu_web_sessions *people,
+                                       const json_t *request,
+                                       struct mu_web_person *ret_person,
+                                       struct mu_errbuf *err);
+
+/* Finds who has 'secret'. */
+MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *people, const char *secret,
+                                       struct mu_web_person *ret_person);
+
+/* Makes the person's process do 'request'; '*ret_answer' is JSON text on the heap. 0
+ * or negative errno, with a sentence. */
+MU_NODISCARD int mu_web_sessions_ask(struct mu_web_sessions *people,
+                                     const struct mu_web_person *person,
+                                     const json_t *request, char **ret_answer,
+                                     struct mu_errbuf *err);
+
+/* Ends the person's session. */
+void mu_web_sessions_leave(struct mu_web_sessions *people,
+                           const struct mu_web_person *person);
+
+#endif /* MU_DAEMON_WEB_SESSION_H */

@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/web/site.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "daemon/web/page.h"
+#include "daemon/web/rate.h"
+#include "sys/clock.h"
+
+enum {
+    LOGINS_BURST = 5,
+    LOGINS_PER_MINUTE = 5,
+    TICK_MS = 15 * 1000, /* So often a silent stream says that it lives. */
+    STREAM_BLOCK_SIZE = 64,
+    COOKIE_NAME_SIZE = 16,
+};
+
+struct mu_web_site {
+    struct mu_web_sessions *people;
+    struct mu_web_watch *watch;
+    pthread_mutex_t lock; /* Of 'logins'. */
+    struct mu_web_rate logins;
+    struct mu_web_page page;
+};
+
+struct route {
+    const char *path;
+    const char *method;
+    bool is_for_all; /* Else a session is needed. */
+    enum MHD_Result (*answer)(struct mu_web_site *site,
+                              const struct mu_web_request *request,
+                              const struct mu_web_person *person);
+};
+
+/* ---- Answers -------------------------------------------------------------------- */
+
+/* Takes 'text' over. */
+static enum MHD_Result
+send_text(const struct mu_web_request *request, unsigned status, char *text,
+          const char *const *headers)
+{
+    return mu_web_server_answer(
+        request, &(struct mu_web_answer){.status = text ? status
+                                                        : MHD_HTTP_INTERNAL_SERVER_ERROR,
+                                         .type = "application/json",
+                                         .text = text,
+                                         .size = text ? strlen(text) : 0,
+                                         .headers = headers});
+}
+
+/* Takes the reference to 'json'. */
+static enum MHD_Result
+send_json(const struct mu_web_request *request, unsigned status, json_t *json,
+          const char *const *headers)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+
+    json_decref(json);
+    return send_text(request, status, text, headers);
+}
+
+static enum MHD_Result
+send_error(const struct mu_web_request *request, unsigned status, const char *text)
+{
+    return send_json(request, status, json_pack("{s:{s:s}}", "error", "text", text),
+                     NULL);
+}
+
+static const char log_in_first[] = "log in first";
+
+static enum MHD_Result
+send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
+         const struct mu_web_person *person, json_t *question)
+{
+    struct mu_errbuf err = {0};
+    struct mu_web_person current;
+    char *answer = NULL;
+    int error = mu_web_sessions_ask(site->people, person, question, &answer, &err);
+
+    json_decref(question);
+    if (error && !mu_web_sessions_find(site->people, person->secret, &current)) {
+        return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
+    }
+    if (error) {
+        return send_error(request, MHD_HTTP_BAD_GATEWAY, err.text);
+    }
+    return send_text(request, MHD_HTTP_OK, answer, NULL);
+}
+
+static const char *
+argument(const struct mu_web_request *request, const char *name)
+{
+    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND,
+                                       name);
+}
+
+static const char *
+header(const struct mu_web_request *request, const char *name)
+{
+    const char *value =
+        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+
+    return value ? value : "";
+}
+
+/* ---- Looking -------------------------------------------------------------------- */
+
+static enum MHD_Result
+answer_page(struct mu_web_site *site, const struct mu_web_request *request,
+            const struct mu_web_person *person)
+{
+    (void)person;
+    return mu_web_page_answer(&site->page, request);
+}
+
+/* What the person may do. */
+static enum MHD_Result
+answer_hello(struct mu_web_site *site, const struct mu_web_request *request,
+             const struct mu_web_person *person)
+{
+    return send_ask(site, request, person,
+                    json_pack("{s:{s:s}}", "ask", "request", "hello"));
+}
+
+static enum MHD_Result
+answer_status(struct mu_web_site *site, const struct mu_web_request *request,
+              const struct mu_web_person *person)
+{
+    return send_ask(site, request, person,
+                    json_pack("{s:{s:s}}", "ask", "request", "status"));
+}
+
+static enum MHD_Result
+answer_history(struct mu_web_site *site, const struct mu_web_request *request,
+               const struct mu_web_person *person)
+{
+    return send_ask(site, request, person,
+                    json_pack("{s:{s:s, s:i}}", "ask", "request", "history", "limit",
+                              60));
+}
+
+static enum MHD_Result
+answer_timeline(struct mu_web_site *site, const struct mu_web_request *request,
+                const struct mu_web_person *person)
+{
+    return send_ask(site, request, person,
+                    json_pack("{s:{s:s, s:s*}}", "ask", "request", "timeline", "id",
+                              argument(request, "id")));
+}
+
+static enum MHD_Result
+answer_why(struct mu_web_site *site, const struct mu_web_request *request,
+           const struct mu_web_person *person)
+{
+    return send_ask(site, request, person,
+                    json_pack("{s:s, s:s*}", "do", "why", "resource",
+                              argument(request, "resource")));
+}
+
+static enum MHD_Result
+answer_audit(struct mu_web_site *site, const struct mu_web_request *request,
+             const struct mu_web_person *person)
+{
+    return send_ask(site, request, person, json_pack("{s:s}", "do", "audit"));
+}
+
+static enum MHD_Result
+answer_me(struct mu_web_site *site, const struct mu_web_request *request,
+          const struct mu_web_person *person)
+{
+    json_t *question = json_pack("{s:{s:s}}", "ask", "request", "nodes");
+    struct mu_web_person current;
+    struct mu_errbuf err = {0};
+    char *answer = NULL;
+
+    /* Any request makes the user's process check the account. */
+    (void)!mu_web_sessions_ask(site->people, person, question, &answer, &err);
+    json_decref(question);
+    free(answer);
+    if (!mu_web_sessions_find(site->people, person->secret, &current)) {
+        return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
+    }
+    return send_json(request, MHD_HTTP_OK,
+                     json_pack("{s:s, s:I}", "user", person->name, "seen",
+                               (json_int_t)mu_web_watch_wait(site->watch, 0, 0)),
+                     NULL);
+}
+
+/* ---- The stream: it says only that there is something new ------------------------ */
+
+struct stream {
+    struct mu_web_site *site;
+    struct mu_web_person person;
+    uint64_t seen;
+};
+
+static ssize_t
+stream_read(void *user, uint64_t position, char *buffer, size_t size)
+{
+    struct stream *stream = user;
+    uint64_t now = mu_web_watch_wait(stream->site->watch, stream->seen, TICK_MS);
+    static const char here[] = ": here\n\n";
+    static const char changed[] = "data: changed\n\n";
+    bool is_new = now != stream->seen;
+    size_t length = (is_new ? sizeof(changed) : sizeof(here)) - 1;
+    struct mu_web_person person;
+
+    (void)position;
+    if (length > size ||
+        !mu_web_sessions_find(stream->site->people, stream->person.secret, &person)) {
+        return MHD_CONTENT_READER_END_OF_STREAM;
+    }
+    stream->seen = now;
+    memcpy(buffer, is_new ? changed : here, length);
+    return (ssize_t)length;
+}
+
+static void
+stream_free(void *user)
+{
+    free(user);
+}
+
+static enum MHD_Result
+answer_events(struct mu_web_site *site, const struct mu_web_request *request,
+              const struct mu_web_person *person)
+{
+    struct stream *stream = calloc(1, sizeof(*stream));
+    const char *seen = argument(request, "seen");
+    struct MHD_Response *response;
+
+    if (!stream) {
+        return MHD_NO;
+    }
+    *stream = (struct stream){.site = site, .person = *person};
+    if (seen) {
+        stream->seen = strtoull(seen, NULL, 10);
+    }
+    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_SIZE,
+                                                 stream_read, stream, stream_free);
+    if (!response) {
+        free(stream);
+        return MHD_NO;
+    }
+    mu_web_server_is_endless(request);
+    return mu_web_server_send(
+        request, response,
+        &(struct mu_web_answer){.status = MHD_HTTP_OK, .type = "text/event-stream"});
+}
+
+/* ---- Acting --------------------------------------------------------------------- */
+
+static bool
+may_log_in(struct mu_web_site *site, const char *address)
+{
+    bool may;
+
+    (void)pthread_mutex_lock(&site->lock);
+    may = mu_web_rate_take(&site->logins, address, mu_clock_now().ms);
+    (void)pthread_mutex_unlock(&site->lock);
+    return may;
+}
+
+/* Wipes a text that must not be found in memory later. */
+static void
+forget(const json_t *text)
+{
+    union {
+        const char *given;
+        char *ours;
+    } bytes = {.given = json_string_value(text)};
+
+    explicit_bzero(bytes.ours, json_string_length(text));
+}
+
+/* Cookies ignore ports, so the name has the port that the client uses. */
+static const char *
+cookie_name(const struct mu_web_request *request, char name[COOKIE_NAME_SIZE])
+{
+    const char *colon = strrchr(header(request, "Host"), ':');
+    bool has_port = colon && !strchr(colon, ']');
+
+    mu_text_format(name, COOKIE_NAME_SIZE, "muster-%u",
+                   has_port ? (unsigned)(uint16_t)strtoul(colon + 1, NULL, 10) : 0);
+    return name;
+}
+
+/* Some browsers keep no "secure" cookie of a page without TLS, be it on their own
+ * machine. */
+static const char *
+cookie_end(const struct mu_web_request *request)
+{
+    return MHD_get_connection_info(request->connection,
+                                   MHD_CONNECTION_INFO_GNUTLS_SESSION)
+               ? "; Path=/; HttpOnly; SameSite=Strict; Secure"
+               : "; Path=/; HttpOnly; SameSite=Strict";
+}
+
+/* The page asks for a token, because a browser sends cookies to every port of a host. */
+static enum MHD_Result
+send_session(const struct mu_web_request *request, const struct mu_web_person *person,
+             bool wants_token)
+{
+    char name[COOKIE_NAME_SIZE];
+    char text[160];
+    const char *const headers[] = {"Set-Cookie", text, NULL};
+    json_t *answer = json_pack("{s:s, s:s}", "user", person->name, "guard", person->guard);
+
+    if (wants_token) {
+        mu_text_format(text, sizeof(text), "%s.%s", person->secret, person->guard);
+        (void)json_object_set_new(answer, "token", json_string(text));
+        return send_json(request, MHD_HTTP_OK, answer, NULL);
+    }
+    mu_text_format(text, sizeof(text), "%s=%s%s", cookie_name(request, name), person->secret,
+                   cookie_end(request));
+    return send_json(request, MHD_HTTP_OK, answer, headers);
+}
+
+static enum MHD_Result
+answer_login(struct mu_web_site *site, const struct mu_web_request *request,
+             const struct mu_web_person *person)
+{
+    json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
+    const json_t *user = json_object_get(body, "user");
+    const json_t *password = json_object_get(body, "password");
+    struct mu_web_person entered;
+    struct mu_errbuf err = {0};
+    bool wants_token = json_is_true(json_object_get(body, "token"));
+    json_t *login;
+    int error;
+
+    (void)person;
+    if (!json_is_string(user) || !json_is_string(password)) {
+        json_decref(body);
+        return send_error(request, MHD_HTTP_BAD_REQUEST, "give a name and a password");
+    }
+    if (!may_log_in(site, request->address)) {
+        json_decref(body);
+        return send_error(request, MHD_HTTP_TOO_MANY_REQUESTS,
+                          "too many logins; wait a minute");
+    }
+    login = json_pack("{s:O, s:O, s:s}", "user", user, "password", password, "from",
+                      request->address);
+    error = mu_web_sessions_enter(site->people, login, &entered, &err);
+    forget(password);
+    json_decref(login);
+    json_decref(body);
+    if (error) {
+        return send_error(request,
+                          error == -EACCES ? MHD_HTTP_FORBIDDEN
+                                           : MHD_HTTP_SERVICE_UNAVAILABLE,
+                          err.text);
+    }
+    return send_session(request, &entered, wants_token);
+}
+
+static enum MHD_Result
+answer_logout(struct mu_web_site *site, const struct mu_web_request *request,
+              const struct mu_web_person *person)
+{
+    char name[COOKIE_NAME_SIZE];
+    char cookie[128];
+    const char *const headers[] = {"Set-Cookie", cookie, NULL};
+
+    mu_text_format(cookie, sizeof(cookie), "%s=; Max-Age=0%s", cookie_name(request, name),
+                   cookie_end(request));
+    mu_web_sessions_leave(site->people, person);
+    return send_json(request, MHD_HTTP_OK, json_object(), headers);
+}
+
+static enum MHD_Result
+answer_do(struct mu_web_site *site, const struct mu_web_request *request,
+          const struct mu_web_person *person)
+{
+    json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
+
+    if (!json_is_string(json_object_get(body, "do"))) {
+        json_decref(body);
+        return send_error(request, MHD_HTTP_BAD_REQUEST, "say what is to be done");
+    }
+    return send_ask(site, request, person, body);
+}
+
+/* ---- Who gets what -------------------------------------------------------------- */
+
+static const struct route routes[] = {
+    {"/", "GET", true, answer_page},
+    {"/api/login", "POST", true, answer_login},
+    {"/api/logout", "POST", false, answer_logout},
+    {"/api/do", "POST", false, answer_do},
+    {"/api/me", "GET", false, answer_me},
+    {"/api/hello", "GET", false, answer_hello},
+    {"/api/status", "GET", false, answer_status},
+    {"/api/history", "GET", false, answer_history},
+    {"/api/timeline", "GET", false, answer_timeline},
+    {"/api/why", "GET", false, answer_why},
+    {"/api/audit", "GET", false, answer_audit},
+    {"/api/events", "GET", false, answer_events},
+};
+
+/* Returns the session's secret from the cookie, also under the name of release 0.2. */
+static const char *
+cookie_value(const struct mu_web_request *request)
+{
+    char name[COOKIE_NAME_SIZE];
+    const char *value = MHD_lookup_connection_value(request->connection, MHD_COOKIE_KIND,
+                                                    cookie_name(request, name));
+
+    return value ? value
+                 : MHD_lookup_connection_value(request->connection, MHD_COOKIE_KIND, "muster");
+}
+
+/* Another service on the host might have received the cookie. It must not be able to pass
+ * it off as a token, so the token includes the guard. */
+static bool
+find_by_token(struct mu_web_site *site, const char *token, struct mu_web_person *ret_person)
+{
+    char secret[MU_WEB_SESSIONS_SECRET_SIZE];
+    const char *dot = strchr(token, '.');
+
+    return dot && mu_text_format(secret, sizeof(secret), "%.*s", (int)(dot - token), token) &&
+           mu_web_sessions_find(site->people, secret, ret_person) &&
+           strcmp(dot + 1, ret_person->guard) == 0;
+}
+
+enum MHD_Result
+mu_web_site_handle(void *context, const struct mu_web_request *request)
+{
+    struct mu_web_site *site = context;
+    struct mu_web_person person = {0};
+    const struct route *route = NULL;
+    const char *cookie = cookie_value(request);
+    const char *token = header(request, "X-Muster-Token");
+    bool is_post = strcmp(request->method, "POST") == 0;
+    bool is_known;
+
+    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+        if (strcmp(routes[i].path, request->path) == 0 &&
+            strcmp(routes[i].method, request->method) == 0) {
+            route = &routes[i];
+        }
+    }
+    if (!route) {
+        return send_error(request, MHD_HTTP_NOT_FOUND, "there is no such page");
+    }
+    /* A form of another site can send text, but not say that it is JSON. */
+    if (is_post && strcmp(header(request, "Content-Type"), "application/json") != 0) {
+        return send_error(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE, "send JSON");
+    }
+    is_known = *token ? find_by_token(site, token, &person)
+                      : cookie && mu_web_sessions_find(site->people, cookie, &person);
+    if (!route->is_for_all) {
+        if (!is_known) {
+            return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
+        }
+        if (is_post && !*token &&
+            strcmp(header(request, "X-Muster-Guard"), person.guard) != 0) {
+            return send_error(request, MHD_HTTP_FORBIDDEN,
+                              "this request does not come from the page; load it again");
+        }
+    }
+    return route->answer(site, request, &person);
+}
+
+/* ---- Life ----------------------------------------------------------------------- */
+
+struct mu_web_site *
+mu_web_site_new(struct mu_web_sessions *people, struct mu_web_watch *watch)
+{
+    struct mu_web_site *site = calloc(1, sizeof(*site));
+
+    if (!site || mu_web_page_init(&site->page) < 0) {
+        free(site);
+        return NULL;
+    }
+    site->people = people;
+    site->watch = watch;
+    site->logins.tokens_max = LOGINS_BURST;
+    site->logins.tokens_per_minute = LOGINS_PER_MINUTE;
+    (void)pthread_mutex_init(&site->lock, NULL);
+    return site;
+}

@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "config.h"
+
+#include "daemon/web/watch.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/text.h"
+#include "client/muster_ipc.h"
+#include "daemon/web/run.h"
+#include "sys/clock.h"
+
+enum {
+    ASK_MS = 5 * 1000,
+    RETRY_MS = 1000,
+    STATUS_FRESH_MS = 250, /* Many balancers ask at once: one question for all. */
+    METRICS_MS = 20 * 1000,
+    METRICS_WANTED_MS = 5 * 60 * 1000, /* After that nobody scrapes any more. */
+    METRICS_AGE_MS = 15 * 1000,        /* Some numbers change with time alone. */
+    METRICS_PAUSE_MS = 1000,
+    METRICS_SHARE = 10, /* Making them takes at most one part in ten of a processor. */
+    METRICS_WAITERS_MAX = 16, /* More would take connections from health checks. */
+    STACK_SIZE = 256 * 1024,
+};
+
+struct mu_web_watch {
+    pthread_mutex_t lock;
+    pthread_cond_t changed; /* Changes, and new metrics. */
+    uint64_t changes;       /* From 1. */
+
+    pthread_mutex_t status_lock; /* Of the next five. */
+    struct mu_muster_ipc *ipc;
+    json_t *status; /* Null: musterd does not answer, or refuses. */
+    char trouble[MU_WEB_READY_TEXT_SIZE]; /* Why, then. */
+    char node[256]; /* Ours. */
+    int64_t status_ms;
+
+    char *metrics; /* Null: none. */
+    size_t metrics_size;
+    uint64_t metrics_changes; /* What they were made after. */
+    uint64_t metrics_runs;
+    int64_t metrics_ms;
+    char metrics_trouble[MU_WEB_READY_TEXT_SIZE]; /* Why there are none. */
+    unsigned waiters_count;
+    int64_t wanted_ms; /* When somebody scraped last; 0: never. */
+};
+
+/* ---- Changes ------------------------------------------------------------------- */
+
+static void
+tell_change(struct mu_web_watch *watch)
+{
+    (void)pthread_mutex_lock(&watch->lock);
+    watch->changes++;
+    (void)pthread_cond_broadcast(&watch->changed);
+    (void)pthread_mutex_unlock(&watch->lock);
+}
+
+/* Waits for a signal at most until 'deadline_ms'; the caller has the lock. */
+static void
+wait_until(struct mu_web_watch *watch, int64_t deadline_ms)
+{
+    const struct timespec at = {deadline_ms / 1000, deadline_ms % 1000 * 1000000};
+
+    (void)pthread_cond_timedwait(&watch->changed, &watch->lock, &at);
+}
+
+static int64_t
+steady_ms(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+uint64_t
+mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen, int64_t timeout_ms)
+{
+    int64_t deadline_ms = steady_ms() + timeout_ms;
+    uint64_t changes;
+
+    (void)pthread_mutex_lock(&watch->lock);
+    while (watch->changes == seen && steady_ms() < deadline_ms) {
+        wait_until(watch, deadline_ms);
+    }
+    changes = watch->changes;
+    (void)pthread_mutex_unlock(&watch->lock);
+    return changes;
+}
+
+static void
+pause_ms(int64_t ms)
+{
+    const struct timespec pause = {ms / 1000, ms % 1000 * 1000000};
+
+    (void)nanosleep(&pause, NULL);
+}
+
+/* Keeps a connection ready for health checks: other clients might later take all that
+ * musterd accepts, and that of a previous musterd would fail the next check. */
+static void
+reconnect(struct mu_web_watch *watch)
+{
+    struct mu_errbuf err = {0};
+
+    (void)pthread_mutex_lock(&watch->status_lock);
+    mu_muster_ipc_close(watch->ipc);
+    watch->ipc = NULL;
+    (void)!mu_muster_ipc_open(NULL, ASK_MS, &watch->ipc, &err); /* Else a check retries. */
+    (void)pthread_mutex_unlock(&watch->status_lock);
+}
+
+/* Listens to events as long as there is a daemon. */
+static void *
+listen_run(void *user)
+{
+    static const char subscribe[] = "{\"request\":\"events\"}";
+    struct mu_web_watch *watch = user;
+
+    for (;;) {
+        struct mu_muster_ipc *ipc = NULL;
+        struct mu_errbuf err = {0};
+        char *text = NULL;
+        int error = mu_muster_ipc_open(NULL, ASK_MS, &ipc, &err);
+
+        if (!error) {
+            error = mu_muster_ipc_request(ipc, subscribe, strlen(subscribe), ASK_MS,
+                                          &text, &err);
+        }
+        if (!error) {
+            reconnect(watch);
+        }
+        while (!error) {
+            free(text);
+            text = NULL;
+            tell_change(watch);
+            error = mu_muster_ipc_next_event(ipc, -1, &text, &err);
+        }
+        free(text);
+        mu_muster_ipc_close(ipc);
+        tell_change(watch);
+        pause_ms(RETRY_MS);
+    }
+    return NULL;
+}
+
+/* ---- Health -------------------------------------------------------------------- */
+
+/* Asks musterd; the caller has the lock. Null when it does not answer. */
+static json_t *
+request(struct mu_web_watch *watch, const char *question)
+{
+    struct mu_errbuf err = {0};
+    json_t *answer = NULL;
+    json_t *result;
+    char *text = NULL;
+    int error = 0;
+
+    if (!watch->ipc) {
+        error = mu_muster_ipc_open(NULL, ASK_MS, &watch->ipc, &err);
+    }
+    if (!error) {
+        error = mu_muster_ipc_request(watch->ipc, question, strlen(question), ASK_MS,
+                                      &text, &err);
+    }
+    if (error) {
+        mu_text_format(watch->trouble, sizeof(watch->trouble), "%s", err.text);
+        mu_muster_ipc_close(watch->ipc);
+        watch->ipc = NULL;
+        return NULL;
+    }
+    answer = json_loads(text, 0, NULL);
+    result = json_incref(json_object_get(answer, "result"));
+    if (!result) {
+        const json_t *refusal = json_object_get(answer, "error");
+        const char *why = json_string_value(json_object_get(refusal, "text"));
+
+        mu_text_format(watch->trouble, sizeof(watch->trouble), "%s",
+                       why ? why : "musterd gives no answer that can be read");
+        /* A connection keeps its identity, even one from a failed name service lookup. */
+        if (json_integer_value(json_object_get(refusal, "code")) == -EACCES) {
+            mu_muster_ipc_close(watch->ipc);
+            watch->ipc = NULL;
+        }
+    }
+    json_decref(answer);
+    free(text);
+    return result;
+}
+
+static void
+status_refresh(struct mu_web_watch *watch)
+{
+    int64_t now_ms = mu_clock_now().ms;
+    json_t *nodes;
+    const char *name;
+
+    if (watch->status_ms != 0 && now_ms - watch->status_ms < STATUS_FRESH_MS) {
+        return;
+    }
+    json_decref(watch->status);
+    watch->status = request(watch, "{\"request\":\"status\"}");
+    watch->status_ms = mu_clock_now().ms;
+    if (!watch->status || watch->node[0]) {
+        return;
+    }
+    nodes = request(watch, "{\"request\":\"nodes\"}");
+    name = json_string_value(json_object_get(nodes, "local"));
+    mu_text_format(watch->node, sizeof(watch->node), "%s", name ? name : "");
+    json_decref(nodes);
+}
+
+int
+mu_web_watch_ready(struct mu_web_watch *watch,
+                    const struct mu_web_ready_question *question,
+                    enum mu_web_ready_word *ret_word,
+                    char text[MU_WEB_READY_TEXT_SIZE])
+{
+    struct mu_web_ready_question asked = *question;
+    int error = 0;
+
+    (void)pthread_mutex_lock(&watch->status_lock);
+    status_refresh(watch);
+    if (strcmp(asked.node, "local") == 0) {
+        asked.node = watch->node;
+    }
+    if (watch->status) {
+        *ret_word = mu_web_ready_judge(watch->status, &asked, text);
+    } else {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s", watch->trouble);
+        error = -ENOTCONN;
+    }
+    (void)pthread_mutex_unlock(&watch->status_lock);
+    return error;
+}
+
+/* ---- Metrics ------------------------------------------------------------------- */
+
+/* Whether it is time to make them again; the caller has the lock. */
+static bool
+is_due(const struct mu_web_watch *watch, int64_t now_ms)
+{
+    return watch->wanted_ms != 0 && now_ms - watch->wanted_ms < METRICS_WANTED_MS &&
+           (!watch->metrics || watch->metrics_changes != watch->changes ||
+            now_ms - watch->metrics_ms >= METRICS_AGE_MS);
+}
+
+/* Takes what the command has printed, if it has. */
+static void
+metrics_take(struct mu_web_watch *watch, struct mu_web_run_answer *answer,
+             uint64_t changes)
+{
+    (void)pthread_mutex_lock(&watch->lock);
+    free(watch->metrics);
+    watch->metrics = NULL;
+    if (answer->code == 0) {
+        watch->metrics = answer->out;
+        watch->metrics_size = answer->out_size;
+        answer->out = NULL;
+    }
+    mu_text_format(watch->metrics_trouble, sizeof(watch->metrics_trouble), "%.*s",
+                   answer->said ? (int)strcspn(answer->said, "\n") : 0,
+                   answer->said ? answer->said : "");
+    watch->metrics_changes = changes;
+    watch->metrics_ms = steady_ms();
+    watch->metrics_runs++;
+    (void)pthread_cond_broadcast(&watch->changed);
+    (void)pthread_mutex_unlock(&watch->lock);
+    free(answer->out);
+    free(answer->said);
+}
+
+static void *
+metrics_run(void *user)
+{
+    static const char *const words[] = {"metrics", NULL};
+    struct mu_web_watch *watch = user;
+
+    for (;;) {
+        struct mu_web_run_answer answer = {.code = -1};
+        uint64_t changes;
+        int64_t began_ms;
+        int64_t took_ms;
+
+        (void)pthread_mutex_lock(&watch->lock);
+        while (!is_due(watch, steady_ms())) {
+            wait_until(watch, steady_ms() + METRICS_AGE_MS);
+        }
+        changes = watch->changes;
+        (void)pthread_mutex_unlock(&watch->lock);
+        began_ms = steady_ms();
+        (void)!mu_web_run(words, METRICS_MS, &answer); /* Its code tells. */
+        took_ms = steady_ms() - began_ms;
+        metrics_take(watch, &answer, changes);
+        pause_ms(took_ms * METRICS_SHARE > METRICS_PAUSE_MS ? took_ms * METRICS_SHARE
+                                                            : METRICS_PAUSE_MS);
+    }
+    return NULL;
+}
+
+char *
+mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
+                     char text[MU_WEB_READY_TEXT_SIZE])
+{
+    int64_t now_ms = steady_ms();
+    int64_t deadline_ms = now_ms + METRICS_MS;
+    bool is_old;
+    uint64_t runs;
+    char *copy = NULL;
+
+    (void)pthread_mutex_lock(&watch->lock);
+    /* Nobody has asked for long: what is there is of that time. */
+    is_old = !watch->metrics || now_ms - watch->wanted_ms >= METRICS_WANTED_MS;
+    watch->wanted_ms = now_ms;
+    (void)pthread_cond_broadcast(&watch->changed);
+    runs = watch->metrics_runs;
+    if (watch->waiters_count < METRICS_WAITERS_MAX) {
+        watch->waiters_count++;
+        while (is_old && watch->metrics_runs == runs && steady_ms() < deadline_ms) {
+            wait_until(watch, deadline_ms);
+        }
+        watch->waiters_count--;
+    }
+    if (watch->metrics) {
+        copy = malloc(watch->metrics_size + 1);
+    }
+    if (copy) {
+        memcpy(copy, watch->metrics, watch->metrics_size + 1);
+        *ret_size = watch->metrics_size;
+    } else {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s",
+                       watch->metrics_trouble[0] ? watch->metrics_trouble
+                                                 : "the metrics are not ready yet");
+    }
+    (void)pthread_mutex_unlock(&watch->lock);
+    return copy;
+}
+
+/* ---- Life ---------------------------------------------------------------------- */
+
+struct mu_web_watch *
+mu_web_watch_new(void)
+{
+    struct mu_web_watch *watch = calloc(1, sizeof(*watch));
+    pthread_condattr_t clock;
+    pthread_attr_t small;
+    pthread_t thread;
+    int error;
+
+    if (!watch) {
+        return NULL;
+    }
+    watch->changes = 1;
+    (void)pthread_mutex_init(&watch->lock, NULL);
+    (void)pthread_mutex_init(&watch->status_lock, NULL);
+    (void)pthread_condattr_init(&clock);
+    (void)pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&watch->changed, &clock);
+    (void)pthread_attr_init(&small);
+    (void)pthread_attr_setstacksize(&small, STACK_SIZE);
+    (void)pthread_attr_setdetachstate(&small, PTHREAD_CREATE_DETACHED);
+    error = pthread_create(&thread, &small, listen_run, watch);
+    if (!error) {
+        error = pthread_create(&thread, &small, metrics_run, watch);
+    }
+    return error ? NULL : watch;
+}

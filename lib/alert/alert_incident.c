@@ -1,0 +1,713 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "alert/alert_incident.h"
+
+#include <string.h>
+
+#include "base/rows.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "replica/feature.h"
+
+enum {
+    /* How long a report waits for the outcome of the recovery. */
+    GATHER_MS = 10 * 1000,
+    /* How long a fault must be gone; this also keeps the two messages in order. */
+    QUIET_MS = 5 * 1000,
+    /* A hazard that appears so soon after a node's loss is attributed to that loss. */
+    AFTERMATH_MS = 60 * 1000,
+    /* How long the nodes may take to boot before a cold start is an outage. */
+    START_MS = 60 * 1000,
+    NAMED_FAULTS_MAX = 5,
+    NODE = 1U << MU_ALERT_NODE,
+    FENCING = 1U << MU_ALERT_FENCING,
+    RESOURCE = 1U << MU_ALERT_RESOURCE,
+};
+
+static const struct {
+    const char *prefix; /* Of the incident's id. */
+    const char *kind;   /* CRM_alert_kind. */
+    uint32_t kinds;     /* Which selections of an alert match. */
+    enum mu_alert_severity severity;
+} types[MU_ALERT_FAULT_TYPES_COUNT] = {
+    [MU_ALERT_FAULT_QUORUM] = {"quorum", "resilience", NODE, MU_ALERT_CRITICAL},
+    [MU_ALERT_FAULT_FENCING] = {"fencing", "fencing", NODE | FENCING, MU_ALERT_CRITICAL},
+    [MU_ALERT_FAULT_SERVICE] = {"service", "service", RESOURCE, MU_ALERT_CRITICAL},
+    [MU_ALERT_FAULT_NODE] = {"node", "node", NODE | FENCING, MU_ALERT_WARNING},
+    [MU_ALERT_FAULT_HAZARD] = {"hazard", "resilience", NODE, MU_ALERT_WARNING},
+    [MU_ALERT_FAULT_OPERATION] = {"failure", "resource", RESOURCE, MU_ALERT_WARNING},
+};
+
+struct update {
+    struct mu_alert_incidents *incidents;
+    const struct mu_alert_incident_input *input;
+    const struct mu_alert_stand *stand;
+    struct mu_arena *arena; /* Of the faults. */
+    struct mu_arena *scratch;
+    MU_VEC(struct mu_alert_event) events;
+};
+
+/* ---- Finding faults ------------------------------------------------------------- */
+
+static bool
+has_quorum(const struct mu_state *state)
+{
+    return state->is_quorate || state->config->options.quorum_policy == MU_QUORUM_IGNORE;
+}
+
+static const char start_subject[] = "start";
+
+static bool
+is_start(const struct mu_alert_fault *fault)
+{
+    return fault->type == MU_ALERT_FAULT_QUORUM && strcmp(fault->subject, start_subject) == 0;
+}
+
+/* A wait that has not been reported is no fault once it is over. */
+static void
+forget_short_wait(struct mu_alert_incidents *all)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        if (!is_start(&all->faults[i]) || *all->faults[i].incident) {
+            all->faults[kept++] = all->faults[i];
+        }
+    }
+    all->faults_count = kept;
+}
+
+/* Members of an earlier level report every event themselves, and no incidents. */
+static uint32_t
+choose_owner(const struct mu_state *state, bool must_be_active)
+{
+    const struct mu_state_node *best = NULL;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_state_node *node =
+            mu_state_find_node(state, state->members[i].node_id);
+
+        if (node && (node->state == MU_NODE_STATE_ACTIVE || !must_be_active) &&
+            state->members[i].feature_level >= MU_FEATURE_INCIDENTS &&
+            (!best || node->joined_view < best->joined_view)) {
+            best = node;
+        }
+    }
+    return best ? best->id : 0;
+}
+
+/* Counts only the members that can report incidents. */
+static bool
+has_active_member(const struct mu_state *state)
+{
+    return choose_owner(state, true) != 0;
+}
+
+/* Returns the fault if it is new and needs its text and facts, otherwise null. */
+static struct mu_alert_fault *
+raise_fault(struct update *update, enum mu_alert_fault_type type, const char *subject)
+{
+    struct mu_alert_incidents *all = update->incidents;
+
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        if (all->faults[i].type == type && strcmp(all->faults[i].subject, subject) == 0) {
+            all->faults[i].cleared = MU_INSTANT_NEVER;
+            return NULL;
+        }
+    }
+    MU_ROWS_ROOM(update->arena, all->faults, all->faults_count, all->faults_capacity);
+    all->faults[all->faults_count] =
+        (struct mu_alert_fault){.type = type,
+                                .subject = mu_arena_strdup(update->arena, subject),
+                                .incident = "",
+                                .summary = "",
+                                .since = update->input->now,
+                                .cleared = MU_INSTANT_NEVER};
+    return &all->faults[all->faults_count++];
+}
+
+static void
+describe(struct update *update, struct mu_alert_fault *fault, const char *text,
+         struct mu_alert_event event)
+{
+    fault->text = mu_arena_strdup(update->arena, text);
+    fault->facts = mu_arena_new(update->arena, struct mu_pair, event.facts_count);
+    fault->facts_count = event.facts_count;
+    for (uint32_t i = 0; i < event.facts_count; i++) {
+        fault->facts[i] = (struct mu_pair){
+            event.facts[i].name, mu_arena_strdup(update->arena, event.facts[i].value)};
+    }
+}
+
+/* For the faults whose only facts are a description and perhaps a resource. */
+static void
+raise_plain(struct update *update, enum mu_alert_fault_type type, const char *subject,
+            const char *text)
+{
+    struct mu_alert_fault *fault = raise_fault(update, type, subject);
+    const struct mu_pair facts[] = {{"desc", text}, {"rsc", subject}};
+
+    if (fault) {
+        describe(update, fault, text,
+                 (struct mu_alert_event){
+                     .facts = facts,
+                     .facts_count = type == MU_ALERT_FAULT_SERVICE ? 2 : 1});
+    }
+}
+
+static void
+find_membership(struct update *update)
+{
+    const struct mu_state *state = update->input->state;
+
+    /* The last nodes of a cluster that is being stopped lose quorum, too. */
+    if (state->had_quorum && !has_quorum(state) && has_active_member(state)) {
+        raise_plain(update, MU_ALERT_FAULT_QUORUM, "lost", "the partition has no quorum");
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        bool is_lost = node->state == MU_NODE_STATE_UNCLEAN ||
+                       (node->state == MU_NODE_STATE_DOWN && node->was_fenced);
+        struct mu_alert_fault *fault =
+            is_lost ? raise_fault(update, MU_ALERT_FAULT_NODE, node->name) : NULL;
+
+        if (fault) {
+            describe(update, fault,
+                     mu_text_make(update->scratch, "node %s is lost", node->name),
+                     mu_alert_describe_node(node, false, update->scratch));
+        }
+    }
+}
+
+static void
+find_fencing(struct update *update)
+{
+    const struct mu_state *state = update->input->state;
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
+        struct mu_alert_fault *fault =
+            node && fence->ended_wall_ms == 0 && fence->rounds > 0
+                ? raise_fault(update, MU_ALERT_FAULT_FENCING, node->name)
+                : NULL;
+
+        if (fault) {
+            describe(update, fault,
+                     mu_text_make(update->scratch, "fencing (%s) of %s failed%s%s",
+                                  fence->action, node->name, *fence->reason ? ": " : "",
+                                  fence->reason),
+                     mu_alert_describe_fence(state, fence, false, update->scratch));
+        }
+    }
+}
+
+/* A probe that finds a resource running, or not installed, has not failed. */
+static bool
+is_failure(const struct mu_state_history *row)
+{
+    bool is_probe = row->interval_ms == 0 && strcmp(row->op_name, "monitor") == 0;
+
+    return row->slot == MU_SLOT_FAILURE &&
+           !(is_probe && (row->status == MU_OP_STATUS_NOT_INSTALLED ||
+                          (row->status == MU_OP_STATUS_DONE &&
+                           (row->rc == MU_RC_OK || row->rc == MU_RC_PROMOTED ||
+                            row->rc == MU_RC_NOT_INSTALLED))));
+}
+
+static void
+find_failures(struct update *update)
+{
+    const struct mu_state *state = update->input->state;
+    int32_t first = update->incidents->next_call_id;
+
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+        const struct mu_state_node *node;
+        struct mu_alert_fault *fault;
+
+        if (row->call_id < first || !is_failure(row)) {
+            continue;
+        }
+        node = mu_state_find_node(state, row->node_id);
+        fault = node ? raise_fault(update, MU_ALERT_FAULT_OPERATION, row->resource) : NULL;
+        if (fault) {
+            describe(update, fault,
+                     mu_text_make(update->scratch, "%s of %s on %s failed: %s",
+                                  row->op_name, row->resource, node->name,
+                                  *row->exit_reason ? row->exit_reason
+                                                    : mu_alert_describe_outcome(row)),
+                     mu_alert_describe_result(state, row, update->scratch));
+        }
+    }
+    update->incidents->next_call_id = state->next_call_id;
+}
+
+static void
+raise_down(struct update *update, const struct mu_alert_down *down, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        raise_plain(update, MU_ALERT_FAULT_SERVICE, down[i].resource,
+                    mu_text_make(update->scratch, "%s is down: %s", down[i].resource,
+                                 down[i].text));
+    }
+}
+
+static void
+find_services(struct update *update)
+{
+    const struct mu_alert_stand *stand = update->stand;
+    const struct mu_alert_seen *seen = update->input->seen;
+
+    for (uint32_t i = 0; i < seen->vacant_count; i++) {
+        if (seen->vacant[i].is_told) {
+            raise_plain(update, MU_ALERT_FAULT_SERVICE, seen->vacant[i].resource,
+                        mu_text_make(update->scratch, "%s has no promoted instance",
+                                     seen->vacant[i].resource));
+        }
+    }
+    if (stand->is_busy) {
+        return;
+    }
+    raise_down(update, stand->down, stand->down_count);
+    raise_down(update, stand->retried, stand->retried_count);
+    for (uint32_t i = 0; i < stand->hazards_count; i++) {
+        raise_plain(update, MU_ALERT_FAULT_HAZARD, stand->hazards[i].id,
+                    stand->hazards[i].text);
+    }
+}
+
+static bool
+is_down(const struct update *update, const char *resource)
+{
+    const struct mu_alert_incidents *all = update->incidents;
+    size_t length = strcspn(resource, ":");
+
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        const struct mu_alert_fault *one = &all->faults[i];
+
+        if (one->type == MU_ALERT_FAULT_SERVICE && one->cleared.ms == INT64_MAX &&
+            strncmp(one->subject, resource, length) == 0 && !one->subject[length]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A lost node is back when it takes part again; a failure is over when its resource is
+ * not down and no promotion is outstanding. */
+static bool
+lasts(const struct update *update, const struct mu_alert_fault *fault)
+{
+    const struct mu_state_node *node;
+
+    if (is_start(fault)) {
+        return !has_quorum(update->input->state);
+    }
+    if (fault->type == MU_ALERT_FAULT_OPERATION) {
+        return update->stand->vacant_count > 0 || is_down(update, fault->subject);
+    }
+    node = fault->type == MU_ALERT_FAULT_NODE
+               ? mu_state_find_node_by_name(update->input->state, fault->subject)
+               : NULL;
+    return node && node->state != MU_NODE_STATE_ACTIVE;
+}
+
+/* Only an idle cluster shows that a fault is gone. */
+static void
+find_faults(struct update *update)
+{
+    struct mu_alert_incidents *all = update->incidents;
+
+    for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {
+        all->faults[i].cleared = mu_instant_min(all->faults[i].cleared, update->input->now);
+    }
+    find_membership(update);
+    find_fencing(update);
+    find_failures(update);
+    find_services(update);
+    for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {
+        struct mu_alert_fault *fault = &all->faults[i];
+
+        if (lasts(update, fault)) {
+            fault->cleared = MU_INSTANT_NEVER;
+        } else if (fault->type == MU_ALERT_FAULT_OPERATION) {
+            fault->cleared = mu_instant_min(fault->cleared, update->input->now);
+        }
+    }
+}
+
+/* ---- Reporting ------------------------------------------------------------------ */
+
+/* A daemon that crashes and restarts keeps its incidents. A node that leaves hands them
+ * over while it can still record that, so that it does not report them when it returns. */
+static void
+replace_lost_owners(struct update *update)
+{
+    const struct mu_state *state = update->input->state;
+
+    for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
+        struct mu_alert_fault *fault = &update->incidents->faults[i];
+        const struct mu_state_node *owner = mu_state_find_node(state, fault->owner);
+
+        if (*fault->summary && !is_start(fault) &&
+            (!owner || owner->state == MU_NODE_STATE_DOWN ||
+             owner->state == MU_NODE_STATE_LEAVING ||
+             (owner->state == MU_NODE_STATE_UNCLEAN && has_quorum(state)))) {
+            fault->owner = choose_owner(state, true);
+        }
+    }
+}
+
+/* Returns the value that a fact has once the fault is gone. */
+static const char *
+resolve_fact(const struct mu_alert_fault *lead, const struct mu_pair *fact)
+{
+    if (strcmp(fact->name, "desc") == 0) {
+        return lead->type == MU_ALERT_FAULT_NODE ? "member" : "ok";
+    }
+    if (strcmp(fact->name, "rc") != 0 && strcmp(fact->name, "status") != 0) {
+        return fact->value;
+    }
+    for (uint32_t i = 0; i < lead->facts_count && strcmp(fact->name, "rc") == 0; i++) {
+        if (strcmp(lead->facts[i].name, "target_rc") == 0) {
+            return lead->facts[i].value;
+        }
+    }
+    return "0";
+}
+
+static void
+report(struct update *update, const struct mu_alert_fault *lead, bool is_end,
+       const char *summary)
+{
+    struct mu_pair *facts;
+    uint32_t count = 0;
+
+    if (lead->owner != update->input->node_id) {
+        return;
+    }
+    facts = mu_arena_new(update->scratch, struct mu_pair, (size_t)lead->facts_count + 3);
+    for (; count < lead->facts_count; count++) {
+        facts[count] = lead->facts[count];
+        if (is_end) {
+            facts[count].value = resolve_fact(lead, &lead->facts[count]);
+        }
+    }
+    facts[count++] = (struct mu_pair){"incident", lead->incident};
+    facts[count++] = (struct mu_pair){"phase", is_end ? "end" : "begin"};
+    facts[count++] = (struct mu_pair){"summary", summary};
+    *mu_vec_add(update->scratch, &update->events) =
+        (struct mu_alert_event){.name = types[lead->type].kind,
+                                .severity = types[lead->type].severity,
+                                .incident_kinds = lead->kinds,
+                                .facts = facts,
+                                .facts_count = count};
+}
+
+static void
+attribute_hazards(struct update *update)
+{
+    struct mu_alert_incidents *all = update->incidents;
+    const char *incident = "";
+
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        const struct mu_alert_fault *one = &all->faults[i];
+
+        if (one->type == MU_ALERT_FAULT_NODE && *one->incident &&
+            update->input->now.ms - one->since.ms < AFTERMATH_MS) {
+            incident = one->incident;
+        }
+    }
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        if (all->faults[i].type == MU_ALERT_FAULT_HAZARD && !*all->faults[i].incident) {
+            all->faults[i].incident = incident;
+        }
+    }
+}
+
+/* Returns the unreported fault that names the next incident; null if none is due. */
+static struct mu_alert_fault *
+choose_lead(const struct update *update)
+{
+    struct mu_alert_fault *lead = NULL;
+    bool is_due = !update->stand->is_busy;
+
+    for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
+        struct mu_alert_fault *one = &update->incidents->faults[i];
+
+        if (!*one->incident) {
+            lead = !lead || one->type < lead->type ? one : lead;
+            is_due |= mu_instant_is_due(mu_instant_after(one->since, GATHER_MS),
+                                        update->input->now);
+        }
+    }
+    return is_due ? lead : NULL;
+}
+
+static const char *
+describe_recovery(const struct update *update, const struct mu_alert_fault *lead)
+{
+    const struct mu_alert_stand *stand = update->stand;
+
+    if (lead->type != MU_ALERT_FAULT_NODE && lead->type != MU_ALERT_FAULT_OPERATION) {
+        return "";
+    }
+    if (stand->is_busy || stand->vacant_count > 0) {
+        return "; recovery is not complete yet";
+    }
+    return stand->down_count + stand->retried_count == 0 ? "; no service is down now" : "";
+}
+
+static void
+begin_incident(struct update *update, struct mu_alert_fault *lead)
+{
+    struct mu_alert_incidents *all = update->incidents;
+    const char *id =
+        mu_text_make(update->arena, "%s:%s", types[lead->type].prefix, lead->subject);
+    struct mu_text_buffer text;
+    unsigned count = 0;
+
+    mu_text_buffer_init(&text, update->scratch);
+    for (uint32_t type = 0; type < MU_ALERT_FAULT_TYPES_COUNT; type++) {
+        for (uint32_t i = 0; i < all->faults_count; i++) {
+            struct mu_alert_fault *one = &all->faults[i];
+
+            if (one->type != type || *one->incident) {
+                continue;
+            }
+            one->incident = id;
+            one->since = update->input->now;
+            lead->kinds |= types[type].kinds;
+            if (count++ < NAMED_FAULTS_MAX) {
+                mu_text_buffer_add(&text, "%s%s", count > 1 ? "; " : "", one->text);
+            }
+        }
+    }
+    if (count > NAMED_FAULTS_MAX) {
+        mu_text_buffer_add(&text, "; and %u more", count - NAMED_FAULTS_MAX);
+    }
+    lead->summary = mu_arena_strdup(update->arena, text.data);
+    /* A stop can fail while all members are leaving. */
+    lead->owner = is_start(lead) ? update->input->node_id
+                                 : choose_owner(update->input->state,
+                                                has_active_member(update->input->state));
+    report(update, lead, false,
+           mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
+}
+
+static struct mu_instant
+gone_at(const struct mu_alert_fault *fault)
+{
+    return mu_instant_after(fault->cleared.ms > fault->since.ms ? fault->cleared
+                                                                : fault->since,
+                            QUIET_MS);
+}
+
+/* An incident ends with its faults of the highest severity. Hazards never prolong the
+ * incident of another fault. */
+static bool
+is_over(const struct update *update, const struct mu_alert_fault *lead)
+{
+    for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
+        const struct mu_alert_fault *one = &update->incidents->faults[i];
+
+        if (strcmp(one->incident, lead->incident) == 0 &&
+            types[one->type].severity == types[lead->type].severity &&
+            (one->type != MU_ALERT_FAULT_HAZARD || lead->type == one->type) &&
+            !mu_instant_is_due(gone_at(one), update->input->now)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Faults that outlast their incident begin a new one. */
+static void
+end_incident(struct update *update, struct mu_alert_fault lead)
+{
+    struct mu_alert_incidents *all = update->incidents;
+    uint32_t kept = 0;
+
+    report(update, &lead, true, lead.summary);
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        struct mu_alert_fault one = all->faults[i];
+        bool is_part = strcmp(one.incident, lead.incident) == 0;
+
+        if (!is_part || one.cleared.ms == INT64_MAX) {
+            one.incident = is_part ? "" : one.incident;
+            all->faults[kept++] = one;
+        }
+    }
+    all->faults_count = kept;
+}
+
+static void
+end_incidents(struct update *update)
+{
+    struct mu_alert_incidents *all = update->incidents;
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < all->faults_count;) {
+        if (*all->faults[i].summary && is_over(update, &all->faults[i])) {
+            end_incident(update, all->faults[i]);
+            i = 0;
+        } else {
+            i++;
+        }
+    }
+    /* If one of the other faults returns, it is a new incident. */
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        const struct mu_alert_fault *one = &all->faults[i];
+
+        if (*one->summary || !*one->incident ||
+            !mu_instant_is_due(gone_at(one), update->input->now)) {
+            all->faults[kept++] = *one;
+        }
+    }
+    all->faults_count = kept;
+}
+
+/* Without alerts nothing is tracked, so that the first alert reports what lasts. */
+static bool
+track(struct mu_alert_incidents *incidents, const struct mu_state *state)
+{
+    if (!state->config || state->config->alerts_count == 0) {
+        incidents->faults_count = 0;
+        incidents->is_tracking = false;
+        return false;
+    }
+    /* A new cluster counts its calls from the beginning. */
+    if (!incidents->is_tracking || state->next_call_id < incidents->next_call_id) {
+        incidents->next_call_id = state->next_call_id;
+    }
+    incidents->is_tracking = true;
+    return true;
+}
+
+void
+mu_alert_incident_record(struct mu_alert_incidents *incidents,
+                         const struct mu_alert_incident_input *input,
+                         struct mu_arena *scratch)
+{
+    struct update update = {incidents, input, NULL, input->seen->arena, scratch, {0}};
+
+    if (track(incidents, input->state)) {
+        forget_short_wait(incidents);
+        find_membership(&update);
+        replace_lost_owners(&update);
+    }
+}
+
+struct mu_alert_events
+mu_alert_incident_update(struct mu_alert_incidents *incidents,
+                         const struct mu_alert_incident_input *input,
+                         const struct mu_alert_stand *stand, struct mu_arena *scratch)
+{
+    struct update update = {incidents, input, stand, input->seen->arena, scratch, {0}};
+    struct mu_alert_fault *lead;
+
+    if (!track(incidents, input->state)) {
+        return (struct mu_alert_events){0};
+    }
+    forget_short_wait(incidents);
+    find_faults(&update);
+    replace_lost_owners(&update);
+    if (!stand->is_busy) {
+        end_incidents(&update);
+    }
+    attribute_hazards(&update);
+    lead = choose_lead(&update);
+    if (lead) {
+        begin_incident(&update, lead);
+    }
+    return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
+}
+
+static bool
+is_first_waiting(const struct update *update, const char *awaited)
+{
+    const struct mu_state *state = update->input->state;
+    const char *list = mu_text_make(update->scratch, ", %s,", awaited);
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->id < update->input->node_id &&
+            !strstr(list, mu_text_make(update->scratch, ", %s,", node->name))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct mu_alert_events
+mu_alert_incident_wait(struct mu_alert_incidents *incidents,
+                       const struct mu_alert_incident_input *input, const char *awaited,
+                       struct mu_arena *scratch)
+{
+    struct update update = {incidents, input, NULL, input->seen->arena, scratch, {0}};
+    const struct mu_state_node *node = mu_state_find_node(input->state, input->node_id);
+    const char *text;
+
+    if (!awaited || !node || !track(incidents, input->state)) {
+        return (struct mu_alert_events){0};
+    }
+    text = mu_text_make(scratch,
+                        "%s cannot start the cluster and runs no service: it is waiting for %s",
+                        node->name, *awaited ? awaited : "quorum or an intact state disk");
+    raise_plain(&update, MU_ALERT_FAULT_QUORUM, start_subject, text);
+    for (uint32_t i = 0; i < incidents->faults_count; i++) {
+        struct mu_alert_fault *one = &incidents->faults[i];
+        const struct mu_pair facts[] = {{"desc", text}, {"node", node->name}};
+
+        if (is_start(one) && !*one->incident && is_first_waiting(&update, awaited) &&
+            mu_instant_is_due(mu_instant_after(one->since, START_MS), input->now)) {
+            describe(&update, one, text,
+                     (struct mu_alert_event){.facts = facts, .facts_count = 2});
+            begin_incident(&update, one);
+        }
+    }
+    return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
+}
+
+struct mu_instant
+mu_alert_incident_next(const struct mu_alert_incidents *incidents, struct mu_instant now)
+{
+    struct mu_instant next = MU_INSTANT_NEVER;
+
+    for (uint32_t i = 0; i < incidents->faults_count; i++) {
+        const struct mu_alert_fault *one = &incidents->faults[i];
+        struct mu_instant due =
+            *one->incident ? gone_at(one) : mu_instant_after(one->since, GATHER_MS);
+
+        next = due.ms > now.ms ? mu_instant_min(next, due) : next;
+    }
+    return next;
+}
+
+/* ---- Encoding ------------------------------------------------------------------- */
+
+static void
+visit_fault(struct mu_archive *archive, struct mu_alert_fault *fault)
+{
+    mu_archive_u32(archive, &fault->type);
+    fault->type %= MU_ALERT_FAULT_TYPES_COUNT; /* It is used as an index. */
+    mu_archive_text(archive, &fault->subject);
+    mu_archive_text(archive, &fault->text);
+    mu_archive_pairs(archive, &fault->facts, &fault->facts_count);
+    mu_archive_text(archive, &fault->incident);
+    mu_archive_i64(archive, &fault->since.ms);
+    mu_archive_i64(archive, &fault->cleared.ms);
+    mu_archive_text(archive, &fault->summary);
+    mu_archive_u32(archive, &fault->kinds);
+    mu_archive_u32(archive, &fault->owner);
+}
+
+void
+mu_alert_incident_visit(struct mu_archive *archive, struct mu_alert_incidents *incidents)
+{
+    mu_archive_bool(archive, &incidents->is_tracking);
+    mu_archive_i32(archive, &incidents->next_call_id);
+    MU_ARCHIVE_ROWS(archive, incidents->faults, incidents->faults_count,
+                    incidents->faults_capacity, visit_fault);
+}

@@ -1,0 +1,470 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "alert/alert_queue.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/rows.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/moment_text.h"
+#include "model/names.h"
+#include "model/rule.h"
+#include "model/secret.h"
+
+enum { FORMAT_VERSION = 1, TIMEOUT_MS = 30000 };
+
+static const char default_format[] = "%H:%M:%S.%06N";
+
+/* What programs look at to learn what they may expect. */
+static const char peer_version[] = "2.1.5";
+
+/* What an event is told with. */
+struct telling {
+    struct mu_alert_queue *book;
+    const struct mu_alert_event *event;
+    const struct mu_alert_moment *moment;
+    struct mu_arena *scratch;
+    uint32_t lost;
+    bool is_test; /* Passes the filters of every recipient. */
+    const struct mu_config *config;
+    bool has_secrets; /* They are collected when the first message needs them. */
+    mu_secret_values secrets;
+};
+
+static const char *const severity_names[MU_ALERT_SEVERITIES_COUNT] = {
+    [MU_ALERT_INFO] = "info",
+    [MU_ALERT_WARNING] = "warning",
+    [MU_ALERT_CRITICAL] = "critical",
+};
+
+typedef MU_VEC(struct mu_pair) env_vec;
+
+void
+mu_alert_queue_init(struct mu_alert_queue *book, struct mu_arena *arena)
+{
+    mu_arena_reset(arena);
+    *book = (struct mu_alert_queue){.seen = {.arena = arena}};
+}
+
+static bool
+is_wanted(const struct mu_config_alert *alert, const struct mu_alert_event *event)
+{
+    if (event->incident_kinds != 0) {
+        uint32_t selected = 0;
+
+        for (unsigned kind = 0; kind < MU_ALERT_KINDS_COUNT; kind++) {
+            selected |= alert->kinds[kind] ? 1U << kind : 0;
+        }
+        return (selected & event->incident_kinds) != 0;
+    }
+    if (!alert->kinds[event->kind] || !event->attribute ||
+        alert->attributes_count == 0) {
+        return alert->kinds[event->kind];
+    }
+    for (uint32_t i = 0; i < alert->attributes_count; i++) {
+        if (strcmp(alert->attributes[i], event->attribute) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+env_add(struct mu_arena *arena, env_vec *env, const char *name, const char *value)
+{
+    *mu_vec_add(arena, env) = (struct mu_pair){mu_arena_strdup(arena, name),
+                                               mu_arena_strdup(arena, value)};
+}
+
+/* Programs that were written for ocf:pacemaker:ClusterMon know the other name. */
+static void
+fact_add(struct mu_arena *arena, env_vec *env, const char *name, const char *value)
+{
+    static const char *const prefixes[] = {"CRM_alert_", "CRM_notify_"};
+
+    for (unsigned i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        env_add(arena, env, mu_text_make(arena, "%s%s", prefixes[i], name),
+                value);
+    }
+}
+
+/* From the weakest block to the strongest: the last value counts. */
+static void
+params_add(struct mu_arena *arena, env_vec *env,
+           const struct mu_config_blocks *blocks,
+           const struct mu_rule_input *input)
+{
+    for (uint32_t i = blocks->count; i > 0; i--) {
+        const struct mu_config_block *block = &blocks->blocks[i - 1];
+
+        for (uint32_t k = block->pairs_count;
+             k > 0 && mu_rule_is_true(block->rule, input, NULL); k--) {
+            const struct mu_pair *pair = &block->pairs[k - 1];
+
+            if (pair->value) {
+                env_add(arena, env, pair->name, pair->value);
+            }
+        }
+    }
+}
+
+static const char *
+kind_name(enum mu_alert_kind kind)
+{
+    static const char *const names[MU_ALERT_KINDS_COUNT] = {
+        [MU_ALERT_NODE] = "node",
+        [MU_ALERT_FENCING] = "fencing",
+        [MU_ALERT_RESOURCE] = "resource",
+        [MU_ALERT_ATTRIBUTE] = "attribute",
+    };
+
+    return names[kind];
+}
+
+static void
+time_add(struct telling *telling, env_vec *env, const char *format)
+{
+    struct mu_arena *arena = telling->book->seen.arena;
+    struct mu_arena *scratch = telling->scratch;
+    int64_t wall_ms = telling->moment->wall_ms;
+
+    fact_add(arena, env, "timestamp",
+             mu_moment_text_make(scratch, format ? format : default_format,
+                                 wall_ms, telling->moment->zone));
+    fact_add(arena, env, "timestamp_epoch",
+             mu_text_make(scratch, "%lld", (long long)(wall_ms / 1000)));
+    fact_add(arena, env, "timestamp_usec",
+             mu_text_make(scratch, "%06lld", (long long)(wall_ms % 1000 * 1000)));
+}
+
+static struct mu_alert_run *
+run_add(struct mu_alert_queue *book)
+{
+    MU_ROWS_ROOM(book->seen.arena, book->runs, book->runs_count,
+                 book->runs_capacity);
+    return &book->runs[book->runs_count++];
+}
+
+static int64_t
+timeout_of(const char *text)
+{
+    int64_t timeout_ms;
+
+    return text && mu_text_parse_duration(text, &timeout_ms) == 0 &&
+                   timeout_ms > 0
+               ? timeout_ms
+               : TIMEOUT_MS;
+}
+
+static void
+collect_secrets(struct telling *telling, const struct mu_config_blocks *params)
+{
+    for (uint32_t i = 0; i < params->count; i++) {
+        for (uint32_t k = 0; k < params->blocks[i].pairs_count; k++) {
+            const struct mu_pair *pair = &params->blocks[i].pairs[k];
+
+            if (pair->value && mu_names_is_secret(pair->name, strlen(pair->name))) {
+                mu_secret_values_add(telling->scratch, &telling->secrets, pair->value);
+            }
+        }
+    }
+}
+
+/* Alerts leave the cluster, and free text can quote an agent or its parameters. */
+static const char *
+mask_fact(struct telling *telling, const struct mu_pair *fact)
+{
+    const char *attribute = telling->event->attribute;
+
+    if (!mu_names_is_among(fact->name, "desc summary attribute_value")) {
+        return fact->value;
+    }
+    if (attribute && *fact->value && mu_names_is_secret(attribute, strlen(attribute))) {
+        return MU_NAMES_HIDDEN;
+    }
+    for (uint32_t i = 0; !telling->has_secrets && i < telling->config->resources_count; i++) {
+        collect_secrets(telling, &telling->config->resources[i].params);
+    }
+    telling->has_secrets = true;
+    return mu_secret_mask(
+        telling->scratch,
+        mu_secret_values_mask(telling->scratch, &telling->secrets, fact->value),
+        MU_SECRET_URL_TOKENS);
+}
+
+static bool
+is_own_agent(const char *path)
+{
+    static const char directory[] = "/muster/alerts/";
+    const char *name = strstr(path, directory);
+
+    name = name ? name + strlen(directory) : "";
+    return strcmp(name, "mail") == 0 || strcmp(name, "syslog") == 0 ||
+           strcmp(name, "webhook") == 0;
+}
+
+/* Applies the options "events" and "min-severity". Attributes belong to no incident, and
+ * reach only the alerts that select them. */
+static bool
+passes_filters(const struct mu_alert_event *event, const struct mu_config_alert *alert,
+               const struct mu_config_recipient *recipient,
+               const struct mu_rule_input *input)
+{
+    const char *events = mu_config_lookup(&recipient->meta, "events", input, NULL);
+    const char *least = mu_config_lookup(&recipient->meta, "min-severity", input, NULL);
+    bool wants_incidents =
+        events ? strcmp(events, "incidents") == 0 : is_own_agent(alert->path);
+
+    for (unsigned i = event->severity + 1; least && i < MU_ALERT_SEVERITIES_COUNT; i++) {
+        if (strcmp(least, severity_names[i]) == 0) {
+            return false;
+        }
+    }
+    return event->attribute || wants_incidents == (event->incident_kinds != 0);
+}
+
+static void
+recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
+               const struct mu_config_recipient *recipient)
+{
+    const struct mu_rule_input input = {.now_ms = telling->moment->wall_ms};
+    const struct mu_alert_event *event = telling->event;
+    struct mu_alert_queue *book = telling->book;
+    struct mu_arena *arena = book->seen.arena;
+    const char *enabled =
+        mu_config_lookup(&recipient->meta, "enabled", &input, NULL);
+    struct mu_alert_run *run;
+    bool is_enabled = true;
+    env_vec env = {0};
+
+    if (enabled && mu_text_parse_bool(enabled, &is_enabled) == 0 && !is_enabled) {
+        return;
+    }
+    if (!telling->is_test && !passes_filters(event, alert, recipient, &input)) {
+        return;
+    }
+    if (book->runs_count >= MU_ALERT_RUNS_MAX) {
+        telling->lost++;
+        return;
+    }
+    fact_add(arena, &env, "version", peer_version);
+    fact_add(arena, &env, "kind",
+             event->name ? event->name : kind_name(event->kind));
+    fact_add(arena, &env, "severity", severity_names[event->severity]);
+    fact_add(arena, &env, "node_sequence",
+             mu_text_make(telling->scratch, "%llu",
+                          (unsigned long long)book->sequence));
+    for (uint32_t i = 0; i < event->facts_count; i++) {
+        fact_add(arena, &env, event->facts[i].name, mask_fact(telling, &event->facts[i]));
+    }
+    time_add(telling, &env,
+             mu_config_lookup(&recipient->meta, "timestamp-format", &input,
+                              NULL));
+    if (recipient->value) {
+        fact_add(arena, &env, "recipient", recipient->value);
+    }
+    params_add(arena, &env, &recipient->params, &input);
+    run = run_add(book);
+    *run = (struct mu_alert_run){
+        .number = ++book->next_number,
+        .alert = mu_arena_strdup(arena, alert->id),
+        .recipient =
+            mu_arena_strdup(arena, recipient->value ? recipient->value : ""),
+        .path = mu_arena_strdup(arena, alert->path),
+        .timeout_ms = timeout_of(
+            mu_config_lookup(&recipient->meta, "timeout", &input, NULL)),
+        .env = env.items,
+        .env_count = (uint32_t)env.count};
+}
+
+static void
+alert_tell(struct telling *telling, const struct mu_config_alert *alert)
+{
+    for (uint32_t i = 0; i < alert->recipients_count; i++) {
+        recipient_tell(telling, alert, &alert->recipients[i]);
+    }
+}
+
+/* Tells 'events' to all who want them. Returns how many runs had no room. */
+static uint32_t
+events_tell(struct telling *telling, const struct mu_state *state,
+            struct mu_alert_events events)
+{
+    telling->config = state->config;
+    for (uint32_t i = 0; i < events.count; i++) {
+        telling->event = &events.items[i];
+        telling->book->sequence++;
+        for (uint32_t k = 0; state->config && k < state->config->alerts_count;
+             k++) {
+            const struct mu_config_alert *alert = &state->config->alerts[k];
+
+            if (is_wanted(alert, telling->event)) {
+                alert_tell(telling, alert);
+            }
+        }
+    }
+    return telling->lost;
+}
+
+uint32_t
+mu_alert_queue_compare(struct mu_alert_queue *book, const struct mu_state *state,
+                       const struct mu_alert_stand *stand,
+                       const struct mu_alert_moment *moment, struct mu_arena *scratch)
+{
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
+    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+
+    (void)events_tell(&telling, state,
+                      mu_alert_compare(&book->seen, stand, moment->now, scratch));
+    return events_tell(&telling, state,
+                       mu_alert_incident_update(&book->incidents, &input, stand, scratch));
+}
+
+uint32_t
+mu_alert_queue_wait(struct mu_alert_queue *book, const struct mu_state *state,
+                    const char *awaited, const struct mu_alert_moment *moment,
+                    struct mu_arena *scratch)
+{
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
+    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+
+    return events_tell(&telling, state,
+                       mu_alert_incident_wait(&book->incidents, &input, awaited, scratch));
+}
+
+uint32_t
+mu_alert_queue_look(struct mu_alert_queue *book, const struct mu_state *state,
+                    const struct mu_alert_moment *moment,
+                    struct mu_arena *scratch, bool *ret_is_changed)
+{
+    bool had_looked = book->seen.has_looked;
+    int32_t next_call_id = book->seen.next_call_id;
+    struct mu_alert_events events =
+        mu_alert_look(&book->seen, state, moment->node_id, scratch);
+    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
+
+    mu_alert_incident_record(&book->incidents, &input, scratch);
+    *ret_is_changed = events.count > 0 || !had_looked ||
+                      next_call_id != book->seen.next_call_id;
+    return events_tell(&telling, state, events);
+}
+
+uint32_t
+mu_alert_queue_test(struct mu_alert_queue *book, const struct mu_state *state,
+                    const char *id, const struct mu_alert_moment *moment,
+                    struct mu_arena *scratch)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, moment->node_id);
+    const struct mu_pair facts[] = {
+        {"node", node ? node->name : ""},
+        {"nodeid",
+         mu_text_make(scratch, "%lu", (unsigned long)moment->node_id)},
+        {"desc", "member"},
+        {"test", "true"},
+    };
+    const struct mu_alert_event event = {
+        .kind = MU_ALERT_NODE,
+        .facts = facts,
+        .facts_count = sizeof(facts) / sizeof(facts[0])};
+    struct telling telling = {.book = book,
+                              .event = &event,
+                              .moment = moment,
+                              .scratch = scratch,
+                              .is_test = true,
+                              .config = state->config};
+    uint32_t before = book->runs_count;
+
+    book->sequence++;
+    for (uint32_t i = 0; state->config && i < state->config->alerts_count; i++) {
+        const struct mu_config_alert *alert = &state->config->alerts[i];
+
+        if (!id || strcmp(id, alert->id) == 0) {
+            alert_tell(&telling, alert);
+        }
+    }
+    return book->runs_count - before;
+}
+
+void
+mu_alert_queue_remove(struct mu_alert_queue *book, uint64_t number)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < book->runs_count; i++) {
+        if (book->runs[i].number != number) {
+            book->runs[kept++] = book->runs[i];
+        }
+    }
+    book->runs_count = kept;
+}
+
+/* ---- As bytes ------------------------------------------------------------- */
+
+static void
+visit_run(struct mu_archive *archive, struct mu_alert_run *run)
+{
+    mu_archive_u64(archive, &run->number);
+    mu_archive_text(archive, &run->alert);
+    mu_archive_text(archive, &run->recipient);
+    mu_archive_text(archive, &run->path);
+    mu_archive_i64(archive, &run->timeout_ms);
+    mu_archive_pairs(archive, &run->env, &run->env_count);
+}
+
+static void
+visit_book(struct mu_archive *archive, struct mu_alert_queue *book)
+{
+    mu_archive_u64(archive, &book->sequence);
+    mu_archive_u64(archive, &book->next_number);
+    mu_alert_visit(archive, &book->seen);
+    MU_ARCHIVE_ROWS(archive, book->runs, book->runs_count, book->runs_capacity,
+                    visit_run);
+    if (mu_archive_more(archive, true)) {
+        mu_alert_visit_stand(archive, &book->seen);
+    }
+    if (mu_archive_more(archive, true)) {
+        mu_alert_visit_vacant(archive, &book->seen);
+    }
+    if (mu_archive_more(archive, true)) {
+        mu_alert_visit_hazards(archive, &book->seen);
+    }
+    if (mu_archive_more(archive, true)) {
+        mu_alert_incident_visit(archive, &book->incidents);
+    }
+}
+
+struct mu_span
+mu_alert_queue_encode(struct mu_alert_queue *book, struct mu_arena *arena)
+{
+    struct mu_writer writer;
+    struct mu_archive archive = {.writer = &writer};
+
+    mu_writer_init(&writer, arena);
+    mu_writer_u32(&writer, FORMAT_VERSION);
+    visit_book(&archive, book);
+    return mu_writer_get(&writer);
+}
+
+int
+mu_alert_queue_decode(struct mu_alert_queue *book, struct mu_span bytes)
+{
+    struct mu_arena *arena = book->seen.arena;
+    struct mu_reader reader;
+    struct mu_archive archive = {.reader = &reader, .arena = arena};
+
+    mu_alert_queue_init(book, arena);
+    mu_reader_init(&reader, bytes);
+    if (mu_reader_u32(&reader) == FORMAT_VERSION) {
+        visit_book(&archive, book);
+        if (mu_reader_is_done(&reader)) {
+            return 0;
+        }
+    }
+    mu_alert_queue_init(book, arena);
+    return -EBADMSG;
+}

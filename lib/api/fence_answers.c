@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/fence_answers.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+static const char *
+text_of(const json_t *object, const char *name)
+{
+    return json_string_value(json_object_get(object, name));
+}
+
+static json_int_t
+level_of(const json_t *way)
+{
+    return json_integer_value(json_object_get(way, "level"));
+}
+
+/* What is wrong with one device for one node, or null. */
+static const char *
+fault_of(const json_t *way, bool is_member)
+{
+    const char *state = text_of(way, "state");
+    const char *text = text_of(way, "text");
+
+    if (state && strcmp(state, "on") == 0) {
+        return NULL;
+    }
+    if (state && strcmp(state, "off") == 0) {
+        return is_member && !json_is_true(json_object_get(way, "was_away"))
+                   ? "says that the node is off, but it is here: it switches another "
+                     "machine, or has not let it in"
+                   : NULL;
+    }
+    if (state && strcmp(state, "nobody") == 0) {
+        return "no node may run its agent: see its location constraints";
+    }
+    return text ? text : "does not answer";
+}
+
+/* Adds what a node has found out about a device for 'node'. */
+static void
+way_add(json_t *ways, const json_t *way, const char *node, const char *by,
+        bool is_member)
+{
+    const char *target = text_of(way, "node");
+    const char *fault = fault_of(way, is_member);
+
+    if (target && strcmp(target, node) == 0) {
+        (void)json_array_append_new(
+            ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?}", "device",
+                            text_of(way, "device"), "level", level_of(way),
+                            "by", by, "state", text_of(way, "state"), "good",
+                            !fault, "text", fault));
+    }
+}
+
+/* Collects what all nodes have found out about the devices for 'node'. */
+static json_t *
+ways_of(const json_t *machines, const char *node, bool is_member)
+{
+    json_t *ways = json_array();
+    const json_t *machine;
+    const json_t *way;
+    size_t i;
+    size_t k;
+
+    json_array_foreach(machines, i, machine)
+    {
+        const json_t *facts = json_object_get(machine, "facts");
+
+        json_array_foreach(json_object_get(facts, "fencing"), k, way)
+        {
+            way_add(ways, way, node, text_of(machine, "node"), is_member);
+        }
+    }
+    return ways;
+}
+
+/* One level is enough, if all its devices are good. */
+static bool
+can_be_fenced(const json_t *ways)
+{
+    const json_t *one;
+    const json_t *other;
+    size_t i;
+    size_t k;
+
+    json_array_foreach(ways, i, one)
+    {
+        bool is_good = true;
+
+        json_array_foreach(ways, k, other)
+        {
+            is_good = is_good && (level_of(other) != level_of(one) ||
+                                  json_is_true(json_object_get(other, "good")));
+        }
+        if (is_good) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns what any machine suspects about a node without a device, or null. */
+static const char *
+hint_of(const json_t *machines, const char *node)
+{
+    const json_t *machine;
+    size_t i;
+
+    json_array_foreach(machines, i, machine)
+    {
+        const json_t *facts = json_object_get(machine, "facts");
+        const char *hint = text_of(json_object_get(facts, "hints"), node);
+
+        if (hint) {
+            return hint;
+        }
+    }
+    return NULL;
+}
+
+json_t *
+mu_fence_answers_judge(const json_t *machines)
+{
+    json_t *nodes = json_array();
+    const json_t *machine;
+    size_t i;
+
+    json_array_foreach(machines, i, machine)
+    {
+        const char *name = text_of(machine, "node");
+        json_t *ways =
+            ways_of(machines, name ? name : "",
+                    json_is_true(json_object_get(machine, "member")));
+
+        (void)json_array_append_new(
+            nodes, json_pack("{s:s?, s:b, s:o, s:s*}", "node", name,
+                             "can_be_fenced", can_be_fenced(ways), "devices", ways,
+                             "hint", hint_of(machines, name ? name : "")));
+    }
+    return nodes;
+}

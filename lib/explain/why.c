@@ -1,0 +1,1302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "explain/why.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/names.h"
+#include "sched/score.h"
+#include "sched/state.h"
+
+uint32_t
+mu_why_find(const struct mu_plan *plan, const char *id)
+{
+    for (uint32_t i = 0; i < plan->instances_count; i++) {
+        if (strcmp(plan->instances[i].id, id) == 0) {
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
+int32_t
+mu_why_score(const struct mu_plan_reason *reason, uint32_t node)
+{
+    if (reason->scores) {
+        return node == MU_PLAN_NONE || reason->scores[node] == MU_SCORE_ABSENT
+                   ? 0
+                   : reason->scores[node];
+    }
+    return reason->node == MU_PLAN_NONE || reason->node == node ? reason->score
+                                                                : 0;
+}
+
+/* What others think of promoting an instance of the clone 'from' is heard only
+ * for those that may be promoted at all. */
+static bool
+is_wish(const struct mu_why *why, const struct mu_plan_reason *reason,
+        uint32_t from)
+{
+    return reason->is_promotion &&
+           why->plan->instances[from].parent == MU_PLAN_NONE &&
+           (reason->kind == MU_REASON_CLONE ||
+            reason->kind == MU_REASON_DEPENDENT ||
+            reason->kind == MU_REASON_TICKET);
+}
+
+static bool
+heeds_wishes(const struct mu_why *why, uint32_t instance)
+{
+    uint32_t node = why->plan->instances[instance].node;
+    int32_t sum = 0;
+
+    for (uint32_t from = instance; node != MU_PLAN_NONE && from != MU_PLAN_NONE;
+         from = why->plan->instances[from].parent) {
+        for (uint32_t i = why->plan->instances[from].reason_first;
+             i != MU_PLAN_NONE; i = why->plan->reasons[i].next) {
+            const struct mu_plan_reason *reason = &why->plan->reasons[i];
+
+            if (!reason->is_promotion || reason->kind == MU_REASON_NONE ||
+                is_wish(why, reason, from)) {
+                continue;
+            }
+            if (reason->kind == MU_REASON_UNMANAGED) {
+                return false; /* It stays what it is. */
+            }
+            sum = mu_score_add(sum, mu_why_score(reason, node));
+        }
+    }
+    return sum >= 0;
+}
+
+/* 'from' is 'instance' or one of those it is part of. */
+static bool
+is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
+         uint32_t instance, uint32_t from, uint32_t node)
+{
+    bool is_location = reason->kind == MU_REASON_LOCATION ||
+                       reason->kind == MU_REASON_RULE ||
+                       reason->kind == MU_REASON_HEALTH;
+
+    if (reason->kind == MU_REASON_NONE) {
+        return false;
+    }
+    if (is_wish(why, reason, from) && !heeds_wishes(why, instance)) {
+        return false;
+    }
+    /* A group in a clone is promoted as a whole. */
+    if (reason->kind == MU_REASON_PROMOTION && !reason->is_promotion &&
+        instance != from) {
+        return false;
+    }
+    /* The first member of a group gets the wishes, the others follow it. */
+    for (uint32_t i = instance;
+         is_location && !reason->is_promotion && i != from;
+         i = why->plan->instances[i].parent) {
+        uint32_t parent = why->plan->instances[i].parent;
+        uint32_t config = why->plan->instances[parent].config;
+
+        if (why->plan->instances[i].member > 0 && config != MU_PLAN_NONE &&
+            why->snapshot->config->resources[config].kind ==
+                MU_RESOURCE_GROUP) {
+            return false;
+        }
+    }
+    if (reason->scores) {
+        return node != MU_PLAN_NONE && (reason->kind == MU_REASON_RULE ||
+                                        mu_why_score(reason, node) != 0);
+    }
+    return reason->node == node;
+}
+
+/* A failure stands in the history twice, as the newest of its kind and as the
+ * last failure. */
+static bool
+is_same_failure(const struct mu_status_op *a, const struct mu_status_op *b)
+{
+    return a && b &&
+           (a == b || (a->task == b->task && a->interval_ms == b->interval_ms &&
+                       a->rc == b->rc && a->status == b->status &&
+                       a->last_change_ms == b->last_change_ms));
+}
+
+/* Failures are noted for every instance of a clone that had them, and are the
+ * same ones. */
+static bool
+is_told(const struct mu_why *why, const struct mu_why_reasons *reasons,
+        const struct mu_plan_reason *reason)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+
+    for (uint32_t i = 0; i < reasons->count; i++) {
+        const struct mu_plan_reason *one = reasons->items[i];
+
+        if (one->kind != reason->kind || one->node != reason->node) {
+            continue;
+        }
+        if (is_same_failure(one->op, reason->op) ||
+            (one->kind == MU_REASON_THRESHOLD &&
+             one->numbers[0] == reason->numbers[0] &&
+             one->until_ms == reason->until_ms &&
+             all[one->other].config == all[reason->other].config)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+list_add(const struct mu_why *why, uint32_t instance, uint32_t from,
+         uint32_t node, struct mu_why_reasons *reasons)
+{
+    for (uint32_t i = why->plan->instances[from].reason_first;
+         i != MU_PLAN_NONE; i = why->plan->reasons[i].next) {
+        const struct mu_plan_reason *reason = &why->plan->reasons[i];
+
+        if (is_about(why, reason, instance, from, node)) {
+            if (!reasons->items) {
+                reasons->count++;
+            } else if (!is_told(why, reasons, reason)) {
+                reasons->items[reasons->count++] = reason;
+            }
+        }
+    }
+}
+
+void
+mu_why_list(const struct mu_why *why, uint32_t instance, uint32_t node,
+            struct mu_why_reasons *ret_reasons)
+{
+    *ret_reasons = (struct mu_why_reasons){0};
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t from = instance; from != MU_PLAN_NONE;
+             from = why->plan->instances[from].parent) {
+            list_add(why, instance, from, node, ret_reasons);
+        }
+        if (pass == 0) {
+            ret_reasons->items =
+                mu_arena_new(why->arena, const struct mu_plan_reason *,
+                             (size_t)ret_reasons->count + 1);
+            ret_reasons->count = 0;
+        }
+    }
+}
+
+const char *
+mu_why_node(const struct mu_why *why, uint32_t node)
+{
+    const struct mu_plan_node *state = &why->plan->nodes_before[node];
+    const struct mu_status_node *status = &why->snapshot->status->nodes[node];
+
+    if (status->is_remote) {
+        return "remote nodes run nothing yet";
+    }
+    if (state->is_unclean) {
+        return status->is_member_unknown ? "the node has not joined since the cluster was down"
+                                         : "the node is lost and has to be fenced";
+    }
+    if (!state->is_online) {
+        return "the node is offline";
+    }
+    if (state->is_pending) {
+        return status->is_held ? "its daemon is away for a moment"
+                               : "the node is joining";
+    }
+    if (state->is_standby_on_fail) {
+        return mu_text_make(why->arena,
+                            "the node is in standby because %s "
+                            "(on-fail=standby)",
+                            state->standby_cause ? state->standby_cause
+                                                 : "of a failure there");
+    }
+    if (state->is_standby) {
+        return "the node is in standby";
+    }
+    if (state->is_shutting_down) {
+        return "the node is shutting down";
+    }
+    return state->is_in_maintenance ? "the node is in maintenance" : NULL;
+}
+
+static const char *
+node_name(const struct mu_why *why, uint32_t node)
+{
+    return why->snapshot->status->nodes[node].name;
+}
+
+/* A failure that nothing more may be done about, or too many that are active.
+ */
+static const char *
+block_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    bool has_fencing = why->snapshot->config->options.fencing_enabled &&
+                       !why->plan->lacks_fence_device;
+    const struct mu_status_op *op =
+        mu_why_failure(why, instance, about->current);
+
+    if (op && op->task == MU_OP_TASK_STOP && !has_fencing) {
+        return mu_text_make(why->arena, "%s, and nothing can fence %s",
+                            mu_names_failure(why->arena, op),
+                            node_name(why, about->current));
+    }
+    if (about->active_count > 1) {
+        return mu_text_make(why->arena,
+                            "it is active on %u nodes and multiple-active is "
+                            "block",
+                            about->active_count);
+    }
+    return mu_text_make(why->arena, "%s, and on-fail is block",
+                        mu_names_failure(why->arena, op));
+}
+
+const char *
+mu_why_kept(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const struct mu_config_options *options = &why->snapshot->config->options;
+
+    if (why->plan->lacks_fence_device) {
+        return "fencing is enabled and no fence device is configured";
+    }
+    if (about->is_blocked && about->current != MU_PLAN_NONE) {
+        return block_text(why, instance);
+    }
+    if (about->current != MU_PLAN_NONE &&
+        why->plan->nodes_before[about->current].is_in_maintenance) {
+        return mu_text_make(why->arena, "%s is in maintenance",
+                            node_name(why, about->current));
+    }
+    if (about->is_in_maintenance) {
+        return options->maintenance_mode ? "the cluster is in maintenance"
+                                         : "it is in maintenance";
+    }
+    if (about->current != MU_PLAN_NONE &&
+        why->snapshot->status->nodes[about->current].is_held) {
+        return mu_text_make(why->arena, "the daemon of %s is away",
+                            node_name(why, about->current));
+    }
+    return "it is not managed";
+}
+
+const char *
+mu_why_stays(const struct mu_why *why, uint32_t instance, const char *how)
+{
+    static const char subject[] = "it ";
+    const char *text = mu_why_kept(why, instance);
+    bool is_it = strncmp(text, subject, strlen(subject)) == 0;
+
+    return mu_text_make(why->arena, "%s%s stays %s it is", text,
+                        is_it ? " and" : ", and it", how);
+}
+
+const char *
+mu_why_release(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *node =
+        about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
+
+    if (why->plan->lacks_fence_device) {
+        return "configure a fence device; see: muster ra list stonith";
+    }
+    if (node && about->is_blocked) {
+        return mu_text_make(why->arena, "muster resource cleanup %s %s",
+                            about->id, node);
+    }
+    if (node && why->plan->nodes_before[about->current].is_in_maintenance) {
+        return mu_text_make(why->arena, "muster node ready %s", node);
+    }
+    if (about->is_in_maintenance) {
+        return why->snapshot->config->options.maintenance_mode
+                   ? "muster maintenance off"
+                   : mu_text_make(why->arena, "muster maintenance off %s",
+                                  about->id);
+    }
+    if (about->is_removed ||
+        (node && why->snapshot->status->nodes[about->current].is_held)) {
+        return NULL;
+    }
+    return mu_text_make(why->arena, "muster resource manage %s", about->id);
+}
+
+/* Returns a score as people write it. */
+static const char *
+why_score_text(const struct mu_why *why, int32_t score)
+{
+    if (mu_state_is_infinite(score)) {
+        return score < 0 ? "-INFINITY" : "INFINITY";
+    }
+    return mu_text_make(why->arena, "%d", (int)score);
+}
+
+/* In an opt-in cluster the cause is often a rule that does not hold. */
+static const char *
+not_allowed_text(const struct mu_why *why, uint32_t instance, uint32_t node)
+{
+    static const char text[] =
+        "no constraint allows it there (symmetric-cluster is false)";
+    struct mu_why_reasons reasons;
+
+    mu_why_list(why, instance, node, &reasons);
+    for (uint32_t i = 0; i < reasons.count; i++) {
+        if (reasons.items[i]->kind == MU_REASON_RULE &&
+            !reasons.items[i]->is_promotion) {
+            return mu_text_make(why->arena, "%s: %s", text,
+                                mu_why_reason(why, reasons.items[i], node));
+        }
+    }
+    return text;
+}
+
+const char *
+mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *state = mu_why_node(why, node);
+    struct mu_why_reasons reasons;
+    struct mu_text_buffer text;
+    const char *between = "";
+    bool has_failure = false;
+
+    if (state) {
+        return state;
+    }
+    if (about->scores && about->scores[node] == MU_SCORE_ABSENT) {
+        return not_allowed_text(why, instance, node);
+    }
+    mu_text_buffer_init(&text, why->arena);
+    for (int pass = 0; pass < 2; pass++) {
+        mu_why_list(why, instance, pass == 0 ? node : MU_PLAN_NONE, &reasons);
+        for (uint32_t i = 0; i < reasons.count; i++) {
+            int32_t score = mu_why_score(reasons.items[i], node);
+
+            if (reasons.items[i]->is_promotion ||
+                (score > -MU_SCORE_INFINITY &&
+                 (!about->scores || about->scores[node] >= 0 || score >= 0))) {
+                continue;
+            }
+            if (has_failure && reasons.items[i]->kind == MU_REASON_THRESHOLD) {
+                continue; /* It is the same failure that counts. */
+            }
+            has_failure = has_failure || reasons.items[i]->op;
+            mu_text_buffer_add(&text, "%s%s", between,
+                               mu_why_reason(why, reasons.items[i], node));
+            between = " and ";
+        }
+    }
+    if (about->scores && about->scores[node] >= 0) {
+        return NULL;
+    }
+    if (!text.data && about->scores) {
+        return mu_text_make(why->arena, "its score there is %s",
+                            why_score_text(why, about->scores[node]));
+    }
+    return text.data;
+}
+
+/* What makes a node able to run something at all. */
+static const char *
+node_remedy(const struct mu_why *why, uint32_t node)
+{
+    const struct mu_plan_node *about = &why->plan->nodes_before[node];
+
+    if (about->is_standby && about->is_online && !about->is_pending) {
+        return mu_text_make(why->arena, "muster node online %s",
+                            node_name(why, node));
+    }
+    if (about->is_in_maintenance && about->is_online) {
+        return mu_text_make(why->arena, "muster node ready %s",
+                            node_name(why, node));
+    }
+    return NULL;
+}
+
+/* The first that speaks against all nodes, or null. */
+static const struct mu_plan_reason *
+everywhere_find(const struct mu_why *why, uint32_t instance)
+{
+    struct mu_why_reasons reasons;
+
+    mu_why_list(why, instance, MU_PLAN_NONE, &reasons);
+    for (uint32_t i = 0; i < reasons.count; i++) {
+        if (!reasons.items[i]->is_promotion &&
+            (reasons.items[i]->score <= -MU_SCORE_INFINITY ||
+             reasons.items[i]->kind == MU_REASON_UNPAIRED)) {
+            return reasons.items[i];
+        }
+    }
+    return NULL;
+}
+
+static const char NO_QUORUM[] = "this partition does not have quorum";
+
+const char *
+mu_why_everywhere(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const struct mu_config_options *options = &why->snapshot->config->options;
+    const struct mu_plan_reason *reason;
+
+    if (about->is_disabled) {
+        return mu_why_target_role(why, instance, MU_ROLE_STOPPED).text;
+    }
+    if (why->plan->lacks_fence_device) {
+        return "fencing is enabled and no fence device is configured";
+    }
+    if (about->choice == MU_CHOICE_STOP_ALL) {
+        return "stop-all-resources is true";
+    }
+    if (!about->is_managed) {
+        return mu_why_kept(why, instance);
+    }
+    reason = everywhere_find(why, instance);
+    if (reason) {
+        return mu_why_reason(why, reason, MU_PLAN_NONE);
+    }
+    return !why->snapshot->is_quorate &&
+                   options->quorum_policy != MU_QUORUM_IGNORE
+               ? NO_QUORUM
+               : NULL;
+}
+
+enum {
+    NODES_TOLD_MAX = 4, /* In one sentence; the table of nodes has all. */
+    CHAIN_LENGTH_MAX = 64,
+};
+
+/* The one step that makes 'node' able to run 'instance'; null when there is
+ * none, when one is not enough, or when it can. */
+static const char *
+one_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
+{
+    const int32_t *scores = why->plan->instances[instance].scores;
+    struct mu_why_reasons reasons;
+    const char *found = NULL;
+
+    if (mu_why_node(why, node)) {
+        return scores && scores[node] >= 0 ? node_remedy(why, node) : NULL;
+    }
+    mu_why_list(why, instance, node, &reasons);
+    for (uint32_t i = 0; i < reasons.count; i++) {
+        const char *lift;
+
+        if (reasons.items[i]->is_promotion ||
+            mu_why_score(reasons.items[i], node) > -MU_SCORE_INFINITY) {
+            continue;
+        }
+        lift = mu_why_lift(why, reasons.items[i], instance, node);
+        if (!lift || (found && strcmp(found, lift) != 0)) {
+            return NULL;
+        }
+        found = lift;
+    }
+    return found;
+}
+
+/* For what no node can run: the remedies of all nodes that lack but one. */
+static const char *
+remedies_text(const struct mu_why *why, uint32_t instance)
+{
+    const char *told[NODES_TOLD_MAX];
+    struct mu_text_buffer text;
+    uint32_t count = 0;
+
+    mu_text_buffer_init(&text, why->arena);
+    for (uint32_t node = 0;
+         node < why->plan->nodes_count && count < NODES_TOLD_MAX; node++) {
+        const char *remedy = one_remedy(why, instance, node);
+        uint32_t i = 0;
+
+        while (remedy && i < count && strcmp(told[i], remedy) != 0) {
+            i++;
+        }
+        if (remedy && i == count) {
+            mu_text_buffer_add(&text, "%s%s", count > 0 ? "; or: " : "",
+                               remedy);
+            told[count++] = remedy;
+        }
+    }
+    return text.data;
+}
+
+const char *
+mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    struct mu_why_reasons reasons;
+    const char *text;
+
+    if (about->choice == MU_CHOICE_KEPT &&
+        (node == MU_PLAN_NONE || node == about->current)) {
+        return mu_why_release(why, instance);
+    }
+    if (node != MU_PLAN_NONE && mu_why_node(why, node)) {
+        return node_remedy(why, node);
+    }
+    for (int pass = 0; pass < (node == MU_PLAN_NONE ? 1 : 2); pass++) {
+        mu_why_list(why, instance, pass == 0 ? MU_PLAN_NONE : node, &reasons);
+        for (uint32_t i = 0; i < reasons.count; i++) {
+            const char *lift;
+
+            if (mu_why_score(reasons.items[i], node) > -MU_SCORE_INFINITY) {
+                continue;
+            }
+            lift = mu_why_lift(why, reasons.items[i], instance, node);
+            if (lift) {
+                return lift;
+            }
+        }
+    }
+    if (node != MU_PLAN_NONE) {
+        return NULL;
+    }
+    text = mu_why_everywhere(why, instance);
+    if (!text && about->blocked && about->blocker != MU_PLAN_NONE &&
+        about->blocker != instance) {
+        return mu_why_root_remedy(why, about->blocker);
+    }
+    if (!text) {
+        return about->node == MU_PLAN_NONE ? remedies_text(why, instance)
+                                           : NULL;
+    }
+    return strcmp(text, NO_QUORUM) == 0
+               ? "start more nodes; if they are powered off and stay off, run: muster cluster "
+                 "force-start"
+           : about->choice == MU_CHOICE_STOP_ALL
+               ? "muster configure property stop-all-resources=false"
+               : NULL;
+}
+
+/* Per node why 'instance' cannot run there, or null; nothing about 'node' and
+ * 'other'. */
+static const char **
+obstacles_list(const struct mu_why *why, uint32_t instance, uint32_t node,
+               uint32_t other)
+{
+    const char **texts =
+        mu_arena_new(why->arena, const char *, why->plan->nodes_count + 1);
+
+    for (uint32_t i = 0; i < why->plan->nodes_count; i++) {
+        texts[i] =
+            i == node || i == other ? NULL : mu_why_not(why, instance, i);
+    }
+    return texts;
+}
+
+/* Returns 'node' and all behind it that have the same obstacle, "n1, n2 and
+ * n3", and takes it from their list. */
+static const char *
+names_take(const struct mu_why *why, const char **texts, uint32_t node,
+           uint32_t *ret_count)
+{
+    const char *text = texts[node];
+    struct mu_text_buffer names;
+    uint32_t all = 0;
+    uint32_t told = 0;
+
+    for (uint32_t i = node; i < why->plan->nodes_count; i++) {
+        all += texts[i] && strcmp(texts[i], text) == 0;
+    }
+    mu_text_buffer_init(&names, why->arena);
+    for (uint32_t i = node; i < why->plan->nodes_count; i++) {
+        if (!texts[i] || strcmp(texts[i], text) != 0) {
+            continue;
+        }
+        texts[i] = NULL;
+        if (told < NODES_TOLD_MAX) {
+            mu_text_buffer_add(&names, "%s%s",
+                               told == 0         ? ""
+                               : told + 1 == all ? " and "
+                                                 : ", ",
+                               node_name(why, i));
+        }
+        told++;
+    }
+    if (all > NODES_TOLD_MAX) {
+        mu_text_buffer_add(&names, " and %u more", all - NODES_TOLD_MAX);
+    }
+    *ret_count = all;
+    return names.data;
+}
+
+static const char *
+nowhere_text(const struct mu_why *why, uint32_t instance)
+{
+    static const char subject[] = "the node";
+    static const char is[] = " is ";
+    static const char has_its[] = " has its ";
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *reason = mu_why_everywhere(why, instance);
+    struct mu_text_buffer text;
+    const char **texts;
+    uint32_t told = 0;
+
+    mu_text_buffer_init(&text, why->arena);
+    mu_text_buffer_add(&text, "%s: ",
+                       about->current == MU_PLAN_NONE ? "is stopped"
+                                                      : "is to be stopped");
+    if (reason) {
+        mu_text_buffer_add(&text, "%s", reason);
+        return text.data;
+    }
+    mu_text_buffer_add(&text, "no node may run it");
+    texts = obstacles_list(why, instance, MU_PLAN_NONE, MU_PLAN_NONE);
+    for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
+        const char *obstacle = texts[node];
+        const char *names;
+        const char *rest;
+        uint32_t count;
+
+        if (!obstacle || told++ >= NODES_TOLD_MAX) {
+            continue;
+        }
+        names = names_take(why, texts, node, &count);
+        mu_text_buffer_add(&text, "%s ", told == 1 ? ":" : ";");
+        rest = strncmp(obstacle, subject, strlen(subject)) == 0
+                   ? obstacle + strlen(subject)
+                   : "";
+        if (*rest && count == 1) {
+            mu_text_buffer_add(&text, "%s%s", names, rest);
+        } else if (strncmp(rest, is, strlen(is)) == 0) {
+            mu_text_buffer_add(&text, "%s are %s", names, rest + strlen(is));
+        } else if (strncmp(rest, has_its, strlen(has_its)) == 0) {
+            mu_text_buffer_add(&text, "%s have their %s", names,
+                               rest + strlen(has_its));
+        } else {
+            mu_text_buffer_add(&text, "on %s %s", names, obstacle);
+        }
+    }
+    if (told > NODES_TOLD_MAX) {
+        mu_text_buffer_add(&text, "; nor any of %u other nodes",
+                           told - NODES_TOLD_MAX);
+    }
+    return text.data;
+}
+
+/* It will be active once the plan is carried out. */
+static bool
+runs_after(const struct mu_why *why, uint32_t instance)
+{
+    for (uint32_t i = 0; i < why->plan->after_count; i++) {
+        if (why->plan->after[i].index == instance &&
+            why->plan->after[i].node != MU_PLAN_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The colocation that alone keeps 'instance' from all other nodes that could
+ * run something: it follows another resource. Null: that is not so. */
+static const char *
+company_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    struct mu_why_reasons reasons;
+    const char *found = NULL;
+
+    for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
+        const char *obstacle = mu_why_not(why, instance, node);
+        bool is_company = false;
+
+        if (node == about->node || mu_why_node(why, node)) {
+            continue;
+        }
+        mu_why_list(why, instance, node, &reasons);
+        for (uint32_t i = 0; i < reasons.count && obstacle; i++) {
+            is_company |= reasons.items[i]->kind == MU_REASON_COLOCATION &&
+                          !reasons.items[i]->is_apart &&
+                          strcmp(mu_why_reason(why, reasons.items[i], node),
+                                 obstacle) == 0;
+        }
+        if (!is_company || (found && strcmp(found, obstacle) != 0)) {
+            return NULL;
+        }
+        found = obstacle;
+    }
+    return found;
+}
+
+/* The reason that made most of the difference to the next node. */
+static const char *
+best_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const struct mu_plan_reason *best = NULL;
+    struct mu_why_reasons reasons;
+    uint32_t best_node = about->node;
+    int64_t most = 0;
+
+    for (int pass = 0; pass < 2; pass++) {
+        uint32_t node = pass == 0 ? about->node : about->next;
+
+        mu_why_list(why, instance, node, &reasons);
+        for (uint32_t i = 0; i < reasons.count; i++) {
+            int64_t gain =
+                (int64_t)mu_why_score(reasons.items[i], about->node) -
+                mu_why_score(reasons.items[i], about->next);
+
+            if (!reasons.items[i]->is_promotion && gain > most) {
+                most = gain;
+                best = reasons.items[i];
+                best_node = node;
+            }
+        }
+    }
+    if (!best) {
+        return "its score there is the best";
+    }
+    return best_node == about->node
+               ? mu_why_reason(why, best, best_node)
+               : mu_text_make(why->arena, "on %s %s", node_name(why, best_node),
+                              mu_why_reason(why, best, best_node));
+}
+
+/* Why it cannot run on 'node', with the name of it: "n1 is in standby", "on n1
+ * location ban forbids it"; or null. */
+static const char *
+not_there_text(const struct mu_why *why, uint32_t instance, uint32_t node)
+{
+    static const char subject[] = "the node";
+    const size_t length = sizeof(subject) - 1;
+    const char *text = mu_why_not(why, instance, node);
+
+    if (!text) {
+        return NULL;
+    }
+    return strncmp(text, subject, length) == 0
+               ? mu_text_make(why->arena, "%s%s", node_name(why, node),
+                              text + length)
+               : mu_text_make(why->arena, "on %s %s", node_name(why, node),
+                              text);
+}
+
+/* It could stay where it is, and goes. */
+static const char *
+free_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+
+    return about->current == MU_PLAN_NONE || about->current == about->node ||
+                   not_there_text(why, instance, about->current)
+               ? ""
+               : mu_text_make(why->arena,
+                              "nothing holds it on %s (no stickiness), and ",
+                              node_name(why, about->current));
+}
+
+static const char *
+choice_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *next =
+        about->next == MU_PLAN_NONE ? "" : node_name(why, about->next);
+    const char *company;
+
+    switch (about->choice) {
+    case MU_CHOICE_NONE:
+    case MU_CHOICE_NOWHERE:
+        break;
+    case MU_CHOICE_ONLY:
+        company = company_text(why, instance);
+        return company ? company : "no other node can run it";
+    case MU_CHOICE_SCORE:
+        return best_text(why, instance);
+    case MU_CHOICE_ROOM:
+        return mu_text_make(why->arena, "%s has more room left than %s",
+                            node_name(why, about->node), next);
+    case MU_CHOICE_FEWER:
+        return mu_text_make(why->arena, "%s%s runs fewer resources than %s",
+                            free_text(why, instance),
+                            node_name(why, about->node), next);
+    case MU_CHOICE_STAYS:
+        return "it is there and no other node is better";
+    case MU_CHOICE_NAME:
+        return mu_text_make(
+            why->arena, "%s%s is as good as %s and comes first by name",
+            free_text(why, instance), node_name(why, about->node), next);
+    case MU_CHOICE_KEPT:
+        return about->is_blocked ? mu_why_kept(why, instance)
+                                 : mu_why_stays(why, instance, "where");
+    case MU_CHOICE_STOP_ALL:
+        return "stop-all-resources is true";
+    case MU_CHOICE_LEFT:
+        return MU_WHY_LEFT;
+    }
+    return "it belongs there";
+}
+
+/* Where it is, where it shall be, and what decided. */
+static const char *
+move_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *to = node_name(why, about->node);
+    const char *because = choice_text(why, instance);
+    const char *not_there;
+
+    if (about->current == MU_PLAN_NONE) {
+        return mu_text_make(why->arena, "is to run on %s because %s", to,
+                            because);
+    }
+    if (about->active_count > 1) {
+        return mu_text_make(why->arena,
+                            "runs on %u nodes and is to run on %s because %s",
+                            about->active_count, to, because);
+    }
+    if (about->current == about->node) {
+        return mu_text_make(why->arena, "runs on %s%s because %s", to,
+                            about->is_failed ? ", where it failed," : "",
+                            because);
+    }
+    not_there = not_there_text(why, instance, about->current);
+    return mu_text_make(why->arena, "moves from %s to %s because %s",
+                        node_name(why, about->current), to,
+                        not_there ? not_there : because);
+}
+
+/* The instance of the clone that it is, or is part of. */
+static uint32_t
+whole_of(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+
+    while (all[instance].parent != MU_PLAN_NONE &&
+           all[all[instance].parent].parent != MU_PLAN_NONE) {
+        instance = all[instance].parent;
+    }
+    return instance;
+}
+
+/* Of the others that could be promoted: the last of those that are, or the
+ * first of those that are not. */
+static uint32_t
+rival_of(const struct mu_why *why, uint32_t whole, bool is_promoted)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    uint32_t rival = MU_PLAN_NONE;
+
+    for (uint32_t i = 0; i < why->plan->instances_count; i++) {
+        bool is_better;
+
+        if (i == whole || all[i].parent != all[whole].parent ||
+            all[i].node == MU_PLAN_NONE || all[i].promotion < 0 ||
+            (all[i].role_after == MU_ROLE_PROMOTED) != is_promoted) {
+            continue;
+        }
+        is_better = rival == MU_PLAN_NONE ||
+                    (is_promoted ? all[i].promotion < all[rival].promotion
+                                 : all[i].promotion > all[rival].promotion);
+        rival = is_better ? i : rival;
+    }
+    return rival;
+}
+
+static const char *
+place_text(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+
+    return mu_text_make(why->arena, "%s on %s", about->id,
+                        why->snapshot->status->nodes[about->node].name);
+}
+
+static const char *
+promoted_text(const struct mu_why *why, uint32_t whole)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[whole];
+    const char *score = why_score_text(why, about->promotion);
+    uint32_t rival = rival_of(why, whole, false);
+    const struct mu_plan_instance *other = &why->plan->instances[rival];
+
+    if (rival == MU_PLAN_NONE) {
+        return mu_text_make(why->arena, "its promotion score is %s and %s",
+                            score,
+                            rival_of(why, whole, true) == MU_PLAN_NONE
+                                ? "no other instance can be promoted"
+                                : "as many may be promoted");
+    }
+    if (about->promotion > other->promotion) {
+        return mu_text_make(why->arena,
+                            "its promotion score %s is above that of %s (%s)",
+                            score, place_text(why, rival),
+                            why_score_text(why, other->promotion));
+    }
+    return mu_text_make(
+        why->arena, "its promotion score is %s, as that of %s, and %s", score,
+        place_text(why, rival),
+        about->role_before == MU_ROLE_PROMOTED ? "it is promoted already"
+                                               : "it comes first");
+}
+
+/* What speaks most against its promotion. */
+static const char *
+obstacle_text(const struct mu_why *why, uint32_t instance)
+{
+    uint32_t node = why->plan->instances[instance].node;
+    const struct mu_plan_reason *worst = NULL;
+    struct mu_why_reasons reasons;
+
+    for (int pass = 0; pass < 2; pass++) {
+        mu_why_list(why, instance, pass == 0 ? node : MU_PLAN_NONE, &reasons);
+        for (uint32_t i = 0; i < reasons.count; i++) {
+            if (reasons.items[i]->is_promotion &&
+                (!worst || mu_why_score(reasons.items[i], node) <
+                               mu_why_score(worst, node))) {
+                worst = reasons.items[i];
+            }
+        }
+    }
+    return worst ? mu_why_reason(why, worst, node) : "it is to run nowhere";
+}
+
+static const char *
+unpromoted_text(const struct mu_why *why, uint32_t instance, uint32_t whole)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[whole];
+    uint32_t rival = rival_of(why, whole, true);
+    const struct mu_plan_instance *other = &why->plan->instances[rival];
+
+    if (about->promotion < 0) {
+        return obstacle_text(why, instance);
+    }
+    if (rival == MU_PLAN_NONE) {
+        return mu_text_make(why->arena,
+                            "promoted-max lets none be promoted (its score is "
+                            "%s)",
+                            why_score_text(why, about->promotion));
+    }
+    return other->promotion > about->promotion
+               ? mu_text_make(why->arena,
+                              "%s is promoted before it (score %s against %s)",
+                              place_text(why, rival),
+                              why_score_text(why, other->promotion),
+                              why_score_text(why, about->promotion))
+               : mu_text_make(why->arena,
+                              "%s is promoted before it (both have score %s)",
+                              place_text(why, rival),
+                              why_score_text(why, about->promotion));
+}
+
+const char *
+mu_why_promotion(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    uint32_t whole = whole_of(why, instance);
+
+    if (!about->is_managed) {
+        return about->is_blocked ? "it is blocked and stays what it is"
+                                 : mu_why_stays(why, instance, "what");
+    }
+    return about->role_after == MU_ROLE_PROMOTED
+               ? promoted_text(why, whole)
+               : unpromoted_text(why, instance, whole);
+}
+
+/* For instances of promotable clones. */
+static const char *
+promotion_add(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+
+    if (about->role_after != MU_ROLE_PROMOTED &&
+        about->role_after != MU_ROLE_UNPROMOTED) {
+        return "";
+    }
+    return mu_text_make(why->arena, "; is %s because %s",
+                        about->role_after != MU_ROLE_PROMOTED ? "not promoted"
+                        : about->role_before == MU_ROLE_PROMOTED
+                            ? "promoted"
+                            : "to be promoted",
+                        mu_why_promotion(why, instance));
+}
+
+/* "; not on n2 and n3: location ban forbids it; n4 would be next (score 50)".
+ */
+static void
+others_add(const struct mu_why *why, uint32_t instance,
+           struct mu_text_buffer *text)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *company =
+        about->choice == MU_CHOICE_ONLY ? company_text(why, instance) : NULL;
+    const char **texts;
+    uint32_t told = 0;
+
+    if (about->scores && about->choice != MU_CHOICE_KEPT) {
+        texts = obstacles_list(why, instance, about->node, about->current);
+        for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
+            const char *obstacle = texts[node];
+            uint32_t count;
+
+            if (obstacle && company && strcmp(obstacle, company) == 0) {
+                continue; /* That is why it is where it is. */
+            }
+            if (obstacle && told++ < NODES_TOLD_MAX) {
+                mu_text_buffer_add(text, "; not on %s: %s",
+                                   names_take(why, texts, node, &count),
+                                   obstacle);
+            }
+        }
+    }
+    if (told > NODES_TOLD_MAX) {
+        mu_text_buffer_add(text, "; nor on %u other nodes",
+                           told - NODES_TOLD_MAX);
+    }
+    if (about->next != MU_PLAN_NONE && about->scores) {
+        mu_text_buffer_add(text, "; %s would be next (score %d)",
+                           node_name(why, about->next),
+                           (int)about->scores[about->next]);
+    }
+}
+
+const char *
+mu_why_instance(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    struct mu_text_buffer text;
+
+    if (about->node == MU_PLAN_NONE && about->current != MU_PLAN_NONE &&
+        !about->is_managed) {
+        return mu_text_make(why->arena, "stays on %s: %s",
+                            node_name(why, about->current),
+                            mu_why_everywhere(why, instance));
+    }
+    if (about->node == MU_PLAN_NONE) {
+        return nowhere_text(why, instance);
+    }
+    if (about->blocked && about->current == about->node &&
+        !runs_after(why, instance)) {
+        return mu_text_make(why->arena,
+                            "is to be stopped on %s, where it cannot be "
+                            "started again: %s",
+                            node_name(why, about->node), about->blocked);
+    }
+    mu_text_buffer_init(&text, why->arena);
+    if (about->blocked && !runs_after(why, instance)) {
+        mu_text_buffer_add(&text, "cannot start: %s; it ", about->blocked);
+    }
+    mu_text_buffer_add(&text, "%s%s", move_text(why, instance),
+                       promotion_add(why, instance));
+    if (about->blocked && runs_after(why, instance)) {
+        mu_text_buffer_add(&text, ", but it waits: %s", about->blocked);
+    }
+    others_add(why, instance, &text);
+    return text.data;
+}
+
+const char *
+mu_why_stopped(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const char *text = mu_why_everywhere(why, instance);
+
+    if (about->node != MU_PLAN_NONE && about->blocked) {
+        return about->blocked;
+    }
+    if (text) {
+        return text;
+    }
+    text = nowhere_text(why, instance);
+    return strchr(text, ':') + 2;
+}
+
+const char *
+mu_why_place(const struct mu_why *why, uint32_t instance, bool is_promotion)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+
+    if (is_promotion) {
+        return mu_why_promotion(why, instance);
+    }
+    if (about->node == MU_PLAN_NONE) {
+        return mu_why_stopped(why, instance);
+    }
+    return about->current == MU_PLAN_NONE
+               ? choice_text(why, instance)
+               : mu_text_make(why->arena, "it %s", move_text(why, instance));
+}
+
+static bool
+is_primitive(const struct mu_why *why, uint32_t instance)
+{
+    uint32_t config = why->plan->instances[instance].config;
+
+    return config == MU_PLAN_NONE ||
+           why->snapshot->config->resources[config].kind ==
+               MU_RESOURCE_PRIMITIVE;
+}
+
+uint32_t
+mu_why_part(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    uint32_t found = MU_PLAN_NONE;
+
+    if (is_primitive(why, instance)) {
+        return instance;
+    }
+    for (uint32_t i = 0; i < why->plan->instances_count; i++) {
+        uint32_t whole = i;
+
+        while (whole != instance && whole != MU_PLAN_NONE) {
+            whole = all[whole].parent;
+        }
+        if (whole == instance && is_primitive(why, i) &&
+            (found == MU_PLAN_NONE || all[i].node == MU_PLAN_NONE)) {
+            found = i;
+            if (all[i].node == MU_PLAN_NONE) {
+                break;
+            }
+        }
+    }
+    return found;
+}
+
+/* Follows the colocations that keep 'instance' from all nodes to their end.
+ * '*is_promotion' becomes true where one asks for the promoted role. */
+static uint32_t
+root_find(const struct mu_why *why, uint32_t instance, bool *is_promotion)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+
+    for (unsigned i = 0; i < CHAIN_LENGTH_MAX; i++) {
+        uint32_t part = mu_why_part(why, instance);
+        const struct mu_plan_reason *reason = NULL;
+
+        if (part == MU_PLAN_NONE) {
+            break;
+        }
+        /* An instance that runs explains more than one that found no node. */
+        for (uint32_t k = 0; k < why->plan->instances_count &&
+                             all[part].parent != MU_PLAN_NONE &&
+                             part != instance;
+             k++) {
+            if (all[k].config == all[part].config &&
+                all[k].node != MU_PLAN_NONE) {
+                return k;
+            }
+        }
+        if (all[part].node == MU_PLAN_NONE && !all[part].is_disabled &&
+            all[part].is_managed) {
+            reason = everywhere_find(why, part);
+        }
+        if (!reason || (reason->kind != MU_REASON_COLOCATION &&
+                        reason->kind != MU_REASON_UNPAIRED)) {
+            return part;
+        }
+        instance = reason->other;
+        *is_promotion = reason->kind == MU_REASON_COLOCATION &&
+                        reason->numbers[0] == MU_ROLE_PROMOTED;
+    }
+    return MU_PLAN_NONE;
+}
+
+/* The sentence of such a reason explains another resource, perhaps in a cycle. */
+static bool
+is_about_other(const struct mu_plan_reason *reason)
+{
+    return reason->kind == MU_REASON_COLOCATION ||
+           reason->kind == MU_REASON_DEPENDENT ||
+           reason->kind == MU_REASON_UNPAIRED || reason->kind == MU_REASON_CLONE;
+}
+
+/* The strongest reason of its own against 'instance' on 'node', or null. */
+static const char *
+own_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node,
+             bool is_promotion)
+{
+    const int32_t *scores = why->plan->instances[instance].scores;
+    const struct mu_plan_reason *worst = NULL;
+    struct mu_why_reasons reasons;
+
+    if (!is_promotion && scores && scores[node] == MU_SCORE_ABSENT) {
+        return not_allowed_text(why, instance, node);
+    }
+    for (int pass = 0; pass < 2; pass++) {
+        mu_why_list(why, instance, pass == 0 ? node : MU_PLAN_NONE, &reasons);
+        for (uint32_t i = 0; i < reasons.count; i++) {
+            const struct mu_plan_reason *one = reasons.items[i];
+
+            if (one->is_promotion == is_promotion && !is_about_other(one) &&
+                mu_why_score(one, node) < (worst ? mu_why_score(worst, node) : 0)) {
+                worst = one;
+            }
+        }
+    }
+    return worst ? mu_why_reason(why, worst, node) : NULL;
+}
+
+/* The obstacle on the first usable node, with its name unless all have it. */
+static const char *
+nodes_obstacle(const struct mu_why *why, uint32_t instance)
+{
+    const char *first = NULL;
+    uint32_t first_node = 0;
+    bool is_shared = true;
+
+    for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
+        const char *text;
+
+        if (mu_why_node(why, node)) {
+            continue;
+        }
+        text = own_obstacle(why, instance, node, false);
+        is_shared = is_shared && text && (!first || strcmp(first, text) == 0);
+        if (text && !first) {
+            first = text;
+            first_node = node;
+        }
+    }
+    return !first || is_shared ? first
+                               : mu_text_make(why->arena, "on %s %s",
+                                              node_name(why, first_node), first);
+}
+
+const char *
+mu_why_root(const struct mu_why *why, uint32_t instance, bool is_promotion,
+            uint32_t subject)
+{
+    uint32_t root = root_find(why, instance, &is_promotion);
+    const struct mu_plan_instance *about;
+    const char *text;
+
+    if (root == MU_PLAN_NONE) {
+        return NULL;
+    }
+    about = &why->plan->instances[root];
+    if (about->node != MU_PLAN_NONE) {
+        text = is_promotion &&
+                       why->plan->instances[whole_of(why, root)].promotion < 0
+                   ? own_obstacle(why, root, about->node, true)
+                   : NULL;
+    } else {
+        text = mu_why_everywhere(why, root);
+        text = text ? text : nodes_obstacle(why, root);
+    }
+    if (!text || root == subject || text == NO_QUORUM ||
+        (about->is_disabled &&
+         mu_why_target_role(why, root, MU_ROLE_STOPPED).is_inherited)) {
+        return text;
+    }
+    return mu_text_make(why->arena, "%s: %s", about->id, text);
+}
+
+const char *
+mu_why_root_remedy(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    bool is_promotion = false;
+    uint32_t root = root_find(why, instance, &is_promotion);
+
+    if (root != MU_PLAN_NONE && all[root].is_disabled) {
+        return mu_text_make(
+            why->arena, "muster resource start %s",
+            mu_why_target_role(why, root, MU_ROLE_STOPPED).resource);
+    }
+    return mu_text_make(why->arena, "see: muster why %s",
+                        all[root == MU_PLAN_NONE ? instance : root].id);
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Conflicts: a configuration on this disk that the cluster's history does not
+ * contain.
+ *
+ * After forced operation two disks can hold different acknowledged histories.
+ * The one that loses is written to a file before it is replaced (durable.c),
+ * and proposed as a revision that never comes into force. Invariant: it is
+ * neither lost nor applied. */
+
+#include <string.h>
+
+#include "base/text.h"
+#include "node/core_private.h"
+
+static const int64_t RETRY_MS = 10000;
+
+static bool
+is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
+{
+    const struct mu_state *state = &core->state;
+
+    for (uint32_t i = 0; i < state->revisions.count; i++) {
+        const struct mu_revision *revision = &state->revisions.items[i];
+        struct mu_span content;
+
+        if (revision->index == index &&
+            mu_revision_content(state, revision, &core->scratch, &content) ==
+                0 &&
+            mu_span_is_equal(content, xml)) {
+            return true;
+        }
+    }
+    return mu_span_is_equal(xml, state->config_xml) ||
+           (state->proposal.is_present && mu_span_is_equal(xml, state->proposal.xml));
+}
+
+void
+mu_conflict_reset(struct mu_core *core)
+{
+    core->record.is_superseded = false;
+    if (!core->conflict.is_saved) {
+        core->conflict = (struct mu_core_conflict){0};
+    }
+}
+
+/* Names the original author, unless that would exceed the limit of a change. */
+static const char *
+message_make(struct mu_arena *arena, const struct mu_revision *former)
+{
+    const char *brief = mu_text_make(
+        arena, "kept, not applied: formerly revision %lld.%lld",
+        (long long)former->admin_epoch, (long long)former->config_epoch);
+    const char *full =
+        mu_text_make(arena, "%s by %s@%s: %s", brief, former->author.user,
+                     former->author.node, former->author.message);
+
+    return strlen(full) <= MU_CHANGE_TEXT_SIZE_MAX / 2 ? full : brief;
+}
+
+bool
+mu_conflict_check(struct mu_core *core, struct mu_span xml,
+                  const struct mu_revision *newest)
+{
+    struct mu_arena *arena = &core->boot_arena; /* Conflicts are rare. */
+
+    if (is_in_history(core, xml, newest->index)) {
+        return false;
+    }
+    if (!mu_span_is_equal(xml, core->conflict.xml)) {
+        core->conflict = (struct mu_core_conflict){
+            .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
+            .message = message_make(arena, newest),
+            .request = --core->own_request};
+        mu_core_trace(
+            core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
+            "revision %lld.%lld on this node conflicts with the cluster's "
+            "configuration; it is kept as a revision and in conflict/ of the "
+            "state directory, and is not applied",
+            (long long)newest->admin_epoch, (long long)newest->config_epoch);
+    }
+    return true;
+}
+
+void
+mu_conflict_consider(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    struct mu_core_conflict *conflict = &core->conflict;
+    struct mu_body_config config = {.request = conflict->request,
+                                    .base_revision = "",
+                                    .user = "musterd",
+                                    .program = MU_REVISION_KEPT,
+                                    .message = conflict->message,
+                                    .xml = conflict->xml,
+                                    .is_kept = true};
+
+    if (!conflict->is_saved || core->phase != MU_CORE_ACTIVE) {
+        return;
+    }
+    if (mu_state_find_request(state, core->incarnation, conflict->request) ||
+        mu_span_is_equal(conflict->xml, state->config_xml)) {
+        *conflict = (struct mu_core_conflict){0};
+        return;
+    }
+    /* No deadline of its own: a TICK comes every second. */
+    if (state->is_complete && !state->proposal.is_present &&
+        mu_state_level(state) >= MU_FEATURE_FORCE &&
+        mu_instant_is_due(conflict->due, core->now)) {
+        conflict->due = mu_instant_after(core->now, RETRY_MS);
+        (void)mu_transfer_send(
+            core, MU_MSG_CONFIG, MU_LANE_CONFIG,
+            mu_body_encode(&core->scratch, mu_body_config, &config));
+    }
+}

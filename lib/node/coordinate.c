@@ -1,0 +1,562 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the coordinator does for the others: it plans, and it moves the cluster
+ * time. It holds nothing that the next coordinator would miss. */
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core_private.h"
+#include "replica/fence.h"
+#include "replica/runner.h"
+#include "sched/sched.h"
+#include "whatif/converge.h"
+#include "whatif/probe_gate.h"
+#include "whatif/start_delay.h"
+
+static const int64_t TICK_MS = 1000;
+static const int64_t TICK_MS_MIN = 20;
+static const int64_t HOLD_MS_MAX = 30000;
+static const int64_t CHECK_MS = 5000;
+static const int64_t DECIDE_LOST_MS = 2000;
+/* However many rings follow each other, no fencing waits for longer. */
+static const int64_t TORN_MS = 5000;
+/* A forced quorum that a reload has ended is restored within this time. */
+static const int64_t UNBLOCK_MS = 2000;
+/* How long a shutdown of all members waits for the slowest to ask to leave. */
+static const int64_t CLUSTER_SHUTDOWN_MS = 10000;
+/* Further ahead no clock is that somebody looks after. */
+static const int64_t CLOCK_AHEAD_MS = 60000;
+
+int64_t
+mu_coordinate_wall_ms(const struct mu_core *core)
+{
+    int64_t agreed_ms =
+        core->state.wall_ms + (core->now.ms - core->lease.ms);
+
+    return core->phase == MU_CORE_ACTIVE && core->state.wall_ms != 0 &&
+                   core->wall_ms - agreed_ms > CLOCK_AHEAD_MS
+               ? agreed_ms
+               : core->wall_ms;
+}
+
+/* Our clock has left the time that the cluster had agreed on. If it alone did,
+ * nothing may end by it; if all were set, the next coordinator finds that its
+ * own agrees with our newest TICK. So we say the time and hand over. */
+static void
+clock_check(struct mu_core *core)
+{
+    if (!core->is_clock_doubted &&
+        mu_coordinate_wall_ms(core) != core->wall_ms &&
+        mu_view_has_successor(core)) {
+        core->is_clock_doubted = true;
+        core->tick_sent = (struct mu_instant){core->now.ms - TICK_MS};
+    }
+}
+
+static bool
+is_coordinator(const struct mu_core *core)
+{
+    return core->phase == MU_CORE_ACTIVE && core->is_decided &&
+           mu_view_coordinator(core) == core->node_id;
+}
+
+/* The earliest cluster time at which apply has something to do. */
+static int64_t
+cluster_deadline_ms(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    int64_t due_ms = mu_runner_deadline(state);
+    int64_t fence_ms = mu_fence_deadline(state);
+
+    due_ms = fence_ms < due_ms ? fence_ms : due_ms;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->state == MU_NODE_STATE_LOST_GRACE &&
+            node->grace_until_ms < due_ms) {
+            due_ms = node->grace_until_ms;
+        }
+    }
+    return due_ms;
+}
+
+/* Cluster time goes on from the newest TICK at the speed of our clock. */
+static int64_t
+cluster_now_ms(const struct mu_core *core)
+{
+    return core->state.time_ms + (core->now.ms - core->lease.ms);
+}
+
+/* The coordinator's time zone is that of the cluster: rules with hours in them
+ * must mean the same to everybody. */
+static bool
+has_other_zone(const struct mu_core *core)
+{
+    return !mu_zone_is_equal(&core->zone, &core->state.zone) &&
+           mu_state_level(&core->state) >= 2;
+}
+
+static void
+tick_consider(struct mu_core *core)
+{
+    int64_t since_ms = core->now.ms - core->tick_sent.ms;
+    int64_t due_ms = cluster_deadline_ms(core);
+    struct mu_body_tick tick;
+
+    if (since_ms < TICK_MS &&
+        (since_ms < TICK_MS_MIN ||
+         (due_ms > cluster_now_ms(core) && !has_other_zone(core)))) {
+        return;
+    }
+    tick = (struct mu_body_tick){.time_ms = cluster_now_ms(core),
+                                 .wall_ms = core->wall_ms,
+                                 .digest_position = core->check_position,
+                                 .digest_high = core->check_digest.high,
+                                 .digest_low = core->check_digest.low,
+                                 .has_zone = has_other_zone(core),
+                                 .zone = core->zone};
+    core->tick_sent = core->now;
+    (void)mu_transfer_send(
+        core, MU_MSG_TICK, MU_LANE_VIEW,
+        mu_body_encode(&core->scratch, mu_body_tick, &tick));
+}
+
+/* When the cluster comes up, nodes that nobody has seen yet get a moment: what
+ * they run is not known, and fencing them is no good start of a day. */
+static bool
+is_waiting_for_nodes(const struct mu_state *state)
+{
+    if (!state->is_quorate || !state->config->options.fencing_enabled ||
+        !state->config->options.startup_fencing ||
+        state->time_ms - state->quorate_since_ms >= MU_STATE_UNSEEN_GRACE_MS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_UNKNOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether nodes have just been lost that may be well, and are not being fenced yet:
+ * several at once, or one about which the others did not agree. */
+static bool
+is_torn(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_contested = core->ring_contested.ms != 0 &&
+                        core->ring_begun.ms - core->ring_contested.ms < TORN_MS;
+    uint32_t lost = 0;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        lost += node->state == MU_NODE_STATE_UNCLEAN && state->wall_ms >= node->since_ms &&
+                state->wall_ms - node->since_ms < TORN_MS;
+    }
+    for (uint32_t i = 0; lost > 0 && i < state->fences_count; i++) {
+        lost -= state->fences[i].state == MU_FENCE_RUNNING;
+    }
+    return lost > (is_contested ? 0 : 1);
+}
+
+/* After a one-way link failure Corosync can keep the deaf node and leave out a healthy
+ * one, which still answers on the links of others. Returns how much longer it has to
+ * rejoin before it is fenced. */
+static int64_t
+rejoin_wait_ms(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_linked = false;
+    int64_t wait_ms = 0;
+
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        is_linked |= core->hellos[i].body.has_linked_peer;
+    }
+    for (uint32_t i = 0; is_linked && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        int64_t left_ms = node->since_ms + mu_view_rounds_ms(core) - state->wall_ms;
+
+        if (node->state == MU_NODE_STATE_UNCLEAN && !mu_view_has_ring_node(core, node->id) &&
+            state->wall_ms >= node->since_ms && left_ms > wait_ms) {
+            wait_ms = left_ms;
+        }
+    }
+    return wait_ms;
+}
+
+/* A node that boots, or whose link comes and goes, reaches some of the others first
+ * and takes them into a ring of its own, for a fifth of a second. That must cost them
+ * neither their services nor their power: until then neither side plans. Who has quorum
+ * fences before it starts anything; where nobody is fenced nothing waits. */
+static struct mu_instant
+merge_awaited(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_config_options *options = &state->config->options;
+    int64_t rejoin_ms =
+        state->is_quorate && options->fencing_enabled ? rejoin_wait_ms(core) : 0;
+    bool is_harmful = state->is_quorate ? is_torn(core)
+                                        : options->quorum_policy != MU_QUORUM_IGNORE &&
+                                              options->quorum_policy != MU_QUORUM_FREEZE;
+
+    if (!state->is_quorate && core->is_unblocked) {
+        return mu_instant_after(core->quorum_lost, UNBLOCK_MS);
+    }
+    if (rejoin_ms > 0) {
+        return mu_instant_after(core->now, rejoin_ms);
+    }
+    if (!is_harmful || !options->fencing_enabled) {
+        return core->ring_begun;
+    }
+    return state->is_quorate ? mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS)
+                             : mu_view_quorum_awaited(core);
+}
+
+/* A plan would move resources to the members that have not asked to leave yet. */
+static bool
+is_cluster_shutdown_partial(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (core->cluster_shutdown.ms == 0 ||
+        core->now.ms - core->cluster_shutdown.ms >= CLUSTER_SHUTDOWN_MS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_plan_due(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_outdated =
+        state->is_plan_dropped || state->plan_version != state->version ||
+        mu_runner_is_held(state);
+    bool is_finished =
+        mu_runner_is_finished(state) && state->actions_count > 0;
+
+    if (!state->config || core->decide_sequence != 0 ||
+        is_waiting_for_nodes(state) || has_other_zone(core) ||
+        is_cluster_shutdown_partial(core) ||
+        !mu_instant_is_due(merge_awaited(core), core->now)) {
+        return false;
+    }
+    if (core->plan_hold.ms != INT64_MAX &&
+        core->plan_version == state->version &&
+        !mu_instant_is_due(core->plan_hold, core->now)) {
+        return false;
+    }
+    return is_outdated || is_finished ||
+           mu_instant_is_due(core->plan_next_change, core->now);
+}
+
+/* Leaves everything as it is when 'plan' would only undo what the last one did, and be
+ * undone itself: nothing has happened in between that it could answer. Services run
+ * on until something changes. */
+static const struct mu_plan *
+circle_leave(struct mu_core *core, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan)
+{
+    const char *disturbed;
+
+    if (core->plan_version != core->state.version ||
+        !mu_runner_is_finished(&core->state)) {
+        return plan;
+    }
+    plan = mu_converge_plan(&core->plan_arena, snapshot, plan, &disturbed);
+    if (disturbed) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
+                      "%s would be stopped and started again and again: it is left as "
+                      "it is until something changes; its constraints contradict each "
+                      "other",
+                      disturbed);
+    }
+    return plan;
+}
+
+static void
+action_fill(const struct mu_state *state, const struct mu_snapshot *snapshot,
+            const struct mu_action *from, struct mu_arena *scratch,
+            struct mu_state_action *to)
+{
+    const struct mu_status *status = snapshot->status;
+    struct mu_pair *meta =
+        mu_arena_new(scratch, struct mu_pair, from->meta_count + 1);
+    uint32_t *after =
+        mu_arena_new(scratch, uint32_t, from->after_count + 1);
+
+    *to = (struct mu_state_action){
+        .kind = from->kind,
+        .task = from->task,
+        .op_name = from->op_name,
+        .resource = from->resource,
+        .instance = from->instance,
+        .class_name = from->class_name,
+        .provider = from->provider,
+        .type = from->type,
+        .interval_ms = from->interval_ms,
+        .timeout_ms = from->timeout_ms,
+        .start_delay_ms = from->interval_ms == 0 ? from->start_delay_ms : 0,
+        .fence_delay_ms = from->fence_delay_ms,
+        .lock_ms = from->lock_ms,
+        .expected_rc = from->expected_rc,
+        .priority = from->priority,
+        .can_fail = from->can_fail,
+        .op_id = from->in_flight,
+        .meta = meta,
+        .meta_count = from->meta_count,
+        .after = after,
+        .after_count = from->after_count,
+    };
+    if (from->node != MU_PLAN_NONE) {
+        const struct mu_state_node *node = mu_state_find_node_by_name(
+            state, status->nodes[from->node].name);
+
+        mu_assert(node);
+        to->node_id = node->id;
+    }
+    for (uint32_t i = 0; i < from->meta_count; i++) {
+        meta[i] = from->meta[i];
+    }
+    for (uint32_t i = 0; i < from->after_count; i++) {
+        after[i] = from->after[i];
+    }
+}
+
+/* action_fill() has left space for one more meta attribute. */
+static void
+fence_cause_add(const struct mu_plan *plan, const struct mu_action *from,
+                struct mu_state_action *to)
+{
+    bool is_fencing = from->task == MU_TASK_FENCE_REBOOT || from->task == MU_TASK_FENCE_OFF;
+    const char *cause = is_fencing ? plan->nodes_before[from->node].unclean_cause : NULL;
+
+    if (cause) {
+        to->meta[to->meta_count++] = (struct mu_pair){MU_FENCE_CAUSE, cause};
+    }
+}
+
+static struct mu_body_decide
+decide_make(struct mu_core *core, const struct mu_snapshot *snapshot,
+            const struct mu_plan *plan)
+{
+    struct mu_body_decide decide = {.number = core->state.plan_number,
+                                    .version = core->state.version};
+
+    if (!mu_plan_is_empty(plan)) {
+        decide.actions_count = plan->actions_count;
+    }
+    decide.actions = mu_arena_new(&core->plan_arena, struct mu_state_action,
+                                  decide.actions_count + 1);
+    for (uint32_t i = 0; i < decide.actions_count; i++) {
+        action_fill(&core->state, snapshot, &plan->actions[i],
+                    &core->plan_arena, &decide.actions[i]);
+        fence_cause_add(plan, &plan->actions[i], &decide.actions[i]);
+    }
+    return decide;
+}
+
+/* What a plan does, by which it is known again. Telling agents of it is no part of
+ * that: they are told once more each time, some may still be listening, and the
+ * instances that they hear of can have other numbers in each plan. */
+static struct mu_digest
+plan_digest(struct mu_core *core, const struct mu_body_decide *decide)
+{
+    struct mu_body_decide bare = {.version = decide->version};
+    struct mu_span bytes;
+
+    bare.actions = mu_arena_new(&core->plan_arena, struct mu_state_action,
+                                decide->actions_count + 1);
+    for (uint32_t i = 0; i < decide->actions_count; i++) {
+        if (decide->actions[i].task != MU_TASK_NOTIFY &&
+            decide->actions[i].kind != MU_ACTION_PSEUDO) {
+            struct mu_state_action *action =
+                &bare.actions[bare.actions_count++];
+
+            *action = decide->actions[i];
+            action->after_count = 0;
+            action->meta_count = 0;
+        }
+    }
+    bytes = mu_body_encode(&core->plan_arena, mu_body_decide, &bare);
+    return mu_digest_of(bytes.data, bytes.size);
+}
+
+/* A plan that comes out the same for the same state did not get anywhere: it
+ * is tried again, but less and less often. */
+static void
+plan_make(struct mu_core *core)
+{
+    const struct mu_snapshot *snapshot;
+    const struct mu_plan *plan;
+    struct mu_body_decide decide;
+    struct mu_span body;
+    struct mu_digest digest;
+    int64_t hold_ms = 1000;
+
+    mu_arena_reset(&core->plan_arena);
+    snapshot =
+        mu_core_make_snapshot(core, &core->plan_arena, core->wall_ms);
+    mu_assert(snapshot);
+    plan = mu_sched_plan(&core->plan_arena, snapshot, 0);
+    plan = circle_leave(core, snapshot, plan);
+    plan = mu_probe_gate_order(&core->plan_arena, snapshot, plan);
+    plan = mu_start_delay_apply(&core->plan_arena, snapshot, plan);
+    decide = decide_make(core, snapshot, plan);
+    core->plan_next_change =
+        plan->next_change_ms == INT64_MAX
+            ? MU_INSTANT_NEVER
+            : mu_instant_after(core->now,
+                               plan->next_change_ms > core->wall_ms
+                                   ? plan->next_change_ms - core->wall_ms
+                                   : 1000);
+    body = mu_body_encode(&core->plan_arena, mu_body_decide, &decide);
+    digest = plan_digest(core, &decide);
+    if (core->plan_version == core->state.version &&
+        mu_digest_is_equal(digest, core->plan_digest)) {
+        for (uint32_t i = 0; i < core->plan_repeats && hold_ms < HOLD_MS_MAX;
+             i++) {
+            hold_ms *= 2;
+        }
+        if (core->plan_repeats == 1 && decide.actions_count > 0) {
+            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_PLAN,
+                          "the same plan came out again: it does not get "
+                          "anywhere; it is tried again in %lld s",
+                          (long long)(hold_ms / 1000));
+        }
+        core->plan_repeats++;
+        core->plan_hold = mu_instant_after(core->now, hold_ms);
+        if (core->plan_repeats == 1) {
+            return; /* First wait, then try. */
+        }
+    } else {
+        core->plan_repeats = 0;
+        core->plan_hold = MU_INSTANT_NEVER;
+    }
+    core->plan_version = core->state.version;
+    core->plan_digest = digest;
+    core->decide_sent = core->now;
+    core->decide_sequence =
+        mu_transfer_send(core, MU_MSG_DECIDE, MU_LANE_DECIDE, body);
+    mu_arena_reset(&core->plan_arena);
+}
+
+void
+mu_coordinate_consider(struct mu_core *core)
+{
+    if (!is_coordinator(core)) {
+        core->is_clock_doubted = false;
+        return;
+    }
+    clock_check(core);
+    tick_consider(core);
+    if (core->is_clock_doubted) {
+        return;
+    }
+    mu_expiry_consider(core);
+    if (core->decide_sequence != 0 &&
+        core->now.ms - core->decide_sent.ms >= DECIDE_LOST_MS) {
+        core->decide_sequence = 0; /* Corosync can lose what it accepted, */
+        core->plan_version = 0;    /* and that is no plan that comes again. */
+    }
+    if (!mu_rename_consider(core) && is_plan_due(core)) {
+        plan_make(core);
+    } else if (mu_instant_is_due(core->plan_hold, core->now)) {
+        core->plan_hold = MU_INSTANT_NEVER; /* Nothing to be held back. */
+    }
+}
+
+struct mu_instant
+mu_coordinate_deadline(const struct mu_core *core)
+{
+    struct mu_instant deadline;
+    int64_t due_ms;
+
+    if (!is_coordinator(core)) {
+        return MU_INSTANT_NEVER;
+    }
+    deadline = mu_instant_after(
+        core->tick_sent, has_other_zone(core) ? TICK_MS_MIN : TICK_MS);
+    due_ms = cluster_deadline_ms(core);
+    if (due_ms != INT64_MAX) {
+        struct mu_instant due =
+            mu_instant_after(core->now, due_ms - cluster_now_ms(core));
+        struct mu_instant soonest =
+            mu_instant_after(core->tick_sent, TICK_MS_MIN);
+
+        deadline =
+            mu_instant_min(deadline, due.ms > soonest.ms ? due : soonest);
+    }
+    if (core->is_clock_doubted) {
+        return deadline; /* Nothing else is looked at until that is settled. */
+    }
+    deadline = mu_instant_min(deadline, core->ending_due);
+    deadline = mu_instant_min(deadline, core->plan_hold);
+    if (core->decide_sequence != 0) {
+        return mu_instant_min(
+            deadline, mu_instant_after(core->decide_sent, DECIDE_LOST_MS));
+    }
+    if (!core->state.config || is_waiting_for_nodes(&core->state) ||
+        has_other_zone(core) || is_cluster_shutdown_partial(core)) {
+        return deadline; /* The next TICK looks again. */
+    }
+    if (!mu_instant_is_due(merge_awaited(core), core->now)) {
+        return mu_instant_min(deadline, merge_awaited(core));
+    }
+    if (core->plan_hold.ms != INT64_MAX &&
+        core->plan_version == core->state.version) {
+        return deadline; /* Held back: no rule's time comes before that. */
+    }
+    return mu_instant_min(deadline, core->plan_next_change);
+}
+
+void
+mu_coordinate_tick(struct mu_core *core, const struct mu_body_tick *body)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_digest theirs = {body->digest_high, body->digest_low};
+
+    core->lease = core->now;
+    if (core->is_clock_doubted && is_coordinator(core) &&
+        core->wall_ms - body->wall_ms < CLOCK_AHEAD_MS) {
+        mu_view_rejoin(core, "the clock of this node is ahead of the cluster's "
+                             "time: another node is to coordinate");
+        return;
+    }
+    if (body->digest_position != 0 &&
+        body->digest_position == core->check_position &&
+        !mu_digest_is_equal(theirs, core->check_digest)) {
+        mu_view_rejoin(core, "this node's state differs from the "
+                             "coordinator's");
+        return;
+    }
+    if (state->time_ms - core->check_time_ms >= CHECK_MS ||
+        core->check_position == 0) {
+        core->check_time_ms = state->time_ms;
+        core->check_position = state->position;
+        core->check_digest = mu_state_digest(state, &core->scratch);
+    }
+}
+
+void
+mu_coordinate_reset(struct mu_core *core)
+{
+    core->decide_sequence = 0;
+    core->is_clock_doubted = false;
+    core->plan_hold = MU_INSTANT_NEVER;
+    core->plan_repeats = 0;
+    core->plan_next_change = MU_INSTANT_NEVER;
+    core->check_position = 0;
+    core->check_time_ms = 0;
+    core->ending_hold = (struct mu_instant){0};
+    core->ending_due = MU_INSTANT_NEVER;
+    core->ending_seen = 0;
+    core->ending_config = 0;
+}

@@ -1,0 +1,1043 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the disk holds, and what that promises to the others.
+ *
+ * Two records: the newest configuration, and the epoch that this node has
+ * promised: it will never again take part in an older one. A promise covers
+ * the configuration that was on disk when it was made, and is made only when
+ * that is the one in force, or the one that is being decided: what never came
+ * into force must not be taken for the newest later. What waits for nodes
+ * that have left in order, the tickets of this site and what was removed and
+ * is not stopped yet are written beside the promise: of all that is known of
+ * the past only this must outlive the last daemon. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "node/core_private.h"
+#include "replica/removed.h"
+
+static const int64_t RETRY_MS = 5000;
+
+/* What fits beside a promise into the room that is kept free for it. */
+static const size_t KEPT_SIZE_MAX = 24 << 10;
+
+/* So many steps may follow a record; fewer if they outweigh it, but these always. */
+enum { STEPS_MAX = 1024, STEPS_MIN = 32 };
+
+struct record { /* A configuration on disk, and the jobs beside it. */
+    uint64_t epoch;
+    uint64_t index;  /* Of the configuration. */
+    int64_t admin_epoch;
+    int64_t config_epoch;
+    struct mu_revisions revisions;
+    struct mu_span xml;
+    struct mu_jobs jobs;
+};
+
+/* What the newest configuration on disk is, beside the state. */
+enum standing {
+    STANDING_IN_FORCE,
+    STANDING_PROPOSED, /* It is being decided. */
+    STANDING_BEHIND,   /* An older one, or none. */
+    STANDING_STRAY,    /* It never came into force, and sorts as the newest. */
+};
+
+struct promise {
+    uint64_t epoch;
+    uint64_t covered_epoch;
+    uint64_t covered_index;
+    uint32_t ids[MU_NODES_COUNT_MAX];
+    uint32_t count;
+    struct mu_span kept; /* As encoded by kept_visit(). */
+};
+
+struct kept {
+    struct mu_state *state;
+    uint32_t down_ids[MU_NODES_COUNT_MAX]; /* Nodes that are known to run nothing. */
+    uint32_t down_count;
+    struct mu_ring_id ring; /* In which that was known. */
+    const char *boot_id;    /* Ring ids can repeat after a power loss. */
+};
+
+static struct mu_core_record
+record_make(struct mu_arena *arena, struct mu_span bytes, struct mu_core_place place)
+{
+    return (struct mu_core_record){
+        .place = place,
+        .base = place,
+        .bytes = {mu_arena_copy(arena, bytes.data, bytes.size), bytes.size}};
+}
+
+static void
+step_visit(struct mu_archive *archive, struct mu_core_step *step)
+{
+    mu_archive_u64(archive, &step->place.epoch);
+    mu_archive_u64(archive, &step->place.index);
+    mu_archive_span(archive, &step->batch);
+}
+
+/* 'step', with its batch on the arena of the newest record, is on disk. */
+static void
+step_add(struct mu_core *core, const struct mu_core_step *step)
+{
+    struct mu_core_record *record = &core->record;
+
+    *mu_vec_add(&core->record_arena, &record->steps) = *step;
+    record->steps_size += step->batch.size;
+    record->place = step->place;
+}
+
+/* The newest step was removed. */
+static void
+step_drop(struct mu_core_record *record)
+{
+    record->steps_size -= record->steps.items[--record->steps.count].batch.size;
+    record->place = record->steps.count > 0
+                        ? record->steps.items[record->steps.count - 1].place
+                        : record->base;
+}
+
+/* Each follows the one before; what does not was damaged. */
+static void
+steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
+{
+    for (uint32_t i = 0; i < boot->steps_count; i++) {
+        struct mu_core_step step = {0};
+
+        if (!mu_body_decode(&core->record_arena, boot->steps[i], step_visit, &step) ||
+            step.place.index != core->record.place.index + 1 ||
+            step.place.epoch < core->record.place.epoch) {
+            core->is_damaged = true;
+            return;
+        }
+        step_add(core, &step);
+    }
+}
+
+static void
+ids_visit(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
+{
+    mu_archive_count(archive, count);
+    if (*count > MU_NODES_COUNT_MAX) {
+        mu_assert(archive->reader);
+        archive->reader->has_failed = true;
+        *count = 0;
+    }
+    for (uint32_t i = 0; i < *count; i++) {
+        mu_archive_u32(archive, &ids[i]);
+    }
+}
+
+static void
+kept_visit(struct mu_archive *archive, struct kept *kept)
+{
+    mu_state_visit_kept(archive, kept->state);
+    if (mu_archive_more(archive, kept->down_count > 0)) {
+        ids_visit(archive, kept->down_ids, &kept->down_count);
+        mu_archive_u32(archive, &kept->ring.node);
+        mu_archive_u64(archive, &kept->ring.seq);
+        mu_archive_text(archive, &kept->boot_id);
+    }
+}
+
+static void
+promise_visit(struct mu_archive *archive, struct promise *promise)
+{
+    mu_archive_u64(archive, &promise->epoch);
+    mu_archive_u64(archive, &promise->covered_epoch);
+    mu_archive_u64(archive, &promise->covered_index);
+    ids_visit(archive, promise->ids, &promise->count);
+    mu_archive_span(archive, &promise->kept);
+}
+
+static void
+jobs_visit(struct mu_archive *archive, struct mu_jobs *jobs)
+{
+    mu_job_table_visit(archive, jobs);
+    if (mu_archive_more(archive, true)) {
+        mu_job_table_visit_refused(archive, jobs);
+    }
+}
+
+static void
+record_visit(struct mu_archive *archive, struct record *record)
+{
+    mu_archive_u64(archive, &record->epoch);
+    mu_archive_u64(archive, &record->index);
+    mu_archive_i64(archive, &record->admin_epoch);
+    mu_archive_i64(archive, &record->config_epoch);
+    mu_revision_visit(archive, &record->revisions);
+    mu_archive_span(archive, &record->xml);
+    if (mu_archive_more(archive, record->jobs.decided > 0)) {
+        jobs_visit(archive, &record->jobs);
+    } else {
+        mu_job_table_init(&record->jobs);
+    }
+}
+
+void
+mu_durable_boot(struct mu_core *core, const struct mu_event_boot *boot)
+{
+    struct promise promise = {0};
+    struct record record = {0};
+
+    core->is_damaged = boot->is_damaged;
+    core->next_persist_id = 1;
+    if (boot->epoch.size > 0) {
+        if (mu_body_decode(&core->scratch, boot->epoch, promise_visit,
+                           &promise)) {
+            core->promised_epoch = promise.epoch;
+            core->promised_count = promise.count;
+            memcpy(core->promised_ids, promise.ids, sizeof(promise.ids));
+            core->covered_epoch = promise.covered_epoch;
+            core->covered_index = promise.covered_index;
+            core->kept = (struct mu_span){mu_arena_copy(&core->kept_arena,
+                                                        promise.kept.data,
+                                                        promise.kept.size),
+                                          promise.kept.size};
+        } else {
+            core->is_damaged = true;
+        }
+    }
+    if (boot->config.size > 0) {
+        if (mu_body_decode(&core->scratch, boot->config, record_visit,
+                           &record)) {
+            core->record = record_make(
+                &core->record_arena, boot->config,
+                (struct mu_core_place){.epoch = record.epoch,
+                                       .index = record.index + record.jobs.decided});
+            core->record.has_jobs = record.jobs.decided > 0;
+            steps_boot(core, boot);
+        } else {
+            core->is_damaged = true;
+        }
+    }
+}
+
+bool
+mu_durable_has_jobs(const struct mu_core *core)
+{
+    return core->record.has_jobs || core->record.steps.count > 0;
+}
+
+/* The epoch for which the newest configuration on disk speaks. */
+static uint64_t
+rank_epoch(const struct mu_core *core)
+{
+    bool is_covered = core->covered_epoch == core->record.place.epoch &&
+                      core->covered_index == core->record.place.index;
+
+    return is_covered && core->promised_epoch > core->record.place.epoch
+               ? core->promised_epoch
+               : core->record.place.epoch;
+}
+
+void
+mu_durable_hello(const struct mu_core *core, struct mu_body_hello *hello)
+{
+    hello->promised_epoch = core->promised_epoch;
+    hello->promised_count = core->promised_count;
+    memcpy(hello->promised_ids, core->promised_ids,
+           sizeof(hello->promised_ids));
+    hello->durable_index = core->record.place.index;
+    hello->durable_epoch = rank_epoch(core);
+}
+
+static void
+kept_load(struct mu_core *core)
+{
+    struct mu_state *state = &core->state;
+    struct kept kept = {.state = state};
+
+    /* What an earlier version has stored does not tell; a new cluster has removed
+     * nothing. */
+    state->removed_index = core->promised_epoch > 0 ? UINT64_MAX : 0;
+    if (core->kept.size > 0 && !mu_body_decode(&core->state_arena, core->kept,
+                                               kept_visit, &kept)) {
+        state->locks_count = 0;
+        state->tickets_count = 0;
+        state->removed_count = 0;
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
+                      "what was written of nodes that left in order and of "
+                      "tickets cannot be read: nothing waits for those nodes, "
+                      "and no ticket is granted");
+    }
+}
+
+/* The ticket manager (booth) has let a ticket go once its lease has expired: another
+ * site may have it now. */
+static void
+tickets_expire(struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->state.tickets_count; i++) {
+        struct mu_status_ticket *ticket = &core->state.tickets[i];
+
+        for (uint32_t k = 0; k < ticket->attributes_count && ticket->is_granted; k++) {
+            int64_t expires_s = 0;
+
+            if (strcmp(ticket->attributes[k].name, "expires") == 0 &&
+                mu_text_parse_int64(ticket->attributes[k].value, &expires_s) == 0 &&
+                expires_s <= core->wall_ms / 1000) {
+                ticket->is_granted = false;
+                mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+                              "ticket \"%s\" expired while the cluster was down and is "
+                              "not restored",
+                              ticket->id);
+            }
+        }
+    }
+}
+
+void
+mu_durable_compare(struct mu_core *core)
+{
+    uint64_t own = mu_state_epoch_generation(core->record.place.epoch);
+    uint64_t theirs = mu_state_epoch_generation(core->state.epoch);
+    struct record record = {0};
+
+    if ((own == 0 && theirs == 0) || core->record.bytes.size == 0 ||
+        !mu_body_decode(&core->scratch, core->record.bytes, record_visit, &record)) {
+        return;
+    }
+    core->record.is_superseded =
+        (record.revisions.count > 0 &&
+         mu_conflict_check(core, record.xml,
+                           &record.revisions.items[record.revisions.count - 1])) ||
+        own != theirs;
+}
+
+void
+mu_durable_load(struct mu_core *core)
+{
+    struct record record = {0};
+    struct mu_state *state = &core->state;
+
+    kept_load(core);
+    tickets_expire(core);
+    if (core->record.bytes.size == 0) {
+        return;
+    }
+    if (!mu_body_decode(&core->state_arena, core->record.bytes, record_visit,
+                        &record) ||
+        !mu_revision_is_sound(&record.revisions, record.index) ||
+        mu_state_set_config(state, record.xml, NULL) < 0) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
+                      "the configuration on disk is not valid any more; "
+                      "starting without one");
+        return;
+    }
+    state->admin_epoch = record.admin_epoch;
+    state->config_epoch = record.config_epoch;
+    state->config_index = record.index;
+    state->config_view_epoch = core->record.place.epoch;
+    state->revisions = record.revisions;
+    mu_removed_load(state, &core->scratch);
+    state->jobs = record.jobs;
+    for (size_t i = 0; i < core->record.steps.count; i++) {
+        mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch,
+                             core->record.steps.items[i].batch);
+    }
+}
+
+/* Without this, a restart of the last daemon would fence a node on which an administrator
+ * has stopped the cluster. The record holds only in the ring in which it was made: while
+ * this node was outside, the other might have been forced to start. And a newer promise
+ * might have had it as a member. */
+void
+mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply)
+{
+    struct mu_state *state = &core->state;
+    struct kept kept = {
+        .state = mu_arena_new(&core->scratch, struct mu_state, 1)};
+    uint32_t absent = 0;
+
+    if (core->is_damaged || core->kept.size == 0 ||
+        !mu_body_decode(&core->scratch, core->kept, kept_visit, &kept) || kept.down_count == 0 ||
+        kept.ring.node != core->ring.node || kept.ring.seq != core->ring.seq ||
+        strcmp(kept.boot_id, core->boot_id) != 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < core->members_count; i++) {
+        if (!mu_state_find_member(state, core->members[i].node_id)) {
+            return; /* A daemon runs there, and is silent. */
+        }
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].body.promised_epoch > core->promised_epoch ||
+            core->hellos[i].body.is_damaged) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < kept.down_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node(state, kept.down_ids[i]);
+
+        if (node && node->state == MU_NODE_STATE_UNKNOWN &&
+            mu_view_has_ring_node(core, node->id)) {
+            kept.down_ids[absent++] = node->id;
+        }
+    }
+    if (absent == 0 || state->members_count + absent != state->nodes_count) {
+        return;
+    }
+    for (uint32_t i = 0; i < absent; i++) {
+        struct mu_state_node *node = mu_state_get_node(state, kept.down_ids[i]);
+
+        mu_apply_node_forget(apply, node);
+        mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN,
+                            "it was down before the cluster stopped");
+    }
+    mu_apply_completeness(apply);
+}
+
+static uint32_t
+down_list(const struct mu_state *state, uint32_t *ids)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_KEPT_DOWN && i < state->nodes_count;
+         i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_DOWN &&
+            !mu_state_find_member(state, state->nodes[i].id)) {
+            ids[count++] = state->nodes[i].id;
+        }
+    }
+    return count;
+}
+
+static bool
+is_kept_empty(const struct mu_state *state)
+{
+    uint32_t ids[MU_NODES_COUNT_MAX];
+
+    return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
+           down_list(state, ids) == 0;
+}
+
+static size_t
+ticket_size(const struct mu_status_ticket *ticket)
+{
+    size_t size = strlen(ticket->id) + 4 * sizeof(uint64_t);
+
+    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
+        size += strlen(ticket->attributes[i].name) +
+                strlen(ticket->attributes[i].value) + 2 * sizeof(uint64_t);
+    }
+    return size;
+}
+
+/* Tickets come first: without one a site stays down until somebody grants it
+ * again; so many locks just wait for the first node that starts it again. */
+static struct mu_span
+kept_encode(struct mu_core *core)
+{
+    struct mu_state state = core->state;
+    struct kept *kept = mu_arena_new(&core->scratch, struct kept, 1);
+    struct mu_removed removed;
+    size_t size = 0;
+    uint32_t tickets = 0;
+    uint32_t locks = 0;
+
+    while (tickets < state.tickets_count) {
+        size += ticket_size(&state.tickets[tickets]);
+        if (size > KEPT_SIZE_MAX) {
+            break;
+        }
+        tickets++;
+    }
+    while (locks < state.locks_count) {
+        size += strlen(state.locks[locks].resource) + 4 * sizeof(uint64_t);
+        if (size > KEPT_SIZE_MAX) {
+            break;
+        }
+        locks++;
+    }
+    state.tickets_count = tickets;
+    state.locks_count = locks;
+    removed = mu_removed_left(&core->scratch, &core->state,
+                              size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0);
+    state.removed = removed.items;
+    state.removed_count = removed.count;
+    kept->state = &state;
+    kept->ring = core->ring;
+    kept->boot_id = core->boot_id;
+    kept->down_count = down_list(&state, kept->down_ids);
+    return mu_body_encode(&core->scratch, kept_visit, kept);
+}
+
+/* Beside a promise of the past they would be taken for the newest. */
+static bool
+is_kept_due(struct mu_core *core)
+{
+    struct mu_span kept;
+
+    if (core->promised_epoch != core->state.epoch ||
+        core->promised_epoch == 0 ||
+        (core->is_kept_stored && is_kept_empty(&core->state) &&
+         core->state.removed_index == core->kept_removed_index &&
+         core->is_kept_empty)) {
+        return false;
+    }
+    kept = kept_encode(core);
+    return !core->is_kept_stored || kept.size != core->kept.size ||
+           memcmp(kept.data, core->kept.data, kept.size) != 0;
+}
+
+/* The one that is on disk, for what stands beside it. */
+static struct promise
+promise_again(const struct mu_core *core)
+{
+    struct promise promise = {.epoch = core->promised_epoch,
+                              .covered_epoch = core->covered_epoch,
+                              .covered_index = core->covered_index,
+                              .count = core->promised_count};
+
+    memcpy(promise.ids, core->promised_ids, sizeof(promise.ids));
+    return promise;
+}
+
+static void
+promise_persist(struct mu_core *core, struct promise *promise)
+{
+    struct mu_effect *effect = mu_core_add(core, MU_EFFECT_PERSIST);
+    struct mu_span kept = kept_encode(core);
+
+    mu_arena_reset(&core->kept_arena);
+    core->kept = (struct mu_span){
+        mu_arena_copy(&core->kept_arena, kept.data, kept.size), kept.size};
+    core->is_kept_stored = true;
+    core->is_kept_empty = is_kept_empty(&core->state);
+    core->kept_removed_index = core->state.removed_index;
+    promise->kept = kept;
+    core->epoch_persist_id = core->next_persist_id++;
+    core->epoch_persist_epoch = promise->epoch;
+    core->epoch_persist_count = promise->count;
+    memcpy(core->epoch_persist_ids, promise->ids, sizeof(promise->ids));
+    effect->persist.persist_id = core->epoch_persist_id;
+    effect->persist.type = MU_PERSIST_EPOCH;
+    effect->persist.bytes =
+        mu_body_encode(&core->scratch, promise_visit, promise);
+}
+
+static bool
+is_proposal_open(const struct mu_state *state)
+{
+    return state->proposal.is_present && !state->proposal.is_refused;
+}
+
+/* The table of jobs as it will be once the proposal is accepted. */
+static struct mu_jobs
+proposal_jobs(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    struct mu_jobs jobs = state->jobs;
+    struct mu_jobs copy;
+    struct mu_span bytes;
+
+    if (!state->proposal.is_jobs) {
+        return jobs;
+    }
+    bytes = mu_body_encode(&core->scratch, jobs_visit, &jobs);
+    mu_assert(mu_body_decode(&core->scratch, bytes, jobs_visit, &copy));
+    mu_apply_jobs_replay(&copy, &core->scratch, &core->scratch, state->proposal.xml);
+    return copy;
+}
+
+/* What is on disk once the proposal is: with the log as it will be. */
+static struct record
+proposal_record(struct mu_core *core, uint64_t epoch)
+{
+    const struct mu_state *state = &core->state;
+    struct record record = {
+        .epoch = epoch,
+        .index = state->config_index,
+        .admin_epoch = state->admin_epoch,
+        .config_epoch = state->config_epoch,
+        .revisions = state->revisions,
+        .xml = state->config_xml,
+        .jobs = proposal_jobs(core),
+    };
+
+    if (!state->proposal.is_jobs) {
+        record.index += mu_revision_steps(&state->proposal);
+        record.config_epoch += mu_revision_steps(&state->proposal);
+        record.revisions =
+            mu_revision_after(&core->scratch, state, &state->proposal);
+        record.xml = state->proposal.xml;
+    }
+    return record;
+}
+
+/* A daemon that died after writing the proposal finds it there; but what has
+ * the same number may also be one that was given up while it was away. */
+static bool
+is_proposal(struct mu_core *core)
+{
+    const struct mu_state_proposal *proposal = &core->state.proposal;
+    size_t steps = core->record.steps.count;
+    struct record record;
+    bool is_same;
+
+    if (core->record.place.index != proposal->index) {
+        return false;
+    }
+    if (core->record.place.origin == proposal->origin_incarnation &&
+        core->record.place.request == proposal->request) {
+        return true;
+    }
+    if (steps > 0) {
+        is_same = proposal->is_jobs &&
+                  mu_span_is_equal(core->record.steps.items[steps - 1].batch, proposal->xml);
+    } else {
+        record = proposal_record(core, core->record.place.epoch);
+        is_same = mu_span_is_equal(core->record.bytes,
+                           mu_body_encode(&core->scratch, record_visit, &record));
+    }
+    if (!is_same) {
+        return false;
+    }
+    core->record.place.origin = proposal->origin_incarnation;
+    core->record.place.request = proposal->request;
+    return true;
+}
+
+static enum standing
+standing_of(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_core_place *record = &core->record.place;
+    uint64_t sequence = mu_state_sequence(state);
+
+    if (core->record.is_superseded) {
+        return STANDING_BEHIND;
+    }
+    if (record->index == sequence &&
+        (record->index == 0 || rank_epoch(core) >= state->config_view_epoch)) {
+        return STANDING_IN_FORCE;
+    }
+    if (record->index == 0) {
+        return STANDING_BEHIND;
+    }
+    if (is_proposal_open(state) && is_proposal(core)) {
+        return STANDING_PROPOSED;
+    }
+    return record->epoch > state->config_view_epoch ||
+                   (record->epoch == state->config_view_epoch &&
+                    record->index > sequence)
+               ? STANDING_STRAY
+               : STANDING_BEHIND;
+}
+
+static struct mu_effect_persist *
+config_persist(struct mu_core *core, enum mu_persist_type type, uint64_t epoch,
+               uint64_t index)
+{
+    struct mu_effect *effect = mu_core_add(core, MU_EFFECT_PERSIST);
+
+    core->config_persist_id = core->next_persist_id++;
+    effect->persist.persist_id = core->config_persist_id;
+    effect->persist.type = type;
+    effect->persist.revision =
+        mu_text_make(&core->scratch, "%llu-%llu", (unsigned long long)epoch,
+                     (unsigned long long)index);
+    return &effect->persist;
+}
+
+/* Removing makes room, where storing the right one over it may find none. */
+static void
+stray_drop(struct mu_core *core)
+{
+    (void)config_persist(core, MU_PERSIST_DROP, core->record.place.epoch,
+                         core->record.place.index);
+    core->is_dropping = true;
+}
+
+/* The others wait for us to say whether the proposal is on our disk. Where there
+ * was no room for it there may be some later, and nobody else may be able to
+ * decide it. */
+static bool
+is_answer_due(const struct mu_core *core)
+{
+    const struct mu_state_proposal *proposal = &core->state.proposal;
+
+    if (!is_proposal_open(&core->state) ||
+        (core->stored_view == core->state.view &&
+         core->stored_epoch == core->state.epoch &&
+         core->stored_index == proposal->index)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < proposal->acked_count; i++) {
+        if (proposal->acked[i] == core->node_id) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Says that the proposal is on our disk, or why it cannot be. */
+static void
+stored_send(struct mu_core *core, const char *refusal)
+{
+    struct mu_body_stored stored = {core->state.epoch,
+                                    core->state.proposal.index, !refusal,
+                                    refusal ? refusal : ""};
+
+    if (!refusal) {
+        core->stored_view = core->state.view;
+        core->stored_epoch = core->state.epoch;
+        core->stored_index = core->state.proposal.index;
+    }
+    (void)mu_transfer_owe(
+        core, MU_MSG_STORED, MU_LANE_RESULT,
+        mu_body_encode(&core->scratch, mu_body_stored, &stored));
+}
+
+/* With whom a promise was made says who must be here to start without a
+ * majority: it names the members, whatever they were before. */
+static bool
+is_promise_due(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (core->promised_epoch < state->epoch ||
+        core->promised_count != state->members_count) {
+        return true;
+    }
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        if (core->promised_ids[i] != state->members[i].node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the proposal can be stored as a step: it follows what is on disk. Now and
+ * then all is written anew, or a cold start would have much to do. */
+static bool
+may_step(const struct mu_core *core)
+{
+    const struct mu_core_record *record = &core->record;
+
+    return core->state.proposal.is_jobs && record->bytes.size > 0 &&
+           record->steps.count < STEPS_MAX &&
+           (record->steps.count < STEPS_MIN || record->steps_size < record->bytes.size);
+}
+
+static void
+step_persist(struct mu_core *core)
+{
+    const struct mu_state_proposal *proposal = &core->state.proposal;
+    struct mu_effect_persist *effect = config_persist(
+        core, MU_PERSIST_STEP, core->state.epoch, proposal->index);
+
+    core->step = (struct mu_core_step){
+        .place = {core->state.epoch, proposal->index, proposal->origin_incarnation,
+                  proposal->request},
+        .batch = {mu_arena_copy(&core->record_arena, proposal->xml.data,
+                                proposal->xml.size),
+                  proposal->xml.size}};
+    effect->bytes = mu_body_encode(&core->scratch, step_visit, &core->step);
+}
+
+static void
+record_persist(struct mu_core *core, struct record *record)
+{
+    uint64_t index = record->index + record->jobs.decided;
+    struct mu_effect_persist *effect =
+        config_persist(core, MU_PERSIST_CONFIG, record->epoch, index);
+
+    effect->bytes = mu_body_encode(&core->scratch, record_visit, record);
+    /* Kept: should this node be the one that starts the cluster again. */
+    mu_arena_reset(&core->pending_arena);
+    core->pending =
+        record_make(&core->pending_arena, effect->bytes,
+                    (struct mu_core_place){.epoch = record->epoch, .index = index});
+    core->pending.has_jobs = record->jobs.decided > 0;
+}
+
+static struct record
+force_record(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    return (struct record){
+        .epoch = state->epoch, /* It sorts above all that strayed. */
+        .index = state->config_index,
+        .admin_epoch = state->admin_epoch,
+        .config_epoch = state->config_epoch,
+        .revisions = state->revisions,
+        .xml = state->config_xml,
+        .jobs = state->jobs,
+    };
+}
+
+/* After a failure the disk is left alone for a while, but a new proposal is tried at once:
+ * its client waits. */
+static bool
+is_config_held(const struct mu_core *core)
+{
+    const struct mu_state_proposal *proposal = &core->state.proposal;
+    bool is_new = is_proposal_open(&core->state) && core->failed.origin != 0 &&
+                  !proposal->is_jobs &&
+                  (core->failed.origin != proposal->origin_incarnation ||
+                   core->failed.request != proposal->request);
+
+    return !is_new && !mu_instant_is_due(core->config_hold, core->now);
+}
+
+/* Brings the newest configuration on disk to what the state says, and answers
+ * for a proposal. Returns whether a promise may be made with what is there. */
+static bool
+config_consider(struct mu_core *core)
+{
+    bool is_held = is_config_held(core);
+    enum standing standing = standing_of(core);
+    struct record record;
+
+    if (core->conflict.xml.size > 0 && !core->conflict.is_saved) {
+        if (!is_held) {
+            config_persist(core, MU_PERSIST_CONFLICT, core->record.place.epoch,
+                           core->record.place.index)
+                ->bytes = core->conflict.xml;
+            core->is_saving = true;
+        }
+        return false;
+    }
+    /* A fenced daemon exits before it can propose the conflict as a revision. The next
+     * one finds it only if the record stays. */
+    if (core->is_fenced && core->conflict.xml.size > 0) {
+        return false;
+    }
+    if (standing == STANDING_STRAY) {
+        if (!is_held) {
+            stray_drop(core);
+        }
+        return false;
+    }
+    if (is_answer_due(core)) {
+        if (standing == STANDING_PROPOSED &&
+            rank_epoch(core) == core->state.epoch) {
+            stored_send(core, NULL);
+        } else if (standing == STANDING_PROPOSED && is_promise_due(core)) {
+            return true; /* Once the promise covers it, it counts in this epoch. */
+        } else if (!is_held && standing == STANDING_IN_FORCE && may_step(core)) {
+            step_persist(core);
+            return false;
+        } else if (!is_held) {
+            record = proposal_record(core, core->state.epoch);
+            record_persist(core, &record);
+            core->pending.place.origin = core->state.proposal.origin_incarnation;
+            core->pending.place.request = core->state.proposal.request;
+            return false;
+        }
+    }
+    if (standing != STANDING_BEHIND) {
+        return true;
+    }
+    if (!is_held) {
+        record = force_record(core);
+        record_persist(core, &record);
+    }
+    return false;
+}
+
+static struct promise
+promise_make(const struct mu_core *core)
+{
+    struct promise promise = {.epoch = core->state.epoch,
+                              .covered_epoch = core->record.place.epoch,
+                              .covered_index = core->record.place.index,
+                              .count = core->state.members_count};
+
+    for (uint32_t i = 0; i < promise.count; i++) {
+        promise.ids[i] = core->state.members[i].node_id;
+    }
+    return promise;
+}
+
+/* A daemon that was started again in the epoch that it had promised before
+ * finds its promise on disk; the others count it for its new life only when
+ * they are told again. */
+static bool
+is_promise_unknown(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        if (state->members[i].node_id == core->node_id) {
+            return !state->members[i].has_promised &&
+                   core->promised_epoch == state->epoch &&
+                   core->promised_view != state->view;
+        }
+    }
+    return false;
+}
+
+static void
+promised_send(struct mu_core *core)
+{
+    struct mu_body_promised promised = {core->promised_epoch};
+
+    if (core->phase == MU_CORE_ACTIVE &&
+        core->promised_epoch == core->state.epoch) {
+        core->promised_view = core->state.view;
+        (void)mu_transfer_owe(
+            core, MU_MSG_PROMISED, MU_LANE_VIEW,
+            mu_body_encode(&core->scratch, mu_body_promised, &promised));
+    }
+}
+
+void
+mu_durable_consider(struct mu_core *core)
+{
+    struct promise promise;
+
+    if (core->phase != MU_CORE_ACTIVE || core->config_persist_id != 0 ||
+        core->epoch_persist_id != 0) {
+        return;
+    }
+    if (mu_instant_is_due(core->epoch_hold, core->now) && is_kept_due(core)) {
+        promise = promise_again(core);
+        promise_persist(core, &promise);
+        return;
+    }
+    if (!core->state.is_quorate || !config_consider(core) ||
+        !mu_apply_may_complete(&core->state)) {
+        return;
+    }
+    if (is_promise_due(core)) {
+        if (mu_instant_is_due(core->epoch_hold, core->now)) {
+            promise = promise_make(core);
+            promise_persist(core, &promise);
+        }
+    } else if (is_promise_unknown(core)) {
+        promised_send(core);
+    }
+}
+
+/* The record that was the newest before is kept until the next one is written:
+ * should the new one be dropped, it is the newest again. */
+static void
+config_stored(struct mu_core *core, bool is_drop)
+{
+    const struct mu_core_record former = core->record;
+    const struct mu_arena former_arena = core->record_arena;
+
+    if (core->step.place.index != 0) {
+        step_add(core, &core->step);
+        return;
+    }
+    if (is_drop && core->record.steps.count > 0) {
+        step_drop(&core->record);
+        return;
+    }
+    core->record = core->pending;
+    core->record_arena = core->pending_arena;
+    core->pending = is_drop ? (struct mu_core_record){0} : former;
+    core->pending_arena = former_arena;
+}
+
+static const char *
+error_text(int error)
+{
+    switch (error) {
+    case -ENOSPC:
+        return "the disk is full";
+    case -EIO:
+        return "the disk reports an error";
+    case -EROFS:
+        return "the file system is read-only";
+    default:
+        return "writing to disk failed";
+    }
+}
+
+static void
+config_answered(struct mu_core *core, int error)
+{
+    const struct mu_state_proposal *proposal = &core->state.proposal;
+    bool is_drop = core->is_dropping;
+    bool is_saving = core->is_saving;
+    bool is_step = core->step.place.index != 0;
+    const struct mu_core_place place = is_step ? core->step.place : core->pending.place;
+
+    core->config_persist_id = 0;
+    core->is_dropping = false;
+    core->is_saving = false;
+    if (is_saving && error == 0) {
+        core->conflict.is_saved = core->conflict.xml.size > 0;
+        return;
+    }
+    if (error == 0) {
+        config_stored(core, is_drop);
+        core->step = (struct mu_core_step){0};
+        return;
+    }
+    core->step = (struct mu_core_step){0};
+    core->config_hold = mu_instant_after(core->now, RETRY_MS);
+    core->failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
+                  "a configuration cannot be %s: %s",
+                  is_drop ? "removed" : "stored", error_text(error));
+    if (is_saving) {
+        return;
+    }
+    /* Who has it since an older epoch may have been counted already: it says
+     * nothing before a promise covers what it has. */
+    if (!is_drop && core->phase == MU_CORE_ACTIVE && is_answer_due(core) &&
+        place.origin == proposal->origin_incarnation &&
+        place.request == proposal->request &&
+        standing_of(core) != STANDING_PROPOSED) {
+        stored_send(core, error_text(error));
+    }
+    if (!is_drop && !is_step) {
+        core->pending = (struct mu_core_record){0}; /* Not on disk. */
+    }
+}
+
+void
+mu_durable_stored(struct mu_core *core, const struct mu_event_stored *event)
+{
+    if (event->persist_id == core->config_persist_id) {
+        config_answered(core, event->error);
+        return;
+    }
+    if (event->persist_id != core->epoch_persist_id) {
+        return;
+    }
+    core->epoch_persist_id = 0;
+    if (event->error != 0) {
+        core->is_kept_stored = false;
+        core->epoch_hold = mu_instant_after(core->now, RETRY_MS);
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
+                      "the epoch cannot be stored: %s",
+                      error_text(event->error));
+        return;
+    }
+    core->promised_epoch = core->epoch_persist_epoch;
+    core->promised_count = core->epoch_persist_count;
+    memcpy(core->promised_ids, core->epoch_persist_ids,
+           sizeof(core->promised_ids));
+    core->covered_epoch = core->record.place.epoch;
+    core->covered_index = core->record.place.index;
+    promised_send(core);
+}
+
+struct mu_instant
+mu_durable_deadline(const struct mu_core *core)
+{
+    struct mu_instant deadline = MU_INSTANT_NEVER;
+
+    if (core->phase != MU_CORE_ACTIVE || core->config_persist_id != 0 ||
+        core->epoch_persist_id != 0) {
+        return deadline;
+    }
+    if (!mu_instant_is_due(core->config_hold, core->now)) {
+        deadline = core->config_hold;
+    }
+    if (!mu_instant_is_due(core->epoch_hold, core->now)) {
+        deadline = mu_instant_min(deadline, core->epoch_hold);
+    }
+    return deadline;
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fenced: what a node does that was fenced, or must be, and still runs.
+ *
+ * Its resources have been started elsewhere, so it stops them all at once and without a
+ * plan. Invariant: the daemon exits with status 0 only if all configured resources have
+ * stopped. A resource that the others have deleted meanwhile is left running. */
+
+#include <string.h>
+
+#include "model/params.h"
+#include "node/core_private.h"
+
+static void
+reset_self(struct mu_core *core, const char *why)
+{
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why);
+    (void)mu_core_add(core, MU_EFFECT_RESET);
+    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
+    core->phase = MU_CORE_ENDED;
+}
+
+/* Most agents refuse to stop a promoted instance, and the state no longer tells the role. */
+static void
+round_start(struct mu_core *core)
+{
+    struct mu_core_fenced *fenced = &core->fenced;
+    const struct mu_config *config = core->state.config;
+
+    fenced->round_count = fenced->running_count = fenced->active.count;
+    for (size_t i = 0; i < fenced->active.count; i++) {
+        uint32_t primitive = mu_state_find_primitive(config, fenced->active.items[i]);
+        bool is_promotable = primitive != MU_CONFIG_NONE &&
+                             mu_params_is_promotable(config, primitive, core->wall_ms);
+
+        if (primitive == MU_CONFIG_NONE) {
+            fenced->running_count--;
+        } else {
+            mu_local_run_unplanned(core, fenced->active.items[i],
+                                   is_promotable ? "demote" : "stop");
+        }
+    }
+    fenced->active.count = 0;
+}
+
+/* A stop can fail because another resource still depended on it: the failed ones are
+ * repeated for as long as that helps. */
+static void
+round_finish(struct mu_core *core)
+{
+    struct mu_core_fenced *fenced = &core->fenced;
+
+    if (fenced->running_count == 0 && fenced->active.count > 0 &&
+        fenced->active.count < fenced->round_count) {
+        round_start(core);
+    }
+    if (fenced->running_count > 0) {
+        return;
+    }
+    if (fenced->active.count > 0 && core->has_watchdog) {
+        reset_self(core, "self-fencing by watchdog: this node was fenced and cannot stop "
+                         "its resources");
+        return;
+    }
+    /* After a failure systemd restarts the daemon, and the cluster's probes find what is
+     * still active here. */
+    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = fenced->active.count > 0 ? 1 : 0;
+    core->phase = MU_CORE_ENDED;
+}
+
+static void
+active_add(struct mu_core *core, const char *resource)
+{
+    struct mu_core_fenced *fenced = &core->fenced;
+
+    for (size_t i = 0; i < fenced->active.count; i++) {
+        if (strcmp(fenced->active.items[i], resource) == 0) {
+            return;
+        }
+    }
+    *mu_vec_add(&core->boot_arena, &fenced->active) = mu_arena_strdup(&core->boot_arena, resource);
+}
+
+void
+mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
+                 const struct mu_event_op_result *event)
+{
+    if (strcmp(exec->op_name, "demote") == 0 &&
+        mu_state_find_primitive(core->state.config, exec->resource) != MU_CONFIG_NONE) {
+        mu_local_run_unplanned(core, exec->resource, "stop");
+        return;
+    }
+    core->fenced.running_count--;
+    /* A node has probed resources whose agent it lacks, too. */
+    if (event->end != MU_OP_END_NOT_INSTALLED &&
+        (event->end != MU_OP_END_EXITED ||
+         (event->rc != MU_RC_OK && event->rc != MU_RC_NOT_INSTALLED))) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
+                      "cannot stop resource \"%s\" on this node, which was fenced: %s",
+                      exec->resource,
+                      event->exit_reason ? event->exit_reason : "the agent gave no reason");
+        active_add(core, exec->resource);
+    }
+    round_finish(core);
+}
+
+/* Stops every resource for which this daemon has run an agent. */
+static void
+stop_all(struct mu_core *core)
+{
+    const struct mu_config *config = core->state.config;
+
+    mu_jobs_stop_all(core);
+    for (size_t i = 0; i < core->execs.count; i++) {
+        struct mu_core_exec *exec = &core->execs.items[i];
+
+        if (exec->exec_id != 0) {
+            mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;
+            exec->op_id = 0;
+        }
+    }
+    for (size_t i = 0; i < core->memories.count; i++) {
+        const char *resource = core->memories.items[i].resource;
+        uint32_t primitive = mu_state_find_primitive(config, resource);
+
+        if (primitive != MU_CONFIG_NONE &&
+            config->resources[primitive].agent_class != MU_AGENT_FENCE) {
+            active_add(core, resource);
+        }
+    }
+    round_start(core);
+    core->fenced.round_count++; /* The first round is always repeated. */
+    round_finish(core);
+}
+
+/* Tells whether this node must be fenced, say because a stop failed, and no node can do
+ * it: there is no quorum, or no device has worked. */
+static bool
+is_out_of_reach(struct mu_core *core)
+{
+    const struct mu_state_fence *fence = mu_state_find_fence(&core->state, core->node_id);
+
+    return fence && fence->state == MU_FENCE_PAUSING &&
+           fence->target_incarnation == core->incarnation;
+}
+
+void
+mu_fenced_consider(struct mu_core *core)
+{
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+    struct mu_config_options options;
+
+    if (core->has_watchdog && core->phase == MU_CORE_ACTIVE && is_out_of_reach(core)) {
+        reset_self(core, "this node must be fenced, and nobody can do it: it "
+                         "resets itself, as it has a watchdog");
+        return;
+    }
+    if (core->is_fenced || core->phase != MU_CORE_ACTIVE || !self || !self->was_fenced ||
+        self->state != MU_NODE_STATE_DOWN || self->incarnation != core->incarnation ||
+        !core->state.config) {
+        return;
+    }
+    core->is_fenced = true;
+    mu_config_options_at(core->state.config, core->wall_ms, &options, NULL);
+    if (strcmp(options.fencing_reaction, "panic") == 0) {
+        reset_self(core, "this node was fenced and still runs: it resets itself "
+                         "(fence-reaction=panic)");
+        return;
+    }
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
+                  "this node was fenced and still runs: it ends its services "
+                  "and leaves the cluster (fence-reaction=stop)");
+    core->is_shutting = true;
+    core->shutdown_deadline = mu_instant_after(core->now, options.shutdown_escalation_ms);
+    stop_all(core);
+}

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Forced operation, the local part: when this node asks to go on without a
+ * majority.
+ *
+ * An administrator's confirmation is about the membership in which it was
+ * given: it is discarded when a node joins or leaves Corosync's ring. The
+ * replicated part is in apply_force.c; see muster-protocol(7), FORCED
+ * OPERATION. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "node/core_private.h"
+#include "replica/fence.h"
+
+/* How long a confirmation waits for quorum: "pcs quorum unblock" confirms
+ * first. */
+static const int64_t CONFIRMED_MS = 600000;
+
+static bool
+is_alive(const struct mu_core *core, const struct mu_core_owed *owed)
+{
+    return owed->is_force && !owed->is_done &&
+           !mu_instant_is_due(owed->deadline, core->now);
+}
+
+bool
+mu_force_is_pending(const struct mu_core *core)
+{
+    for (size_t i = 0; i < core->outbox.count; i++) {
+        if (is_alive(core, &core->outbox.items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_force_cancel(struct mu_core *core)
+{
+    core->confirmed_count = 0;
+    for (size_t i = 0; i < core->outbox.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.items[i];
+
+        if (is_alive(core, owed)) {
+            owed->deadline = core->now;
+            owed->obstacle =
+                "request cancelled: the membership has changed; check "
+                "\"muster status\" before you retry";
+        }
+    }
+}
+
+static bool
+is_confirmed(const struct mu_core *core, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < core->confirmed_count; i++) {
+        if (core->confirmed_ids[i] == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the ids of the nodes outside the ring, separated by spaces. */
+static const char *
+absent_list(struct mu_core *core)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &core->scratch);
+    mu_text_buffer_add(&text, "%s", "");
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        if (!mu_view_has_ring_node(core, core->nodelist[i].id)) {
+            mu_text_buffer_add(&text, " %u ", core->nodelist[i].id);
+        }
+    }
+    return text.data;
+}
+
+/* Returns why the nodes in the ring cannot be forced, or null. */
+static const char *
+obstacle_find(struct mu_core *core)
+{
+    if (!core->has_ring || !core->is_in_group) {
+        return "this node is not connected to Corosync; run \"muster cluster "
+               "start\" first";
+    }
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        const struct mu_body_node *node = &core->nodelist[i];
+        const struct mu_core_hello *hello = mu_view_find_hello(core, node->id);
+
+        if (hello && hello->body.feature_level < MU_FEATURE_FORCE) {
+            return mu_text_make(
+                &core->scratch,
+                "node \"%s\" runs an older version of musterd; upgrade it",
+                node->name);
+        }
+        if (!hello && node->id != core->node_id &&
+            mu_view_has_ring_node(core, node->id)) {
+            return mu_text_make(
+                &core->scratch,
+                "node \"%s\" is running, but its musterd is not; run "
+                "\"muster cluster start\" there, or power it off",
+                node->name);
+        }
+    }
+    return NULL;
+}
+
+/* Asks the members to go on alone; 'ids' are the nodes that are confirmed to be
+ * off. */
+static struct mu_core_owed *
+force_enqueue(struct mu_core *core, struct mu_event_request request,
+              const char *ids)
+{
+    struct mu_core_owed *owed;
+
+    request.type = MU_REQUEST_FORCE_START;
+    request.value = ids;
+    if (request.client == 0) {
+        request.request = --core->own_request;
+    }
+    owed = mu_client_enqueue(core, &request);
+    owed->is_force = true;
+    core->is_hello_sent &= core->is_decided; /* The next HELLO announces it. */
+    return owed;
+}
+
+/* 'names' are the nodes that the user was asked about; null stands for all. */
+static const char *
+unconfirmed_find(struct mu_core *core, const char *names)
+{
+    const char *list = mu_text_make(&core->scratch, ", %s,", names ? names : "");
+
+    for (uint32_t i = 0; names && i < core->nodelist_count; i++) {
+        const struct mu_body_node *node = &core->nodelist[i];
+
+        if (!mu_view_has_ring_node(core, node->id) &&
+            !strstr(list, mu_text_make(&core->scratch, ", %s,", node->name))) {
+            return mu_text_make(&core->scratch,
+                                "node \"%s\" has just left the membership; check "
+                                "\"muster status\" before you retry",
+                                node->name);
+        }
+    }
+    return NULL;
+}
+
+void
+mu_force_unblock(struct mu_core *core)
+{
+    if (!core->is_quorate) {
+        core->is_unblocked = true;
+        (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
+    }
+}
+
+void
+mu_force_start(struct mu_core *core, const struct mu_event_request *event)
+{
+    const char *obstacle = obstacle_find(core);
+
+    obstacle = obstacle ? obstacle : unconfirmed_find(core, event->value);
+    if (obstacle) {
+        mu_client_reply(
+            core, event, -EPROTO,
+            mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
+        return;
+    }
+    mu_force_unblock(core);
+    force_enqueue(core, *event, absent_list(core))->obstacle =
+        "cannot force a start: Corosync did not grant quorum; see the log of "
+        "musterd and "
+        "\"corosync-quorumtool -s\"";
+}
+
+void
+mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
+{
+    const struct mu_state_node *node = mu_state_find_node_by_name(
+        &core->state, event->node ? event->node : "");
+    const char *obstacle = obstacle_find(core);
+    bool is_complete = true;
+
+    if (!node || mu_view_has_ring_node(core, node->id) || obstacle) {
+        mu_client_reply(
+            core, event, node ? -EPROTO : -ENOENT,
+            mu_text_make(&core->scratch,
+                         "cannot confirm that node \"%s\" is off: %s",
+                         event->node ? event->node : "",
+                         !node      ? "node not found; see \"muster status\""
+                         : obstacle ? obstacle
+                                    : "it is a member of the ring"));
+        return;
+    }
+    if (!is_confirmed(core, node->id)) {
+        core->confirmed_ids[core->confirmed_count++] = node->id;
+    }
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        uint32_t id = core->nodelist[i].id;
+
+        is_complete &=
+            mu_view_has_ring_node(core, id) || is_confirmed(core, id);
+    }
+    if (is_complete && !mu_force_is_pending(core)) {
+        force_enqueue(core, (struct mu_event_request){.user = event->user},
+                      absent_list(core))
+            ->deadline = mu_instant_after(core->now, CONFIRMED_MS);
+    }
+    mu_client_reply(
+        core, event, 0,
+        is_complete ? "confirmed; the cluster starts once Corosync has quorum"
+                    : "confirmed; the cluster still waits for other nodes");
+}
+
+/* Quorum that rests on nodes without a daemon is no mandate for the few with one. Nor is
+ * quorum that Corosync gives back unasked: the others might have made changes meanwhile. */
+static bool
+has_mandate(const struct mu_core *core)
+{
+    return 2 * core->ring_nodes_count < core->nodelist_count &&
+           (!core->allows_minority || !core->is_outvoted || core->is_unblocked);
+}
+
+void
+mu_force_prepare(struct mu_core *core, struct mu_span xml)
+{
+    const struct mu_state *state = &core->state;
+    bool is_wanted;
+
+    if (core->phase != MU_CORE_ACTIVE || !state->is_quorate ||
+        mu_apply_may_complete(state) ||
+        mu_state_level(state) < MU_FEATURE_FORCE || mu_force_is_pending(core)) {
+        return;
+    }
+    is_wanted = mu_apply_are_others_down(state)
+                    ? has_mandate(core)
+                    : xml.size > 0 && mu_fence_any_pending(state) &&
+                          mu_apply_is_fencing_change(state, xml);
+    if (is_wanted) {
+        (void)force_enqueue(core, (struct mu_event_request){.user = "musterd"},
+                            "");
+    }
+}
+
+void
+mu_force_consider(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (!state->is_complete &&
+        (state->proposal.is_present || state->jobs.jobs_count > 0) &&
+        mu_view_coordinator(core) == core->node_id) {
+        mu_force_prepare(core, (struct mu_span){0});
+    }
+}

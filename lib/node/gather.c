@@ -1,0 +1,617 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Gathering: the round of HELLOs with which every ring begins, and who of those
+ * who have spoken is the source of the first view in it. */
+
+#include "node/core_private.h"
+
+/* So many epochs further a cluster begins that starts from disks. Who is not here
+ * may have begun some, one with each ring and each daemon that came or went, and
+ * lost its quorum before any of them was on enough disks: it must not be taken for
+ * the newer one. */
+static const uint64_t COLD_EPOCHS = 100000;
+
+/* A quarter of what the others wait for an objection. */
+static const int64_t HELLO_AGAIN_MS = 250;
+
+/* Less than the silence for which a source is left out. */
+static const int64_t ABSENT_MS = 2000;
+
+struct choice {
+    const struct mu_core_hello *source; /* Null: nobody can start. */
+    bool is_cold;
+};
+
+/* Fewer than half can never change the configuration. */
+static bool
+are_few(const struct mu_core *core, uint32_t members_count)
+{
+    return 2 * members_count < core->nodelist_count;
+}
+
+uint64_t
+mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
+                     uint32_t members_count)
+{
+    return are_few(core, members_count) ? mu_state_epoch_of_few(epoch)
+                                        : mu_state_epoch_after(epoch);
+}
+
+static uint64_t
+state_index(const struct mu_state *state)
+{
+    return state->proposal.is_present
+               ? state->proposal.index | MU_HELLO_PROPOSED
+               : mu_state_sequence(state);
+}
+
+/* The link to a dead node can look up for seconds, so it counts only in a contested
+ * ring. An older daemon could not decode the report, so only members may hear it. */
+static bool
+has_linked_peer(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->ring_nodes_count; i++) {
+        if (!mu_state_find_member(&core->state, core->ring_nodes[i])) {
+            return false;
+        }
+    }
+    return !core->is_decided && core->is_quorate && core->ring_nodes_count > 1 &&
+           core->ring_contested.ms == core->ring_begun.ms &&
+           core->linked_count > core->ring_nodes_count &&
+           mu_state_level(&core->state) >= MU_FEATURE_LINKED_PEER;
+}
+
+void
+mu_gather_hello(struct mu_core *core)
+{
+    struct mu_body_hello hello = {
+        .boot_id = core->boot_id,
+        .feature_level = core->feature_level,
+        .processors = core->processors,
+        .is_hot = core->is_hot,
+        .is_damaged = core->is_damaged,
+        .is_quorate = core->has_quorum_news && core->is_quorate,
+        .nodelist = core->nodelist,
+        .nodelist_count = core->nodelist_count,
+        .wants_force = !core->is_decided && mu_force_is_pending(core),
+        .has_linked_peer = has_linked_peer(core),
+    };
+
+    mu_durable_hello(core, &hello);
+    if (core->is_hot) {
+        struct mu_digest digest =
+            mu_state_digest(&core->state, &core->scratch);
+
+        hello.state_epoch = core->state.epoch;
+        hello.state_view =
+            core->state.view |
+            (core->state.is_quorate || mu_state_level(&core->state) < 4
+                 ? 0
+                 : MU_HELLO_NO_QUORUM);
+        hello.position = core->state.position;
+        hello.state_index = state_index(&core->state);
+        hello.is_outvoted = core->is_outvoted;
+        hello.digest_high = digest.high;
+        hello.digest_low = digest.low;
+    }
+    core->is_hello_sent = true;
+    core->hello_due = mu_instant_after(core->now, HELLO_AGAIN_MS);
+    (void)mu_transfer_send(
+        core, MU_MSG_HELLO, MU_LANE_VIEW,
+        mu_body_encode(&core->scratch, mu_body_hello, &hello));
+}
+
+static bool
+has_everybody_spoken(struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->members_count; i++) {
+        const struct mu_group_member *member = &core->members[i];
+        const struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
+
+        /* Corosync may list members that are not in the ring (ghosts). */
+        if (!mu_view_has_ring_node(core, member->node_id) ||
+            mu_view_is_excluded(core, member->node_id, member->pid)) {
+            continue;
+        }
+        if (!hello || hello->pid != member->pid) {
+            return false;
+        }
+    }
+    return core->hellos_count > 0;
+}
+
+static uint64_t
+own_view(const struct mu_core *core)
+{
+    return core->phase == MU_CORE_ACTIVE ? core->state.view : 0;
+}
+
+/* The lowest of those who have spoken leaves out those who have not. */
+static void
+silent_exclude(struct mu_core *core)
+{
+    uint32_t lowest = UINT32_MAX;
+
+    if (!mu_view_has_hello(core, core->node_id)) {
+        core->is_hello_sent = false; /* Ours was lost: say it again. */
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].node_id < lowest) {
+            lowest = core->hellos[i].node_id;
+        }
+    }
+    if (lowest != core->node_id) {
+        if (lowest == UINT32_MAX) {
+            core->is_hello_sent = false; /* Not even ours came back. */
+        }
+        return;
+    }
+    for (uint32_t i = 0; i < core->members_count; i++) {
+        const struct mu_group_member *member = &core->members[i];
+        const struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
+        struct mu_body_exclude exclude = {own_view(core), member->node_id,
+                                          member->pid};
+
+        if (mu_view_has_ring_node(core, member->node_id) &&
+            (!hello || hello->pid != member->pid)) {
+            (void)mu_transfer_send(
+                core, MU_MSG_EXCLUDE, MU_LANE_VIEW,
+                mu_body_encode(&core->scratch, mu_body_exclude, &exclude));
+        }
+    }
+}
+
+/* What all who have spoken know: by that they choose. */
+static uint32_t
+hellos_level(const struct mu_core *core)
+{
+    uint32_t level = UINT32_MAX;
+
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        uint32_t own = core->hellos[i].body.feature_level;
+
+        level = own < level ? own : level;
+    }
+    return level;
+}
+
+/* The newest configuration in force that any of the states has. */
+static uint64_t
+index_in_force(const struct mu_core *core)
+{
+    uint64_t generation = 0;
+    uint64_t index = 0;
+
+    /* The indexes of an earlier generation belong to another history. */
+    for (uint32_t i = 0; hellos_level(core) >= MU_FEATURE_FORCE && i < core->hellos_count; i++) {
+        uint64_t own = mu_state_epoch_generation(core->hellos[i].body.state_epoch);
+
+        generation = own > generation ? own : generation;
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_body_hello *body = &core->hellos[i].body;
+
+        if (body->is_hot && (body->state_index & MU_HELLO_PROPOSED) == 0 &&
+            mu_state_epoch_generation(body->state_epoch) >= generation &&
+            body->state_index > index) {
+            index = body->state_index;
+        }
+    }
+    return index;
+}
+
+static bool
+hello_is_newer(const struct mu_body_hello *a, const struct mu_body_hello *b,
+               uint32_t level)
+{
+    if (a->state_epoch != b->state_epoch) {
+        return a->state_epoch > b->state_epoch;
+    }
+    /* Who has heard of a proposal may have stored it for somebody who took it
+     * for accepted; who knows that it was accepted has heard more. */
+    if (a->state_index != b->state_index) {
+        uint64_t index = a->state_index & ~MU_HELLO_PROPOSED;
+        uint64_t other = b->state_index & ~MU_HELLO_PROPOSED;
+
+        return index > other || (level >= 3 && index == other &&
+                                 (a->state_index & MU_HELLO_PROPOSED) == 0);
+    }
+    /* A view without quorum keeps the epoch. Who had none to the last, or went on
+     * alone for a moment and has counted further, knows less than those who stayed. */
+    if (a->state_view != b->state_view && level >= 2) {
+        return a->state_view < b->state_view;
+    }
+    return a->position > b->position;
+}
+
+/* Whether a disk knows of a configuration that may have been acknowledged and
+ * that the state 'hot' lacks. The number of one in force tells: no two of them
+ * have the same. That of a proposal does not: in a newer epoch another one may
+ * have got it. */
+static bool
+disk_is_newer(const struct mu_body_hello *disk, const struct mu_body_hello *hot,
+              uint32_t level)
+{
+    uint64_t known = level >= 2 ? mu_state_epoch_known(hot->state_epoch)
+                                : hot->state_epoch;
+    uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
+    bool is_proposed = hot->state_index != index;
+
+    if (disk->durable_index <= index - (is_proposed ? 1 : 0)) {
+        return false;
+    }
+    /* A running cluster does not take over what a node stored while it was forced. */
+    if (level >= MU_FEATURE_FORCE && (hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+        mu_state_epoch_generation(disk->durable_epoch) >
+            mu_state_epoch_generation(hot->state_epoch)) {
+        return false;
+    }
+    return disk->durable_epoch > hot->state_epoch ||
+           (disk->durable_epoch >= known && disk->durable_index > index);
+}
+
+static bool
+is_anybody_quorate(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].body.is_quorate) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_anybody_forced(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].body.wants_force) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_anybody_damaged(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].body.is_damaged) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Without a living state that had quorum to the last, the newest acknowledged
+ * configuration must be known to one of those who are here: surely so when a
+ * majority has lost nothing, or when everybody is here with whom the newest
+ * promise was made. When all nodes are here, there is nobody to wait for.
+ * Where a quorate minority can acknowledge changes, a majority is not enough. */
+static bool
+is_newest_here(const struct mu_core *core)
+{
+    const struct mu_core_hello *promise = NULL;
+    uint32_t sound = 0;
+    bool has_majority;
+
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *at = &core->hellos[i];
+
+        sound += at->body.is_damaged ? 0 : 1;
+        if (!promise ||
+            at->body.promised_epoch > promise->body.promised_epoch) {
+            promise = at;
+        }
+    }
+    if (!promise) {
+        return false;
+    }
+    has_majority = sound >= core->nodelist_count / 2 + 1;
+    if ((has_majority && (!core->allows_minority || promise->body.promised_epoch == 0 ||
+                          hellos_level(core) < MU_FEATURE_FORCE)) ||
+        (sound > 0 && core->hellos_count >= core->nodelist_count)) {
+        return true;
+    }
+    if (promise->body.promised_epoch == 0 ||
+        (!has_majority && hellos_level(core) >= 4 &&
+         are_few(core, promise->body.promised_count))) {
+        return false; /* So few could change nothing, and know of no change. */
+    }
+    for (uint32_t i = 0; i < promise->body.promised_count; i++) {
+        bool is_here = false;
+
+        for (uint32_t k = 0; k < core->hellos_count; k++) {
+            is_here |= core->hellos[k].node_id ==
+                           promise->body.promised_ids[i] &&
+                       !core->hellos[k].body.is_damaged;
+        }
+        if (!is_here) {
+            return false;
+        }
+    }
+    return promise->body.promised_count > 0;
+}
+
+/* A sound disk before a damaged one, then the newer one. */
+static bool
+disk_precedes(const struct mu_core_hello *a, const struct mu_core_hello *b)
+{
+    if (a->body.is_damaged != b->body.is_damaged) {
+        return b->body.is_damaged;
+    }
+    if (a->body.durable_epoch != b->body.durable_epoch) {
+        return a->body.durable_epoch > b->body.durable_epoch;
+    }
+    return a->body.durable_index != b->body.durable_index
+               ? a->body.durable_index > b->body.durable_index
+               : a->node_id < b->node_id;
+}
+
+/* Everybody computes the same from the same HELLOs. The newest state counts,
+ * unless a disk knows of a newer configuration than any state; then, and when
+ * nobody has a state, the cluster starts from that disk. */
+static struct choice
+source_choose(const struct mu_core *core)
+{
+    const struct mu_core_hello *hot = NULL;
+    const struct mu_core_hello *disk = NULL;
+    uint32_t level = hellos_level(core);
+    uint64_t index = level >= 2 ? index_in_force(core) : 0;
+    bool is_forced = is_anybody_forced(core);
+
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *at = &core->hellos[i];
+
+        /* Whose state lacks what is in force elsewhere does not count, however
+         * many epochs it has begun since. */
+        if (at->body.is_hot &&
+            (at->body.state_index & ~MU_HELLO_PROPOSED) >= index &&
+            (!hot || hello_is_newer(&at->body, &hot->body, level) ||
+             (!hello_is_newer(&hot->body, &at->body, level) &&
+              at->node_id < hot->node_id))) {
+            hot = at;
+        }
+        if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(at, disk))) {
+            disk = at;
+        }
+    }
+    if (hot && disk && disk_is_newer(&disk->body, &hot->body, level)) {
+        hot = NULL;
+    }
+    /* Who had no quorum may go on with a majority: what others know in addition is
+     * on a disk of theirs. Unless that disk is damaged. */
+    if (hot && hot->body.is_outvoted && is_anybody_quorate(core) &&
+        is_anybody_damaged(core) && !is_newest_here(core) && !is_forced) {
+        return (struct choice){NULL, false};
+    }
+    if (hot) {
+        return (struct choice){hot, false};
+    }
+    if (!disk || !is_anybody_quorate(core) || !(is_newest_here(core) || is_forced)) {
+        return (struct choice){NULL, false};
+    }
+    return (struct choice){disk, true};
+}
+
+bool
+mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b)
+{
+    return a->is_hot && b->is_hot && a->state_epoch == b->state_epoch &&
+           a->state_view == b->state_view && a->position == b->position &&
+           a->digest_high == b->digest_high && a->digest_low == b->digest_low;
+}
+
+static void
+view_first_send(struct mu_core *core, struct choice choice)
+{
+    const struct mu_body_hello *own = &choice.source->body;
+    struct mu_body_view view = {
+        .is_cold = choice.is_cold,
+        .previous = choice.is_cold ? 0 : own->state_view & ~MU_HELLO_NO_QUORUM,
+        .number = 1,
+        .was_away = !choice.is_cold && core->was_away && hellos_level(core) >= 7,
+    };
+    uint64_t epoch_max = 0;
+
+    view.members = mu_arena_new(&core->scratch, struct mu_body_view_member,
+                                core->hellos_count + 1);
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->hellos[i];
+        const struct mu_body_hello *body = &hello->body;
+        bool is_same = !choice.is_cold && mu_gather_has_same_state(body, own);
+        bool is_source = hello->node_id == core->node_id;
+        uint64_t number = body->state_view & ~MU_HELLO_NO_QUORUM;
+
+        view.is_quorate |= body->is_quorate;
+        view.number = number >= view.number ? number + 1 : view.number;
+        epoch_max = body->state_epoch > epoch_max ? body->state_epoch
+                                                  : epoch_max;
+        epoch_max = body->promised_epoch > epoch_max ? body->promised_epoch
+                                                     : epoch_max;
+        epoch_max = body->durable_epoch > epoch_max ? body->durable_epoch
+                                                    : epoch_max;
+        if (is_source || is_same ||
+            (choice.is_cold ? mu_view_can_read(core, hello)
+                            : mu_view_may_join(core, hello))) {
+            mu_view_add_member(&view, hello, !is_source && !is_same);
+        }
+    }
+    view.epoch = !view.is_quorate ? own->state_epoch
+                 : choice.is_cold
+                     ? mu_state_epoch_after(epoch_max + COLD_EPOCHS)
+                     : mu_gather_next_epoch(core, epoch_max, view.members_count);
+    if (view.is_quorate && is_anybody_forced(core) && !is_newest_here(core)) {
+        view.epoch = mu_state_epoch_forced(view.epoch, core->wall_ms);
+    }
+    mu_view_announce(core, &view);
+}
+
+/* Nodes that boot together find each other a moment before they find one that has
+ * lived on without them. Until then they do not begin from their disks. */
+static struct mu_instant
+absent_awaited(const struct mu_core *core)
+{
+    bool may_live =
+        core->promised_epoch > 0 && core->ring_nodes_count < core->nodelist_count;
+
+    return mu_instant_after(core->ring_begun, may_live ? ABSENT_MS : 0);
+}
+
+/* Users see the stored configuration while this node waits; no decision rests on it. */
+static void
+stored_show(struct mu_core *core)
+{
+    core->is_changed = true;
+    if (core->is_hot || core->shows_stored) {
+        return;
+    }
+    core->shows_stored = true;
+    mu_durable_load(core);
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        if (!mu_state_find_node(&core->state, core->nodelist[i].id)) {
+            (void)mu_state_add_node(&core->state, core->nodelist[i].id, core->nodelist[i].name);
+        }
+    }
+}
+
+void
+mu_gather_consider(struct mu_core *core)
+{
+    struct choice choice;
+
+    if (!has_everybody_spoken(core)) {
+        if (mu_instant_is_due(core->view_deadline, core->now)) {
+            silent_exclude(core);
+            core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+        }
+        return;
+    }
+    choice = source_choose(core);
+    if (!choice.source) {
+        if (!core->is_waiting_told) {
+            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                          "%u of %u nodes are here%s: too few to know the newest "
+                          "configuration; waiting for more",
+                          core->hellos_count, core->nodelist_count,
+                          is_anybody_damaged(core) ? ", not all with a sound disk"
+                                                   : "");
+            stored_show(core);
+        }
+        core->is_waiting_told = true;
+        /* A HELLO that was lost is said again, however often: without ours the
+         * others may be too few. */
+        if (!mu_view_has_hello(core, core->node_id) &&
+            mu_instant_is_due(core->view_deadline, core->now)) {
+            mu_gather_hello(core);
+            core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+        }
+        return;
+    }
+    core->is_waiting_told = false;
+    if (choice.source->node_id == core->node_id) {
+        /* Who was left out may be alive, and have a state; or a newer one than
+         * ours, which had no quorum or was away. */
+        if ((choice.is_cold || !core->state.is_quorate || core->was_away) &&
+            !mu_instant_is_due(core->objection_deadline, core->now)) {
+            return;
+        }
+        if (choice.is_cold && !mu_instant_is_due(absent_awaited(core), core->now)) {
+            return;
+        }
+        if (!core->is_view_sent) {
+            view_first_send(core, choice);
+        }
+    } else if (mu_instant_is_due(core->view_deadline, core->now)) {
+        mu_gather_exclude(core, choice.source->node_id, choice.source->pid);
+    }
+}
+
+struct mu_instant
+mu_gather_deadline(const struct mu_core *core)
+{
+    const struct mu_instant waits[] = {core->objection_deadline, absent_awaited(core)};
+    struct mu_instant deadline = core->view_deadline;
+
+    for (size_t i = 0; i < sizeof(waits) / sizeof(waits[0]); i++) {
+        if (!mu_instant_is_due(waits[i], core->now)) {
+            deadline = mu_instant_min(deadline, waits[i]);
+        }
+    }
+    return deadline;
+}
+
+/* A node that has spoken and now does not do its part is left out by the lowest
+ * of the others. In a view these are its members: they heed nobody else. */
+void
+mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid)
+{
+    struct mu_body_exclude exclude = {own_view(core), node_id, pid};
+
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *other = &core->hellos[i];
+
+        if (other->node_id != node_id && other->node_id < core->node_id &&
+            (!core->is_decided || mu_view_is_of_member(core, other))) {
+            return;
+        }
+    }
+    (void)mu_transfer_send(
+        core, MU_MSG_EXCLUDE, MU_LANE_VIEW,
+        mu_body_encode(&core->scratch, mu_body_exclude, &exclude));
+}
+
+bool
+mu_gather_is_overtaken(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_body_hello own = {.state_epoch = state->epoch,
+                                      .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
+                                      .state_index = state_index(state)};
+
+    if (core->phase != MU_CORE_ACTIVE || !core->is_quorate ||
+        mu_state_level(state) < 2 ||
+        (state->is_quorate && !are_few(core, state->members_count))) {
+        return false;
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_body_hello *body = &core->hellos[i].body;
+
+        if ((body->is_hot && body->state_epoch > state->epoch) ||
+            (!body->is_damaged && disk_is_newer(body, &own, mu_state_level(state)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What a damaged disk had accepted while this state was cut off is forgotten: with
+ * it there would be a majority again, and nobody who knows. */
+bool
+mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello)
+{
+    return !hello->body.is_damaged || !core->is_outvoted || is_newest_here(core) ||
+           is_anybody_forced(core);
+}
+
+void
+mu_gather_learn_others(struct mu_core *core, const struct mu_body_view *view)
+{
+    core->others_count = view->members_count;
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        core->others[i] = (struct mu_group_member){view->members[i].node_id,
+                                                   view->members[i].pid};
+    }
+}
+
+bool
+mu_gather_has_others(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->others_count; i++) {
+        if (mu_view_has_member(core, core->others[i].node_id,
+                               core->others[i].pid)) {
+            return true;
+        }
+    }
+    return false;
+}

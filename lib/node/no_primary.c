@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Vacancy: the promoted instance is gone, and no plan names another.
+ *
+ * Agents of databases choose the next one in their monitors, once they have heard of the
+ * demotion. So the next run is brought forward to when the plan has no more to tell them.
+ * That is what good luck would do: the runs after it keep their distance. */
+
+#include <string.h>
+
+#include "node/core_private.h"
+
+static bool
+says(const struct mu_state_flight *notify, const char *name, const char *value)
+{
+    const char *said = mu_pair_find(notify->meta, notify->meta_count, name);
+
+    return said && strcmp(said, value) == 0;
+}
+
+/* Of several monitors one is enough: each more would hold up the promotion. */
+static void
+mark(struct mu_core *core, const char *resource, bool is_vacant)
+{
+    for (size_t i = 0; i < core->recurring.count; i++) {
+        struct mu_core_recurring *recurring = &core->recurring.items[i];
+
+        if (strcmp(recurring->resource, resource) == 0 &&
+            strcmp(recurring->op_name, "monitor") == 0) {
+            recurring->is_to_choose = is_vacant;
+            is_vacant = false;
+        }
+    }
+}
+
+void
+mu_no_primary_hear(struct mu_core *core, const struct mu_state_flight *notify)
+{
+    if (says(notify, "notify_operation", "promote")) {
+        mark(core, notify->resource, false);
+    } else if (says(notify, "notify_operation", "demote") &&
+               says(notify, "notify_type", "post")) {
+        mark(core, notify->resource, true);
+    }
+}
+
+bool
+mu_no_primary_is_due(const struct mu_core *core, const struct mu_core_recurring *recurring)
+{
+    const struct mu_state *state = &core->state;
+
+    if (!recurring->is_to_choose || state->is_plan_dropped) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        if (action->node_id == core->node_id && action->run != MU_RUN_DONE &&
+            strcmp(action->resource, recurring->resource) == 0) {
+            return false;
+        }
+    }
+    return true;
+}

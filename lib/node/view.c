@@ -1,0 +1,1192 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The view machine: from Corosync's rings to agreed views.
+ *
+ * Every ring begins with a round of HELLOs. When all daemons of the ring have
+ * spoken (or a silent one was excluded), everybody knows who has the newest
+ * state; that one, the source, announces the view in the order. Members whose
+ * state is the same go on at once; the others get a snapshot. Within a ring
+ * the coordinator announces a new view when a daemon comes or goes, or when
+ * quorum changes. See muster-protocol(7), VIEWS. */
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "node/core_private.h"
+#include "replica/fence.h"
+
+/* A joiner that has not got the state within this time begins anew. */
+static const int64_t SYNC_MS = 15000;
+
+/* Who was left out as silent has this time to show that it is not. */
+static const int64_t OBJECTION_MS = 1000;
+
+/* A coordinator that is silent for this long is left out. */
+static const int64_t HUNG_MS = 10000;
+
+/* How long others may leave us out before we ask whether they are still there. */
+static const int64_t LET_IN_MS = 60000;
+
+/* So many attempts at a ring Corosync was seen to need while one node loses packets. */
+static const int64_t ROUNDS_MAX = 3;
+
+enum rank { /* Who may coordinate. */
+    RANK_FIRST,
+    RANK_LAST,
+    RANK_NEVER,
+};
+
+/* Forgets the replicated state. Agents that are running go on; their results
+ * mean nothing to the next state. */
+static void
+state_give_up(struct mu_core *core)
+{
+    core->is_hot = false;
+    core->shows_stored = false;
+    core->was_away = false;
+    core->synced_due = (struct mu_instant){0};
+    memset(&core->held, 0, sizeof(core->held));
+    memset(&core->doors, 0, sizeof(core->doors));
+    /* Effects of this step may borrow from them. */
+    mu_arena_adopt(&core->scratch, &core->held_arena);
+    mu_arena_adopt(&core->scratch, &core->state_arena);
+    mu_arena_adopt(&core->scratch, &core->config_arena);
+    mu_state_init(&core->state, &core->state_arena, &core->config_arena);
+    mu_conflict_reset(core);
+    mu_local_disown(core);
+    mu_jobs_disown(core);
+    mu_transfer_forget_results(core);
+}
+
+static void
+members_set(struct mu_core *core, const struct mu_group_member *members,
+            uint32_t count)
+{
+    mu_assert(count <= MU_NODES_COUNT_MAX);
+    core->members_count = count;
+    core->is_in_group = false;
+    for (uint32_t i = 0; i < count; i++) {
+        core->members[i] = members[i];
+        core->is_in_group |= members[i].node_id == core->node_id;
+    }
+}
+
+/* How many nodes of the current ring are in the next one. */
+static uint32_t
+stayed_count(const struct mu_core *core, const struct mu_event_ring *event)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < event->ring_nodes_count; i++) {
+        count += mu_view_has_ring_node(core, event->ring_nodes[i]);
+    }
+    return count;
+}
+
+void
+mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
+{
+    uint32_t stayed = stayed_count(core, event);
+
+    mu_assert(event->ring_nodes_count <= MU_NODES_COUNT_MAX);
+    if (core->phase == MU_CORE_SYNCING) {
+        state_give_up(core);
+    }
+    if (stayed < core->ring_nodes_count ||
+        event->ring_nodes_count >= core->nodelist_count) {
+        core->is_unblocked = false;
+    }
+    if (stayed != core->ring_nodes_count ||
+        event->ring_nodes_count != core->ring_nodes_count) {
+        mu_force_cancel(core);
+    }
+    core->has_ring = true;
+    core->behind_sequence = 0; /* Our word may be lost with the old ring. */
+    core->ring = event->ring;
+    core->ring_begun = core->now;
+    if (event->is_contested) {
+        core->ring_contested = core->now;
+    }
+    for (uint32_t i = 0; i < event->ring_nodes_count; i++) {
+        core->ring_nodes[i] = event->ring_nodes[i];
+    }
+    core->ring_nodes_count = event->ring_nodes_count;
+    members_set(core, event->members, event->members_count);
+    core->has_quorum_news = core->quorum_ring.node == core->ring.node &&
+                            core->quorum_ring.seq == core->ring.seq;
+    core->is_objecting = false;
+    core->is_hello_sent = false;
+    core->is_decided = false;
+    core->is_view_sent = false;
+    core->is_waiting_told = false;
+    core->hellos_count = 0;
+    core->excluded_count = 0;
+    core->objection_deadline = core->now;
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    mu_arena_reset(&core->ring_arena);
+    mu_transfer_reset(core);
+    mu_coordinate_reset(core);
+    core->phase = MU_CORE_GATHERING;
+    core->is_changed = true;
+}
+
+static bool
+is_left_out(const struct mu_core *core)
+{
+    return core->is_decided && core->phase == MU_CORE_GATHERING;
+}
+
+/* Begins as in a new ring. */
+static void
+gather_again(struct mu_core *core)
+{
+    core->is_decided = false;
+    core->is_hello_sent = false;
+    core->is_waiting_told = false;
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+}
+
+void
+mu_view_group(struct mu_core *core, const struct mu_event_group *event)
+{
+    uint32_t kept = 0;
+
+    members_set(core, event->members, event->members_count);
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (mu_view_has_member(core, core->hellos[i].node_id,
+                            core->hellos[i].pid)) {
+            core->hellos[kept++] = core->hellos[i];
+        }
+    }
+    core->hellos_count = kept;
+    if (!core->is_decided && event->joined_count > 0) {
+        /* Whoever joins has not heard what was said before. */
+        core->is_hello_sent = false;
+        core->is_waiting_told = false;
+    }
+    if (!core->is_decided) {
+        /* Whoever is to announce a view now had to wait for these. */
+        core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    }
+    core->is_view_sent = false;
+    if (is_left_out(core) && !mu_gather_has_others(core)) {
+        gather_again(core); /* Nobody is left who could let us in. */
+    }
+}
+
+void
+mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
+{
+    bool is_news = core->has_quorum_news && core->has_ring &&
+                   core->is_quorate != event->is_quorate;
+
+    if (core->is_quorate && !event->is_quorate) {
+        core->quorum_lost = core->now;
+        if (event->linked_count > 0) {
+            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                          "quorum is lost; %u of %u nodes answer on Corosync's links",
+                          event->linked_count, core->nodelist_count);
+        }
+    }
+    core->linked_count = event->linked_count;
+    core->round_ms = event->round_ms;
+    core->quorum_ring = event->ring;
+    core->is_quorate = event->is_quorate;
+    core->has_quorum_news = core->has_ring &&
+                            core->ring.node == event->ring.node &&
+                            core->ring.seq == event->ring.seq;
+    /* Reloading corosync.conf restores the expected votes. */
+    if (is_news && core->has_quorum_news && !event->is_quorate && core->is_unblocked &&
+        mu_apply_are_others_down(&core->state)) {
+        (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
+    }
+    if (is_news && !core->is_decided) {
+        core->is_hello_sent = false; /* It says something else now. */
+    }
+}
+
+int64_t
+mu_view_rounds_ms(const struct mu_core *core)
+{
+    return ROUNDS_MAX * core->round_ms + MU_VIEW_MERGE_MS;
+}
+
+/* Where those who answer on their links would make a majority, the others either have
+ * quorum and fence us, or still try to agree. */
+struct mu_instant
+mu_view_quorum_awaited(const struct mu_core *core)
+{
+    struct mu_instant merged = mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS);
+    struct mu_instant agreed = mu_instant_after(core->quorum_lost, mu_view_rounds_ms(core));
+    bool is_linked = core->linked_count > core->ring_nodes_count &&
+                     2 * core->linked_count > core->nodelist_count;
+
+    return is_linked && agreed.ms > merged.ms ? agreed : merged;
+}
+
+void
+mu_view_lost(struct mu_core *core)
+{
+    if (core->phase == MU_CORE_SYNCING) {
+        state_give_up(core);
+    }
+    core->was_away = core->is_hot;
+    core->has_ring = false;
+    core->is_in_group = false;
+    core->is_decided = false;
+    core->has_quorum_news = false;
+    core->hellos_count = 0;
+    core->members_count = 0;
+    core->phase = MU_CORE_OFFLINE;
+    core->is_changed = true;
+    mu_transfer_reset(core);
+    mu_coordinate_reset(core);
+}
+
+static void
+overtaken_yield(struct mu_core *core)
+{
+    mu_view_rejoin(core, "others may have changed the configuration while this "
+                         "node was cut off");
+}
+
+/* The HELLO of a daemon that is in the group now; null when it is gone, or has been
+ * since it was let in. */
+static const struct mu_core_hello *
+hello_present(const struct mu_core *core, uint32_t node_id,
+              uint64_t incarnation)
+{
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->hellos[i];
+
+        if (hello->node_id == node_id && hello->incarnation == incarnation &&
+            !hello->is_outside && mu_view_has_ring_node(core, node_id) &&
+            mu_view_has_member(core, node_id, hello->pid)) {
+            return hello;
+        }
+    }
+    return NULL;
+}
+
+bool
+mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hello)
+{
+    const struct mu_state_member *member =
+        mu_state_find_member(&core->state, hello->node_id);
+
+    return member && member->incarnation == hello->incarnation && !hello->is_outside;
+}
+
+static void
+view_send(struct mu_core *core, struct mu_body_view *view)
+{
+    view->source_id = core->node_id;
+    view->wall_ms = mu_coordinate_wall_ms(core);
+    view->nodelist = core->nodelist;
+    view->nodelist_count = core->nodelist_count;
+    view->ring_nodes = core->ring_nodes;
+    view->ring_nodes_count = core->ring_nodes_count;
+    (void)mu_transfer_send(
+        core, MU_MSG_VIEW, MU_LANE_VIEW,
+        mu_body_encode(&core->scratch, mu_body_view, view));
+}
+
+/* Says the current view once more, for a daemon in the ring that may not join
+ * and has not heard it: it must not take us for silent, and begin a cluster of
+ * its own. Who has a view sees that this one does not follow it. */
+static void
+view_remind(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    struct mu_body_view view = {
+        .previous = state->view - 1,
+        .number = state->view,
+        .epoch = state->epoch,
+        .is_quorate = state->is_quorate,
+    };
+
+    view.members = mu_arena_new(&core->scratch, struct mu_body_view_member,
+                                state->members_count + 1);
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_core_hello *hello = hello_present(
+            core, state->members[i].node_id, state->members[i].incarnation);
+
+        if (hello) {
+            mu_view_add_member(&view, hello, false);
+        }
+    }
+    if (view.members_count > 0) {
+        view_send(core, &view);
+    }
+}
+
+static void
+split_record(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_core_splits *splits = &core->splits;
+    uint32_t at = 0;
+
+    while (at < splits->count && splits->items[at].node_id != node_id) {
+        at++;
+    }
+    if (at < MU_NODES_COUNT_MAX) {
+        splits->items[at] = (struct mu_core_split){node_id, core->wall_ms};
+        splits->count += at == splits->count;
+        core->is_changed = true;
+    }
+}
+
+/* A node that was fenced or confirmed off cannot have kept a quorate state. */
+static void
+split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello *hello)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, node_id);
+
+    if (!core->is_decided && hello->is_hot && (hello->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+        node && node->state == MU_NODE_STATE_DOWN && node->was_fenced) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
+                      "split brain: node \"%s\" was taken to be off, but has been running with "
+                      "quorum; resources might have run twice; see muster-recovery(7)",
+                      node->name);
+        split_record(core, node_id);
+    }
+}
+
+void
+mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
+              uint64_t incarnation, struct mu_span body)
+{
+    struct mu_core_hello *hello = mu_view_find_hello(core, node_id);
+    struct mu_body_hello decoded = {0};
+    uint32_t kept = 0;
+    bool is_outside;
+
+    if (incarnation == 0 || !mu_view_has_ring_node(core, node_id) ||
+        !mu_view_has_member(core, node_id, pid) ||
+        !mu_body_decode(&core->ring_arena, body, mu_body_hello, &decoded)) {
+        return;
+    }
+    split_report(core, node_id, &decoded);
+    /* A member can leave the group and be back before any view says so. Who was only
+     * left out as silent, and has its state, has missed nothing. */
+    is_outside = core->is_decided &&
+                 (hello ? hello->is_outside
+                        : !decoded.is_hot || !mu_view_is_excluded(core, node_id, pid));
+    if (!hello) {
+        if (core->hellos_count >= MU_NODES_COUNT_MAX) {
+            return;
+        }
+        hello = &core->hellos[core->hellos_count++];
+    }
+    *hello = (struct mu_core_hello){node_id, pid, incarnation, decoded, is_outside};
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    for (uint32_t i = 0; i < core->excluded_count; i++) {
+        if (core->excluded[i].node_id != node_id) {
+            core->excluded[kept++] = core->excluded[i];
+        }
+    }
+    core->excluded_count = kept; /* It has found its voice. */
+    if (!core->is_decided) {
+        core->is_view_sent = false;
+    } else if (mu_gather_is_overtaken(core)) {
+        overtaken_yield(core);
+    } else if (mu_view_coordinator(core) == core->node_id &&
+               !mu_view_may_join(core, hello)) {
+        view_remind(core);
+    }
+}
+
+void
+mu_view_exclude(struct mu_core *core, struct mu_span body)
+{
+    struct mu_body_exclude exclude = {0};
+    uint32_t kept = 0;
+
+    if (!mu_body_decode(&core->scratch, body, mu_body_exclude, &exclude) ||
+        core->excluded_count >= MU_NODES_COUNT_MAX ||
+        mu_view_is_excluded(core, exclude.node_id, exclude.pid)) {
+        return;
+    }
+    if (exclude.node_id == core->node_id) {
+        core->is_hello_sent = false; /* We are here, and say so. */
+        core->is_objecting = true;
+    }
+    /* Who was not in the view yet had not heard the members speak: it was not
+     * there. That leaves out nobody. The coordinator may hang: who is meant answers, too. */
+    if (core->phase == MU_CORE_ACTIVE && exclude.view != core->state.view) {
+        if (exclude.node_id == core->node_id || mu_view_coordinator(core) == core->node_id) {
+            view_remind(core);
+        }
+        return;
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].node_id != exclude.node_id ||
+            core->hellos[i].pid != exclude.pid) {
+            core->hellos[kept++] = core->hellos[i];
+        }
+    }
+    core->hellos_count = kept;
+    core->excluded[core->excluded_count++] =
+        (struct mu_group_member){exclude.node_id, exclude.pid};
+    core->is_view_sent = false;
+    core->objection_deadline = mu_instant_after(core->now, OBJECTION_MS);
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                  "the daemon of node id %u does not answer and is left out",
+                  exclude.node_id);
+}
+
+static bool
+view_is_ours(const struct mu_core *core, const struct mu_body_view *view,
+             bool *ret_is_joiner)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        if (view->members[i].node_id == core->node_id &&
+            view->members[i].incarnation == core->incarnation) {
+            *ret_is_joiner = view->members[i].is_joiner;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Who joins a ring late has not heard the others' HELLOs: the view says the
+ * same of them. */
+static void
+hellos_learn(struct mu_core *core, const struct mu_body_view *view)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        const struct mu_body_view_member *member = &view->members[i];
+        struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
+
+        if (hello && hello->incarnation == member->incarnation) {
+            /* Who was in no view has not followed who was let in. */
+            hello->is_outside &= !member->is_joiner && core->phase == MU_CORE_ACTIVE;
+            continue;
+        }
+        if (!mu_view_has_member(core, member->node_id, member->pid)) {
+            continue;
+        }
+        if (!hello) {
+            if (core->hellos_count >= MU_NODES_COUNT_MAX) {
+                return;
+            }
+            hello = &core->hellos[core->hellos_count++];
+        }
+        *hello = (struct mu_core_hello){
+            .node_id = member->node_id,
+            .pid = member->pid,
+            .incarnation = member->incarnation,
+            .body = {.boot_id =
+                         mu_arena_strdup(&core->ring_arena, member->boot_id),
+                     .feature_level = member->feature_level,
+                     .processors = member->processors}};
+    }
+}
+
+static void
+door_add(struct mu_core *core, const struct mu_body_view *view,
+         uint64_t sequence)
+{
+    *mu_vec_add(&core->held_arena, &core->doors) =
+        (struct mu_core_door){view->source_id, sequence, view->number,
+                              view->previous, core->held.count};
+    core->sync_deadline = mu_instant_after(core->now, SYNC_MS);
+}
+
+/* Whether 'view' follows one that lets us in. */
+static bool
+is_followed(const struct mu_core *core, const struct mu_body_view *view)
+{
+    for (size_t i = 0; i < core->doors.count; i++) {
+        if (core->doors.items[i].number == view->previous) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a view that does not follow ours is that of others who went on without
+ * us, in a newer epoch: we were about to be fenced, hung for long, or were left
+ * out when all of them began anew. It lets us in as a joiner, or leaves us out
+ * still; either way our view is over, for two in one ring would be two clusters.
+ * Never back to an older epoch: what was acknowledged since would be lost. */
+static bool
+is_of_others(const struct mu_core *core, const struct mu_body_view *view)
+{
+    bool is_joiner = false;
+
+    if (core->phase != MU_CORE_ACTIVE || view->epoch <= core->state.epoch ||
+        view->epoch < core->promised_epoch) {
+        return false;
+    }
+    return view_is_ours(core, view, &is_joiner) ? is_joiner : view->is_quorate;
+}
+
+/* Whether our state is the one that 'view' goes on from. One that was sent before its
+ * source knew that we had been away counts on what was delivered meanwhile. */
+static bool
+is_sequel(struct mu_core *core, const struct mu_body_view *view)
+{
+    const struct mu_core_hello *own = mu_view_find_hello(core, core->node_id);
+    const struct mu_core_hello *source = mu_view_find_hello(core, view->source_id);
+
+    return core->is_hot && view->previous == core->state.view &&
+           (!core->was_away ||
+            (own && source && mu_gather_has_same_state(&own->body, &source->body)));
+}
+
+static void
+sync_begin(struct mu_core *core)
+{
+    state_give_up(core);
+    core->phase = MU_CORE_SYNCING;
+    core->is_changed = true;
+}
+
+/* The state right after the view that was just applied: joiners hold what
+ * follows it. */
+static void
+snapshot_send(struct mu_core *core)
+{
+    struct mu_body_snapshot snapshot = {
+        .view = core->state.view,
+        .state = mu_state_encode(&core->state, &core->scratch),
+        .sequence = mu_state_level(&core->state) >= 2 ? core->own_sequence : 0};
+
+    (void)mu_transfer_send(
+        core, MU_MSG_SNAPSHOT, MU_LANE_BULK,
+        mu_body_encode(&core->scratch, mu_body_snapshot, &snapshot));
+}
+
+/* Tells the others, until they know, that we have the state of this view. */
+static void
+synced_owe(struct mu_core *core)
+{
+    struct mu_body_synced synced = {.view = core->state.view};
+
+    core->synced_due = (struct mu_instant){0};
+    (void)mu_transfer_owe(
+        core, MU_MSG_SYNCED, MU_LANE_VIEW,
+        mu_body_encode(&core->scratch, mu_body_synced, &synced));
+}
+
+/* With that word work comes here, so it waits while a shot may. By our own clock: that
+ * of the cluster stands when nobody else is left. */
+static void
+join_finish(struct mu_core *core)
+{
+    int64_t late_ms = mu_fence_late_ms(&core->state, core->node_id);
+
+    if (late_ms == 0) {
+        synced_owe(core);
+    } else if (core->synced_due.ms == 0) {
+        core->synced_due = mu_instant_after(core->now, late_ms);
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_FENCE,
+                      "a fence device was told to switch this node and may still do it: "
+                      "no work is taken for %lld s",
+                      (long long)((late_ms + 999) / 1000));
+    }
+}
+
+static struct mu_instant
+join_deadline(const struct mu_core *core)
+{
+    return core->phase == MU_CORE_ACTIVE && core->synced_due.ms != 0 ? core->synced_due
+                                                                     : MU_INSTANT_NEVER;
+}
+
+static void
+view_enter(struct mu_core *core, const struct mu_body_view *view)
+{
+    struct mu_apply apply =
+        mu_core_make_apply(core, view->source_id, core->incarnation);
+    bool has_joiners = false;
+    const struct mu_state_node *own;
+
+    if (view->is_cold) {
+        state_give_up(core);
+        mu_durable_load(core);
+    }
+    core->phase = MU_CORE_ACTIVE;
+    core->is_hot = true;
+    core->was_away = false;
+    core->lease = core->now;
+    core->is_changed = true;
+    core->is_recurring_stale = true;
+    mu_apply_view(&apply, view);
+    if (view->is_cold) {
+        mu_durable_restore_down(core, &apply);
+    }
+    mu_core_settle_outcomes(core, &apply);
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        has_joiners |= view->members[i].is_joiner;
+    }
+    if (view->source_id == core->node_id && has_joiners) {
+        snapshot_send(core);
+    }
+    own = mu_state_find_node(&core->state, core->node_id);
+    if (own && own->state == MU_NODE_STATE_PENDING) {
+        join_finish(core); /* A ring came between the state and its receipt. */
+    }
+    mu_local_check_moves(core);
+    mu_transfer_resend(core, true);
+}
+
+void
+mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
+{
+    struct mu_body_view view = {0};
+    bool is_joiner = false;
+    bool is_expected;
+
+    if (!mu_body_decode(&core->scratch, body, mu_body_view, &view) ||
+        view.members_count == 0 || view.members_count > MU_NODES_COUNT_MAX) {
+        return;
+    }
+    if (core->phase == MU_CORE_SYNCING &&
+        view_is_ours(core, &view, &is_joiner) && is_joiner) {
+        hellos_learn(core, &view);
+        door_add(core, &view, sequence);
+        return;
+    }
+    /* Of two that were announced at once the first counts: the second does
+     * not follow it. Who was left out of the first has no number to compare;
+     * it can only be let in, as a joiner and by somebody else: its own view,
+     * which comes after the first, counts for nobody. */
+    is_expected = !core->is_decided ||
+                  (core->phase == MU_CORE_GATHERING &&
+                   view.source_id != core->node_id &&
+                   view_is_ours(core, &view, &is_joiner) && is_joiner) ||
+                  (core->phase == MU_CORE_SYNCING &&
+                   is_followed(core, &view)) ||
+                  (core->phase == MU_CORE_ACTIVE &&
+                   view.previous == core->state.view);
+    if (!is_expected && !is_of_others(core, &view)) {
+        return;
+    }
+    core->is_view_sent = false;
+    mu_transfer_reset(core);
+    mu_coordinate_reset(core);
+    hellos_learn(core, &view);
+    if (!view_is_ours(core, &view, &is_joiner)) {
+        core->is_decided = true;
+        core->is_hello_sent = false; /* Knock again. */
+        core->let_in_deadline = mu_instant_after(core->now, LET_IN_MS);
+        mu_gather_learn_others(core, &view);
+        /* What they have acknowledged since is not in our state: it must not
+         * count again when they are lost. */
+        if (core->phase != MU_CORE_GATHERING ||
+            (view.is_quorate && view.epoch > core->state.epoch)) {
+            state_give_up(core);
+            core->phase = MU_CORE_GATHERING;
+        }
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                      "the others have a view without this node; waiting to "
+                      "be let in");
+        return;
+    }
+    if (is_joiner) {
+        core->is_decided = true;
+        sync_begin(core);
+        door_add(core, &view, sequence);
+        return;
+    }
+    if (!view.is_cold && !is_sequel(core, &view)) {
+        mu_view_rejoin(core, "a view was announced that does not follow ours");
+        return;
+    }
+    core->is_decided = true;
+    view_enter(core, &view);
+}
+
+/* Returns which of the views that let us in 'snapshot' of 'node_id' belongs to;
+ * their count when it is none, or when one has followed that: its state comes,
+ * too. Level 1 names the number alone, and the first of equal ones counts. */
+static size_t
+door_find(const struct mu_core *core, uint32_t node_id,
+          const struct mu_body_snapshot *snapshot)
+{
+    const struct mu_core_door *doors = core->doors.items;
+    size_t count = core->doors.count;
+    size_t found = count;
+
+    for (size_t i = 0; i < count; i++) {
+        bool is_new = found == count || doors[i].previous != doors[found].previous;
+
+        if (doors[i].source_id == node_id && doors[i].number == snapshot->view &&
+            (snapshot->sequence == 0 ? is_new
+                                     : doors[i].sequence == snapshot->sequence)) {
+            found = i;
+        }
+    }
+    for (size_t i = found; i < count; i++) {
+        if (doors[i].previous == doors[found].number) {
+            return count;
+        }
+    }
+    return found;
+}
+
+void
+mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
+{
+    struct mu_body_snapshot snapshot = {0};
+    size_t door;
+
+    if (core->phase != MU_CORE_SYNCING ||
+        !mu_body_decode(&core->scratch, body, mu_body_snapshot, &snapshot)) {
+        return;
+    }
+    door = door_find(core, node_id, &snapshot);
+    if (door == core->doors.count) {
+        return;
+    }
+    if (mu_state_decode(&core->state, snapshot.state) < 0) {
+        mu_view_rejoin(core, "the state that was sent cannot be read");
+        return;
+    }
+    core->phase = MU_CORE_ACTIVE;
+    core->is_hot = true;
+    core->lease = core->now;
+    core->is_recurring_stale = true;
+    core->is_changed = true;
+    mu_durable_compare(core);
+    mu_transfer_replay(core, door);
+    if (core->phase != MU_CORE_ACTIVE) {
+        return; /* What was replayed has put us out again. */
+    }
+    join_finish(core);
+    mu_local_say_moves(core);
+    mu_transfer_resend(core, true);
+    mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
+                  "got the state of view %llu (%zu bytes)",
+                  (unsigned long long)core->state.view, snapshot.state.size);
+}
+
+/* Corosync may be late to say whether the ring is quorate. Who is left out for its
+ * silence meanwhile takes part without knowing: the others have been told, and must
+ * not begin from a disk while somebody has the state. */
+static bool
+may_speak(const struct mu_core *core)
+{
+    return core->has_ring && core->is_in_group &&
+           (core->has_quorum_news ||
+            (core->is_objecting && !core->is_decided));
+}
+
+/* A coordinator that is there and has not moved the time for long is hung: the
+ * ring does not notice, since its process holds its socket. */
+static void
+coordinator_watch(struct mu_core *core)
+{
+    uint32_t id = mu_view_coordinator(core);
+
+    if (core->now.ms - core->lease.ms < HUNG_MS ||
+        !mu_instant_is_due(core->view_deadline, core->now)) {
+        return;
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        if (core->hellos[i].node_id == id) {
+            mu_gather_exclude(core, id, core->hellos[i].pid);
+            return;
+        }
+    }
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+}
+
+static bool
+member_is_lost(const struct mu_core *core, const struct mu_state_member *member)
+{
+    return !hello_present(core, member->node_id, member->incarnation);
+}
+
+static void
+view_next_send(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    struct mu_body_view view = {
+        .previous = state->view,
+        .number = state->view + 1,
+        .epoch = state->epoch,
+        .is_quorate = core->is_quorate,
+    };
+
+    view.members = mu_arena_new(&core->scratch, struct mu_body_view_member,
+                                core->hellos_count + 1);
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->hellos[i];
+        const struct mu_state_node *node =
+            mu_state_find_node(state, hello->node_id);
+        bool is_member = mu_view_is_of_member(core, hello);
+        bool is_joiner =
+            !is_member || (node && node->state == MU_NODE_STATE_PENDING);
+
+        if (!mu_view_has_ring_node(core, hello->node_id) ||
+            (!is_member && !mu_view_may_join(core, hello))) {
+            continue;
+        }
+        mu_view_add_member(&view, hello, is_joiner);
+        if (hello->body.promised_epoch > view.epoch) {
+            view.epoch = hello->body.promised_epoch;
+        }
+        if (hello->body.durable_epoch > view.epoch) {
+            view.epoch = hello->body.durable_epoch;
+        }
+    }
+    /* Without quorum nothing is decided: what members have promised elsewhere must
+     * go on to count as newer. */
+    view.epoch = view.is_quorate ? mu_gather_next_epoch(core, view.epoch,
+                                                        view.members_count)
+                                 : state->epoch;
+    mu_view_announce(core, &view);
+}
+
+/* Whether a view would add, remove or rename a node: reloading corosync.conf forms no
+ * new ring. */
+static bool
+is_nodelist_news(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_news = false;
+
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        const struct mu_body_node *listed = &core->nodelist[i];
+        const struct mu_state_node *node = mu_state_find_node(state, listed->id);
+
+        is_news |= node ? strcmp(node->name, listed->name) != 0 &&
+                              mu_apply_may_rename(state, listed->name)
+                        : state->nodes_count < MU_NODES_COUNT_MAX;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        is_news |= mu_apply_is_unlisted(&state->nodes[i], core->nodelist, core->nodelist_count);
+    }
+    return is_news;
+}
+
+static void
+coordinator_consider(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_due = core->is_quorate != state->is_quorate;
+
+    if (mu_view_coordinator(core) != core->node_id) {
+        coordinator_watch(core);
+        return;
+    }
+    if (core->is_view_sent) {
+        return;
+    }
+    is_due |= is_nodelist_news(core);
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        is_due |= member_is_lost(core, &state->members[i]);
+    }
+    for (uint32_t i = 0; i < core->hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->hellos[i];
+
+        if (!mu_view_is_of_member(core, hello) && mu_view_has_ring_node(core, hello->node_id) &&
+            mu_view_may_join(core, hello)) {
+            is_due = true;
+        }
+    }
+    if (is_due && mu_gather_is_overtaken(core)) {
+        overtaken_yield(core);
+    } else if (is_due) {
+        view_next_send(core);
+    }
+}
+
+/* Others wait for our objection for a moment only: one that has not come back to us
+ * may be lost, and is said again. */
+static bool
+is_objection_owed(const struct mu_core *core)
+{
+    return core->is_objecting && !core->is_decided &&
+           !mu_view_has_hello(core, core->node_id);
+}
+
+void
+mu_view_consider(struct mu_core *core)
+{
+    core->is_outvoted = core->is_hot && !core->state.is_complete &&
+                        (core->is_outvoted || !core->state.is_quorate);
+    if (mu_instant_is_due(join_deadline(core), core->now)) {
+        synced_owe(core);
+    }
+    if (!may_speak(core)) {
+        return;
+    }
+    if (is_left_out(core) &&
+        mu_instant_is_due(core->let_in_deadline, core->now)) {
+        /* Those with a view remind us of it, unless they have lost it, too. */
+        core->hellos_count = 0;
+        gather_again(core);
+    }
+    if (!core->is_hello_sent ||
+        (is_objection_owed(core) && mu_instant_is_due(core->hello_due, core->now))) {
+        mu_gather_hello(core);
+    }
+    if (core->phase == MU_CORE_SYNCING &&
+        mu_instant_is_due(core->sync_deadline, core->now)) {
+        mu_view_rejoin(core, "the state did not arrive in time");
+        return;
+    }
+    if (core->is_view_sent &&
+        mu_instant_is_due(core->view_deadline, core->now)) {
+        core->is_view_sent = false;
+    }
+    if (!core->is_decided) {
+        mu_gather_consider(core);
+    } else if (core->phase == MU_CORE_ACTIVE) {
+        coordinator_consider(core);
+    }
+}
+
+static struct mu_instant
+ring_deadline(const struct mu_core *core)
+{
+    bool is_heard = may_speak(core);
+    bool is_waiting = is_heard && (!core->is_decided || core->is_view_sent);
+
+    if (is_waiting && core->is_waiting_told && !core->is_view_sent &&
+        mu_view_has_hello(core, core->node_id)) {
+        return MU_INSTANT_NEVER; /* Only another node can help. */
+    }
+    if (is_heard && core->phase == MU_CORE_ACTIVE && core->is_decided &&
+        !core->is_view_sent && mu_view_coordinator(core) != core->node_id) {
+        struct mu_instant hung = mu_instant_after(core->lease, HUNG_MS);
+
+        return hung.ms > core->view_deadline.ms ? hung : core->view_deadline;
+    }
+    if (is_waiting && is_objection_owed(core)) {
+        return mu_instant_min(mu_gather_deadline(core), core->hello_due);
+    }
+    return is_waiting                      ? mu_gather_deadline(core)
+           : is_heard && is_left_out(core) ? core->let_in_deadline
+                                           : MU_INSTANT_NEVER;
+}
+
+struct mu_instant
+mu_view_deadline(const struct mu_core *core)
+{
+    return mu_instant_min(ring_deadline(core), join_deadline(core));
+}
+
+/* Who is to be fenced coordinates only when nobody else is left: somebody must
+ * let in those who can fence it. */
+static enum rank
+coordinator_rank(const struct mu_state_node *node)
+{
+    if (!node) {
+        return RANK_NEVER;
+    }
+    switch (node->state) {
+    case MU_NODE_STATE_ACTIVE:
+    case MU_NODE_STATE_LEAVING:
+        return RANK_FIRST;
+    case MU_NODE_STATE_UNCLEAN:
+        return RANK_LAST;
+    case MU_NODE_STATE_UNKNOWN:
+    case MU_NODE_STATE_DOWN:
+    case MU_NODE_STATE_PENDING:
+    case MU_NODE_STATE_LOST_GRACE:
+        return RANK_NEVER;
+    }
+    mu_unreachable();
+}
+
+struct candidate {
+    const struct mu_state_member *member;
+    const struct mu_state_node *node;
+};
+
+static bool
+coordinates_before(struct candidate a, struct candidate b)
+{
+    enum rank a_rank = coordinator_rank(a.node);
+    enum rank b_rank = coordinator_rank(b.node);
+
+    if (a_rank != b_rank) {
+        return a_rank < b_rank;
+    }
+    if (a.member->feature_level != b.member->feature_level) {
+        return a.member->feature_level < b.member->feature_level;
+    }
+    return a.node->joined_view < b.node->joined_view;
+}
+
+uint32_t
+mu_view_coordinator(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    struct candidate best = {0};
+
+    if (core->phase != MU_CORE_ACTIVE) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_state_member *member = &state->members[i];
+        const struct candidate one = {member,
+                                      mu_state_find_node(state, member->node_id)};
+
+        if (coordinator_rank(one.node) != RANK_NEVER &&
+            (!best.member || coordinates_before(one, best)) &&
+            !(core->is_decided && member_is_lost(core, member))) {
+            best = one;
+        }
+    }
+    return best.member ? best.member->node_id : 0;
+}
+
+bool
+mu_view_has_successor(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_state_member *member = &state->members[i];
+
+        if (member->node_id != core->node_id &&
+            coordinator_rank(mu_state_find_node(state, member->node_id)) == RANK_FIRST &&
+            !member_is_lost(core, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_view_rejoin(struct mu_core *core, const char *why)
+{
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
+                  "%s; joining again from the beginning", why);
+    state_give_up(core);
+    mu_view_lost(core);
+    (void)mu_core_add(core, MU_EFFECT_REJOIN);
+}
+
+bool
+mu_view_has_member(const struct mu_core *core, uint32_t node_id, uint32_t pid)
+{
+    for (uint32_t i = 0; i < core->members_count; i++) {
+        if (core->members[i].node_id == node_id &&
+            core->members[i].pid == pid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_view_has_ring_node(const struct mu_core *core, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < core->ring_nodes_count; i++) {
+        if (core->ring_nodes[i] == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_view_is_excluded(const struct mu_core *core, uint32_t node_id, uint32_t pid)
+{
+    for (uint32_t i = 0; i < core->excluded_count; i++) {
+        if (core->excluded[i].node_id == node_id &&
+            core->excluded[i].pid == pid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns where the HELLO of a node stands; their count when there is none. */
+static uint32_t
+hello_index(const struct mu_core *core, uint32_t node_id)
+{
+    uint32_t i = 0;
+
+    while (i < core->hellos_count && core->hellos[i].node_id != node_id) {
+        i++;
+    }
+    return i;
+}
+
+bool
+mu_view_has_hello(const struct mu_core *core, uint32_t node_id)
+{
+    return hello_index(core, node_id) < core->hellos_count;
+}
+
+struct mu_core_hello *
+mu_view_find_hello(struct mu_core *core, uint32_t node_id)
+{
+    uint32_t i = hello_index(core, node_id);
+
+    return i < core->hellos_count ? &core->hellos[i] : NULL;
+}
+
+bool
+mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
+{
+    uint64_t epoch =
+        core->state.epoch > core->promised_epoch ? core->state.epoch : core->promised_epoch;
+
+    /* An older version would overwrite what it has stored in another generation. */
+    if (hello->body.feature_level < MU_FEATURE_FORCE && hello->body.durable_index > 0 &&
+        mu_state_epoch_generation(hello->body.durable_epoch) <
+            mu_state_epoch_generation(epoch)) {
+        return false;
+    }
+    return hello->body.feature_level >= 2 ||
+           (core->state.jobs.decided == 0 && !mu_durable_has_jobs(core));
+}
+
+/* Who is being shot right now must not come in: the shot would hit the new
+ * life. It may when it proves by its boot identity that the old one is over;
+ * that of a node which this state has never seen proves nothing. */
+bool
+mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello)
+{
+    const struct mu_state_fence *fence =
+        mu_state_find_fence(&core->state, hello->node_id);
+    const struct mu_state_node *node =
+        mu_state_find_node(&core->state, hello->node_id);
+
+    if (!mu_view_can_read(core, hello) || !mu_gather_may_count(core, hello)) {
+        return false;
+    }
+    return !fence || !node || fence->state != MU_FENCE_RUNNING ||
+           (node->boot_id[0] != '\0' &&
+            strcmp(node->boot_id, hello->body.boot_id) != 0);
+}
+
+/* Members are kept sorted by node id. */
+void
+mu_view_add_member(struct mu_body_view *view, const struct mu_core_hello *hello,
+                bool is_joiner)
+{
+    uint32_t at = view->members_count++;
+
+    while (at > 0 && view->members[at - 1].node_id > hello->node_id) {
+        view->members[at] = view->members[at - 1];
+        at--;
+    }
+    view->members[at] = (struct mu_body_view_member){
+        .node_id = hello->node_id,
+        .pid = hello->pid,
+        .incarnation = hello->incarnation,
+        .boot_id = hello->body.boot_id,
+        .feature_level = hello->body.feature_level,
+        .processors = hello->body.processors,
+        .is_joiner = is_joiner,
+    };
+}
+
+void
+mu_view_announce(struct mu_core *core, struct mu_body_view *view)
+{
+    core->is_view_sent = true;
+    /* If it is lost, it is said again before the others leave us out. */
+    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS / 2);
+    view_send(core, view);
+}

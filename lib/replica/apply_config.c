@@ -1,0 +1,514 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes of the configuration: proposed, stored by a majority, then valid.
+ *
+ * One proposal at a time: it is valid for every member at the same position,
+ * and only when enough members have said in the order that they have it on
+ * disk. See muster-protocol(7), CONFIGURATION. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "doc/doc.h"
+#include "replica/apply.h"
+#include "replica/difference.h"
+#include "replica/fence.h"
+#include "replica/removed.h"
+#include "wire/delta.h"
+
+static const char empty_xml[] =
+    "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>";
+
+/* Reads the configuration in 'body', and keeps what was read for when it comes into
+ * force. */
+static int
+config_read(struct mu_apply *apply, const struct mu_body_config *body,
+            struct mu_errbuf *err)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_apply_draft *draft = apply->draft;
+    const struct mu_config *config;
+    struct mu_doc *doc;
+    int r;
+
+    if (draft) {
+        mu_arena_reset(&draft->arena);
+        draft->config = NULL;
+        draft->base = state->config_digest;
+        draft->digest = body->is_difference ? body->whole
+                                            : mu_digest_of(body->xml.data, body->xml.size);
+        draft->incarnation = apply->sender_incarnation;
+        draft->request = body->request;
+        draft->has_part =
+            mu_state_find_part(state, &draft->arena, body->xml, &draft->part);
+        if (draft->has_part) {
+            return 0;
+        }
+    }
+    r = mu_doc_parse(body->xml, &doc, err);
+    if (r < 0) {
+        return r;
+    }
+    r = mu_config_read_change(draft ? &draft->arena : apply->scratch, doc,
+                              state->config, &config, err);
+    mu_doc_free(doc);
+    if (r == 0 && draft) {
+        draft->config = config;
+    }
+    if (r < 0 && err->line > 0) {
+        struct mu_errbuf placed = *err;
+
+        mu_errbuf_set(err, "line %u: %s", placed.line, placed.text);
+    }
+    return r;
+}
+
+/* Checks all of a proposal, whose text becomes the whole configuration. */
+static int
+proposal_check(struct mu_apply *apply, struct mu_body_config *body,
+               struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    char revision[64];
+    int r = mu_apply_may_change(state, "the configuration", err);
+    bool is_fencing_only = state->is_complete && mu_apply_is_fencing_only(state);
+
+    (void)mu_text_format(revision, sizeof(revision), "%lld.%lld",
+                         (long long)state->admin_epoch,
+                         (long long)state->config_epoch);
+    if (r < 0 && !is_fencing_only) {
+        return r;
+    }
+    if (strlen(body->user) + strlen(body->program) + strlen(body->message) >
+        MU_CHANGE_TEXT_SIZE_MAX) {
+        mu_errbuf_set(err, "the message is longer than %d bytes; say it in "
+                           "fewer words",
+                      MU_CHANGE_TEXT_SIZE_MAX);
+        return -E2BIG;
+    }
+    if (state->proposal.is_present) {
+        state->is_config_waiting = state->proposal.is_jobs;
+        mu_errbuf_set(err, "not changed: another change is being stored; "
+                           "try again");
+        return -EAGAIN;
+    }
+    if (*body->base_revision && strcmp(body->base_revision, revision) != 0) {
+        mu_errbuf_set(err,
+                      "the configuration has changed meanwhile: it is at "
+                      "revision %s, not %s; look at it and try again",
+                      revision, body->base_revision);
+        return -ESTALE;
+    }
+    r = mu_difference_read(state, body, apply->scratch, &body->xml, err);
+    if (r == 0 && is_fencing_only && !mu_apply_is_fencing_change(state, body->xml)) {
+        return mu_apply_may_change(state, "the configuration", err);
+    }
+    return r < 0 ? r : config_read(apply, body, err);
+}
+
+static struct mu_span
+span_copy(struct mu_state *state, struct mu_span span)
+{
+    return (struct mu_span){mu_arena_copy(state->arena, span.data, span.size), span.size};
+}
+
+/* A kept configuration is followed by the one in force, so nothing changes. Returns the
+ * kept one, or nothing; 'body' then has the one in force. */
+static struct mu_span
+kept_take(const struct mu_state *state, struct mu_body_config *body)
+{
+    struct mu_span kept = body->xml;
+
+    if (!body->is_kept) {
+        return (struct mu_span){0};
+    }
+    body->xml = state->config_xml.size > 0
+                    ? state->config_xml
+                    : (struct mu_span){(const unsigned char *)empty_xml, strlen(empty_xml)};
+    return kept;
+}
+
+void
+mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_proposal *proposal = &state->proposal;
+    struct mu_errbuf err = {.text = ""};
+    struct mu_span kept = kept_take(state, body);
+    int r;
+
+    if ((body->is_difference && mu_state_level(state) < MU_BODY_DIFFERENCE_LEVEL) ||
+        (body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE)) {
+        return; /* A member that joined meanwhile cannot read it. It is sent again. */
+    }
+    if (mu_state_find_request(state, apply->sender_incarnation,
+                              body->request)) {
+        mu_apply_answer(apply, body->request, 0,
+                        "the configuration is in force");
+        return;
+    }
+    if (proposal->is_present && !proposal->is_jobs &&
+        proposal->origin_incarnation == apply->sender_incarnation &&
+        proposal->request == body->request) {
+        return; /* Sent again after a view change; it is being stored. */
+    }
+    r = proposal_check(apply, body, &err);
+    if (r < 0) {
+        mu_apply_answer(apply, body->request, r, err.text);
+        return;
+    }
+    *proposal = (struct mu_state_proposal){
+        .is_present = true,
+        .origin_incarnation = apply->sender_incarnation,
+        .request = body->request,
+        .refusal = "",
+        .xml = span_copy(state, body->xml),
+        .kept = body->is_kept ? span_copy(state, kept) : kept,
+        .author = {.user = mu_state_text(state, body->user),
+                   .node = mu_state_text(
+                       state, mu_apply_node_name(apply, apply->sender_id)),
+                   .program = mu_state_text(state, body->program),
+                   .message = mu_state_text(state, body->message),
+                   .wall_ms = state->wall_ms,
+                   .objects_count = body->objects_count},
+    };
+    proposal->index = mu_state_sequence(state) + mu_revision_steps(proposal);
+    if (state->config_index > 0) {
+        proposal->former = span_copy(
+            state, mu_delta_make(apply->scratch, body->is_kept ? kept : body->xml,
+                                 state->config_xml));
+    }
+    state->is_config_waiting = false;
+    mu_apply_ask_members(state, false);
+}
+
+static void
+refusal_take_back(struct mu_state_proposal *proposal, uint32_t id)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < proposal->refused_count; i++) {
+        if (proposal->refused[i] != id) {
+            proposal->refused[kept++] = proposal->refused[i];
+        }
+    }
+    proposal->refused_count = kept;
+}
+
+static bool
+ids_have(const uint32_t *ids, uint32_t count, uint32_t id)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_apply_stored(struct mu_apply *apply, const struct mu_body_stored *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_proposal *proposal = &state->proposal;
+
+    /* Stored in an older epoch it does not count: a disk that has promised this
+     * one, and not stored it, would be taken for the newer. */
+    if (!proposal->is_present || proposal->is_refused ||
+        body->index != proposal->index || body->epoch != state->epoch ||
+        !mu_state_get_member(state, apply->sender_id) ||
+        ids_have(proposal->acked, proposal->acked_count, apply->sender_id)) {
+        return;
+    }
+    if (body->is_stored) {
+        if (proposal->acked_count < MU_NODES_COUNT_MAX) {
+            proposal->acked[proposal->acked_count++] = apply->sender_id;
+        }
+        if (mu_state_level(state) >= 2) {
+            refusal_take_back(proposal, apply->sender_id);
+        }
+    } else if (!ids_have(proposal->refused, proposal->refused_count,
+                         apply->sender_id)) {
+        proposal->refused[proposal->refused_count++] = apply->sender_id;
+        if (!*proposal->refusal) {
+            proposal->refusal = mu_state_text(
+                state,
+                mu_text_make(apply->scratch, "node %s cannot store it: %s",
+                             mu_apply_node_name(apply, apply->sender_id),
+                             body->reason));
+        }
+    }
+    mu_apply_settle_proposal(apply);
+}
+
+/* A majority of all nodes; where fewer are a complete view, all of it. */
+static uint32_t
+votes_needed(const struct mu_state *state)
+{
+    uint32_t majority = state->nodes_count / 2 + 1;
+
+    return state->members_count < majority ? state->members_count : majority;
+}
+
+void
+mu_apply_ask_members(struct mu_state *state, bool is_new_epoch)
+{
+    struct mu_state_proposal *proposal = &state->proposal;
+    uint32_t needed = votes_needed(state);
+
+    if (!proposal->is_present) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        uint32_t id = state->members[i].node_id;
+
+        if (!ids_have(proposal->asked, proposal->asked_count, id) &&
+            proposal->asked_count < MU_NODES_COUNT_MAX) {
+            proposal->asked[proposal->asked_count++] = id;
+        }
+    }
+    /* While all who were asked have stayed, none has decided it with fewer votes. */
+    if (proposal->needed_count == 0 ||
+        (needed > proposal->needed_count && !proposal->was_interrupted &&
+         mu_state_level(state) >= MU_FEATURE_WITHDRAW) ||
+        (needed < proposal->needed_count && mu_apply_may_complete(state))) {
+        proposal->needed_count = needed;
+    }
+    if (is_new_epoch) {
+        /* All say it anew: a disk may have room again. */
+        proposal->acked_count = 0;
+        proposal->refused_count = 0;
+    }
+}
+
+/* Tells whether so many have refused that nobody, however little of the order
+ * we have seen, can have taken the proposal for accepted. */
+static bool
+is_impossible(const struct mu_state *state)
+{
+    const struct mu_state_proposal *proposal = &state->proposal;
+    uint32_t possible = 0;
+
+    if (mu_state_level(state) < 2) {
+        return state->members_count - proposal->refused_count <
+               votes_needed(state);
+    }
+    for (uint32_t i = 0; i < proposal->asked_count; i++) {
+        possible += ids_have(proposal->refused, proposal->refused_count,
+                             proposal->asked[i])
+                        ? 0
+                        : 1;
+    }
+    return possible < proposal->needed_count;
+}
+
+static void
+proposal_reject(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_proposal proposal = state->proposal;
+    struct mu_outcome *outcome;
+
+    state->proposal = mu_state_no_proposal();
+    if (proposal.is_jobs) {
+        mu_apply_jobs_reject(apply, &proposal);
+        return;
+    }
+    outcome = mu_apply_add(apply, MU_OUTCOME_ANSWER);
+    outcome->incarnation = proposal.origin_incarnation;
+    outcome->request = proposal.request;
+    outcome->error = -ENOSPC; /* A withdrawn one has no client any more. */
+    outcome->text = mu_text_make(
+        apply->scratch, "not changed: too few nodes could store it: %s",
+        proposal.refusal);
+    mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_CONFIG, NULL, "%s",
+                   outcome->text);
+}
+
+/* A disk that has stored it would bring it back one day. Once a majority has
+ * promised a newer epoch without it, none can. */
+static void
+proposal_refuse(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    if (mu_state_level(state) < 2) {
+        proposal_reject(apply);
+        return;
+    }
+    state->proposal.is_refused = true;
+    mu_apply_epoch_begin(state, mu_state_epoch_after(state->epoch));
+}
+
+/* Only the sender could have acknowledged the proposal to a client, and it has reported a
+ * timeout instead. */
+void
+mu_apply_withdraw(struct mu_apply *apply, const struct mu_body_request *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_proposal *proposal = &state->proposal;
+    const char *request =
+        mu_text_make(apply->scratch, "%llu", (unsigned long long)proposal->request);
+
+    if (mu_state_level(state) < MU_FEATURE_WITHDRAW || !state->is_quorate ||
+        !proposal->is_present || proposal->is_refused || proposal->is_jobs ||
+        proposal->origin_incarnation != apply->sender_incarnation ||
+        strcmp(request, body->name) != 0 || !mu_apply_may_complete(state)) {
+        return;
+    }
+    proposal->refusal = "the request timed out and was withdrawn";
+    proposal_refuse(apply);
+}
+
+static int
+config_enforce(struct mu_apply *apply, const struct mu_state_proposal *proposal)
+{
+    struct mu_apply_draft *draft = apply->draft;
+    struct mu_state *state = apply->state;
+    bool is_read = draft && draft->incarnation == proposal->origin_incarnation &&
+                   draft->request == proposal->request;
+
+    if (is_read && draft->config) {
+        mu_state_take_config(state, proposal->xml, draft->digest, draft->config,
+                             &draft->arena);
+    } else if (is_read && draft->has_part && state->config &&
+               mu_digest_is_equal(draft->base, state->config_digest)) {
+        mu_state_take_part(state, proposal->xml, draft->digest, &draft->part);
+    } else {
+        return mu_state_set_config(state, proposal->xml, NULL);
+    }
+    draft->config = NULL;
+    draft->has_part = false;
+    return 0;
+}
+
+static void
+proposal_commit(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_proposal proposal = state->proposal;
+    struct mu_removed former =
+        mu_removed_list(apply->scratch, state->config);
+    struct mu_outcome *outcome;
+    int r;
+
+    state->proposal = mu_state_no_proposal();
+    if (proposal.is_jobs) {
+        mu_apply_jobs_commit(apply, &proposal);
+        return;
+    }
+    r = config_enforce(apply, &proposal);
+    /* It was accepted when it was proposed, by the same reader. */
+    if (r < 0) {
+        return;
+    }
+    mu_apply_roles_moved(apply);
+    state->revisions = mu_revision_after(state->arena, state, &proposal);
+    state->config_epoch += mu_revision_steps(&proposal);
+    state->config_index += mu_revision_steps(&proposal);
+    if (mu_apply_is_fencing_only(state)) {
+        mu_fence_retry(state);
+    }
+    mu_removed_remember(state, &former);
+    mu_state_forget_durations(state);
+    mu_state_forget_locks(state);
+    state->config_view_epoch = state->epoch;
+    mu_state_add_request(state, proposal.origin_incarnation, proposal.request);
+    outcome = mu_apply_add(apply, MU_OUTCOME_ANSWER);
+    outcome->incarnation = proposal.origin_incarnation;
+    outcome->request = proposal.request;
+    outcome->text = mu_text_make(apply->scratch, "durable on %u of %u nodes",
+                                 proposal.acked_count, state->nodes_count);
+    outcome->revision =
+        mu_text_make(apply->scratch, "%lld.%lld", (long long)state->admin_epoch,
+                     (long long)state->config_epoch);
+    mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_CONFIG, NULL,
+                   "configuration %s is in force, by %s%s%s",
+                   outcome->revision,
+                   *proposal.author.user ? proposal.author.user : "?",
+                   *proposal.author.message ? ": " : "",
+                   proposal.author.message);
+    mu_apply_touch(apply);
+}
+
+/* Only a complete view decides: in another one the nodes that are not here may
+ * decide otherwise. A majority of all nodes must have it; where fewer are a
+ * complete view, all of its members. */
+void
+mu_apply_settle_proposal(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_proposal *proposal = &state->proposal;
+    uint32_t majority = state->nodes_count / 2 + 1;
+    uint32_t present = 0;
+
+    if (!proposal->is_present || !state->is_complete) {
+        return;
+    }
+    if (proposal->is_refused) {
+        proposal_reject(apply);
+        return;
+    }
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        present += ids_have(proposal->acked, proposal->acked_count,
+                            state->members[i].node_id)
+                       ? 1
+                       : 0;
+    }
+    if (proposal->acked_count >= majority || present == state->members_count) {
+        proposal_commit(apply);
+    } else if (is_impossible(state)) {
+        proposal_refuse(apply);
+    }
+}
+
+/* After each change of the membership its members confirm it by a promise on
+ * disk, which takes a moment; too few nodes cannot. */
+static int
+incomplete_explain(const struct mu_state *state, const char *what,
+                   struct mu_errbuf *err)
+{
+    if (!mu_apply_may_complete(state) && mu_apply_are_others_down(state)) {
+        mu_errbuf_set(err, "cannot change %s: musterd runs on only %u of %u nodes; run "
+                           "\"muster cluster start\" on more of them, or \"muster cluster "
+                           "force-start\" if the others stay off",
+                      what, state->members_count, state->nodes_count);
+        return -EPROTO;
+    }
+    if (!mu_apply_may_complete(state) ||
+        (state->is_complete && mu_apply_is_fencing_only(state))) {
+        mu_errbuf_set(err, "cannot change %s: a lost node is not known to be down, so only "
+                           "fence devices can be changed; correct the device, or power the "
+                           "node off and run \"muster node clearstate NODE\"",
+                      what);
+        return -EPROTO;
+    }
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_state_node *node =
+            mu_state_find_node(state, state->members[i].node_id);
+
+        if (!state->members[i].has_promised && node) {
+            mu_errbuf_set(err, "not changed: node %s has not confirmed the "
+                               "membership on its disk; look at its log and "
+                               "try again",
+                          node->name);
+            break;
+        }
+    }
+    return -EAGAIN;
+}
+
+int
+mu_apply_may_change(const struct mu_state *state, const char *what,
+                    struct mu_errbuf *err)
+{
+    if (!state->is_quorate) {
+        mu_errbuf_set(err, "this partition has no quorum: %s cannot be changed; "
+                           "bring enough nodes back and try again",
+                      what);
+        return -EPROTO;
+    }
+    return state->is_complete && !mu_apply_is_fencing_only(state)
+               ? 0
+               : incomplete_explain(state, what, err);
+}

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Jobs: their steps are stored like configurations, in the same sequence.
+ *
+ * What comes waits here for its turn; whatever waits when nothing else is being
+ * stored becomes one batch. A batch is applied when a majority has it on disk: then
+ * clients are answered, and runs begin. The table is a function of the batches alone:
+ * what depends on nodes is judged when an entry comes, and not again. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/rows.h"
+#include "base/text.h"
+#include "replica/apply.h"
+#include "replica/job_scene.h"
+#include "replica/safety.h"
+
+/* What may wait, and what is stored at once. */
+enum {
+    WAITING_COUNT_MAX = 4096,
+    WAITING_SIZE_MAX = 4 << 20,
+    BATCH_SIZE_MAX = 1 << 20,
+};
+
+struct batch {
+    uint64_t epoch; /* In which it was proposed. */
+    struct mu_body_jobs body;
+};
+
+static void
+batch_visit(struct mu_archive *archive, struct batch *batch)
+{
+    mu_archive_u64(archive, &batch->epoch);
+    mu_body_jobs(archive, &batch->body);
+}
+
+static bool
+is_waiting(const struct mu_state *state, uint64_t incarnation, uint64_t request)
+{
+    for (uint32_t i = 0; i < state->job_entries_count; i++) {
+        if (state->job_entries[i].incarnation == incarnation &&
+            state->job_entries[i].request == request) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t
+waiting_size(const struct mu_state *state)
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < state->job_entries_count; i++) {
+        size += state->job_entries[i].bytes.size;
+    }
+    return size;
+}
+
+/* Whether the node can still take what it was to be given. */
+static bool
+is_alive(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, entry->node_id);
+
+    return node && node->state == MU_NODE_STATE_ACTIVE &&
+           mu_job_life(node->boot_id) == entry->life;
+}
+
+/* Whether an entry is worth storing. A client hears why not. */
+static int
+entry_check(struct mu_apply *apply, const struct mu_job_entry *entry,
+            struct mu_errbuf *err)
+{
+    const struct mu_state *state = apply->state;
+    int r = mu_apply_may_change(state, "the table of jobs", err);
+
+    if (r < 0) {
+        return r;
+    }
+    if (!state->config) {
+        mu_errbuf_set(err, "the cluster has no configuration yet: make one first, "
+                           "see 'muster configure'");
+        return -EPROTO;
+    }
+    if (state->job_entries_count >= WAITING_COUNT_MAX ||
+        waiting_size(state) > WAITING_SIZE_MAX) {
+        mu_errbuf_set(err, "too much about jobs waits to be stored; try again");
+        return -EAGAIN;
+    }
+    switch (entry->type) {
+    case MU_JOB_ENTRY_SUBMIT:
+        return mu_job_check(&entry->job, err);
+    case MU_JOB_ENTRY_GRANT:
+        return is_alive(state, entry) ? 0 : -EAGAIN;
+    case MU_JOB_ENTRY_END:
+        return mu_job_table_find_run(&state->jobs, entry->number) ? 0 : -ENOENT;
+    case MU_JOB_ENTRY_LOST:
+        return mu_job_scene_is_over(state, entry->node_id, entry->life) ? 0 : -EBUSY;
+    case MU_JOB_ENTRY_WORD:
+    case MU_JOB_ENTRY_STOP:
+    case MU_JOB_ENTRY_EXPIRE:
+    case MU_JOB_ENTRY_GIVE_UP:
+    case MU_JOB_ENTRY_FORGET:
+        return 0;
+    case MU_JOB_ENTRY_TYPES_COUNT:
+        break;
+    }
+    return -EINVAL;
+}
+
+static void
+entry_add(struct mu_apply *apply, struct mu_job_entry *entry)
+{
+    struct mu_state *state = apply->state;
+    struct mu_span bytes =
+        mu_body_encode(apply->scratch, mu_job_entry_visit, entry);
+
+    MU_ROWS_ROOM(state->arena, state->job_entries, state->job_entries_count,
+                 state->job_entries_capacity);
+    state->job_entries[state->job_entries_count++] = (struct mu_state_job_entry){
+        .type = entry->type,
+        .incarnation = entry->incarnation,
+        .request = entry->request,
+        .node_id = entry->node_id,
+        .bytes = {mu_arena_copy(state->arena, bytes.data, bytes.size), bytes.size}};
+}
+
+void
+mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
+{
+    struct mu_state *state = apply->state;
+
+    if (mu_state_level(state) < 2) {
+        return;
+    }
+    for (uint32_t i = 0; i < body->entries_count; i++) {
+        struct mu_job_entry entry = body->entries[i];
+        struct mu_errbuf err = {.text = ""};
+        int r;
+
+        entry.incarnation = apply->sender_incarnation;
+        entry.wall_ms = state->wall_ms;
+        if (entry.type == MU_JOB_ENTRY_END) {
+            entry.node_id = apply->sender_id; /* Each speaks for itself. */
+        }
+        if (entry.request != 0 &&
+            mu_state_find_request(state, entry.incarnation, entry.request)) {
+            mu_apply_answer(apply, entry.request, 0, "");
+            continue;
+        }
+        if (entry.request != 0 &&
+            is_waiting(state, entry.incarnation, entry.request)) {
+            continue; /* Sent again after a view change. */
+        }
+        r = entry_check(apply, &entry, &err);
+        if (r == 0) {
+            entry_add(apply, &entry);
+        } else if (entry.request != 0) {
+            mu_apply_answer(apply, entry.request, r, err.text);
+        }
+    }
+    mu_apply_jobs_propose(apply);
+}
+
+void
+mu_apply_jobs_propose(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct batch batch = {.epoch = state->epoch};
+    struct mu_span bytes;
+    size_t size = 0;
+
+    if (state->job_entries_count == 0 || state->proposal.is_present ||
+        state->is_config_waiting || !state->is_complete ||
+        mu_apply_is_fencing_only(state) || mu_state_level(state) < 2) {
+        return;
+    }
+    batch.body.entries = mu_arena_new(apply->scratch, struct mu_job_entry,
+                                      state->job_entries_count);
+    while (batch.body.entries_count < state->job_entries_count &&
+           size < BATCH_SIZE_MAX) {
+        uint32_t i = batch.body.entries_count++;
+
+        size += state->job_entries[i].bytes.size;
+        (void)mu_body_decode(apply->scratch, state->job_entries[i].bytes,
+                             mu_job_entry_visit, &batch.body.entries[i]);
+    }
+    bytes = mu_body_encode(apply->scratch, batch_visit, &batch);
+    state->job_entries_proposed = batch.body.entries_count;
+    state->proposal = mu_state_no_proposal();
+    state->proposal.is_present = true;
+    state->proposal.is_jobs = true;
+    state->proposal.index = mu_state_sequence(state) + 1;
+    /* Whoever's message this follows from: no other proposal has both. */
+    state->proposal.origin_incarnation = state->epoch;
+    state->proposal.request = state->position;
+    state->proposal.xml = (struct mu_span){
+        mu_arena_copy(state->arena, bytes.data, bytes.size), bytes.size};
+    mu_apply_ask_members(state, false);
+}
+
+static void
+proposed_drop(struct mu_state *state)
+{
+    state->job_entries_count -= state->job_entries_proposed;
+    memmove(state->job_entries, state->job_entries + state->job_entries_proposed,
+            state->job_entries_count * sizeof(*state->job_entries));
+    state->job_entries_proposed = 0;
+}
+
+static void
+entry_answer(struct mu_apply *apply, const struct mu_job_entry *entry,
+             const struct mu_job_answer *answer)
+{
+    struct mu_outcome *outcome;
+
+    if (entry->request == 0) {
+        return;
+    }
+    if (entry->type == MU_JOB_ENTRY_WORD && answer->error == 0) {
+        mu_state_add_request(apply->state, entry->incarnation, entry->request);
+    }
+    outcome = mu_apply_add(apply, MU_OUTCOME_ANSWER);
+    outcome->incarnation = entry->incarnation;
+    outcome->request = entry->request;
+    outcome->error = answer->error;
+    outcome->text = answer->text;
+    outcome->job = answer->id;
+}
+
+/* Who wants to leave and has waited for its last run can go. */
+static void
+leaving_release(struct mu_apply *apply)
+{
+    const struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        if (action->kind == MU_ACTION_NODE && action->task == MU_TASK_SHUTDOWN &&
+            action->run == MU_RUN_RUNNING &&
+            !mu_safety_has_runs(state, action->node_id)) {
+            mu_apply_touch(apply);
+            return;
+        }
+    }
+}
+
+void
+mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *proposal)
+{
+    struct mu_state *state = apply->state;
+    struct batch batch = {0};
+
+    proposed_drop(state);
+    state->jobs.decided++;
+    state->config_view_epoch = state->epoch;
+    if (!mu_body_decode(apply->scratch, proposal->xml, batch_visit, &batch)) {
+        return;
+    }
+    for (uint32_t i = 0; i < batch.body.entries_count; i++) {
+        const struct mu_job_entry *entry = &batch.body.entries[i];
+        struct mu_job_answer answer = mu_job_table_apply(
+            &state->jobs, state->arena, apply->scratch, batch.epoch, entry);
+
+        entry_answer(apply, entry, &answer);
+    }
+    leaving_release(apply);
+    mu_apply_jobs_propose(apply);
+}
+
+void
+mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *proposal)
+{
+    const struct mu_job_answer answer = {
+        .error = -ENOSPC,
+        .text = mu_text_make(apply->scratch,
+                             "nothing done: too few nodes could store it: %s",
+                             proposal->refusal)};
+    struct batch batch = {0};
+
+    proposed_drop(apply->state);
+
+    if (!mu_body_decode(apply->scratch, proposal->xml, batch_visit, &batch)) {
+        return;
+    }
+    for (uint32_t i = 0; i < batch.body.entries_count; i++) {
+        entry_answer(apply, &batch.body.entries[i], &answer);
+    }
+    mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_REQUEST, NULL, "jobs: %s",
+                   answer.text);
+}
+
+void
+mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
+                     struct mu_arena *scratch, struct mu_span bytes)
+{
+    struct batch batch = {0};
+
+    jobs->decided++;
+    if (!mu_body_decode(scratch, bytes, batch_visit, &batch)) {
+        return;
+    }
+    for (uint32_t i = 0; i < batch.body.entries_count; i++) {
+        (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch,
+                            &batch.body.entries[i]);
+    }
+}

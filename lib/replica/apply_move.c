@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Live moves that were cut short. A resource arrives on the target while the
+ * source works: what the target says of it counts only once the source has
+ * ended. */
+
+#include <string.h>
+
+#include "replica/apply.h"
+#include "replica/removed.h"
+#include "replica/safety.h"
+
+static void
+move_add(struct mu_state *state, uint32_t node_id, uint32_t target_id,
+         const char *resource)
+{
+    struct mu_state_move *moves = mu_arena_new(
+        state->arena, struct mu_state_move, state->moves_count + 1);
+
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        moves[i] = state->moves[i];
+    }
+    moves[state->moves_count++] = (struct mu_state_move){
+        node_id, target_id, mu_state_text(state, resource)};
+    state->moves = moves;
+}
+
+void
+mu_apply_move_lost(struct mu_state *state,
+                   const struct mu_state_flight *flight)
+{
+    const struct mu_state_node *target =
+        mu_state_find_node_by_name(state, flight->migrate_target);
+
+    if (target) {
+        move_add(state, flight->node_id, target->id, flight->resource);
+    }
+}
+
+void
+mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
+                    const char *resource)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *other = &state->nodes[i];
+
+        if (other != node && other->state != MU_NODE_STATE_DOWN &&
+            mu_safety_hold(state, other, resource) != MU_HOLD_YES) {
+            move_add(state, node->id, other->id, resource);
+        }
+    }
+}
+
+static const struct mu_state_flight *
+flight_find(const struct mu_state *state, uint32_t node_id,
+            const char *resource)
+{
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        if (state->flights[i].node_id == node_id &&
+            strcmp(state->flights[i].resource, resource) == 0) {
+            return &state->flights[i];
+        }
+    }
+    return NULL;
+}
+
+static bool
+is_removed(const struct mu_state *state, const char *resource)
+{
+    return mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE;
+}
+
+/* Returns a record that names the agent of 'resource': the target's, or, once that is
+ * gone with its stop, any. Null when there is none. */
+static const struct mu_state_history *
+record_find(const struct mu_state *state, uint32_t target_id, const char *resource)
+{
+    struct mu_state_history key = {
+        .node_id = target_id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *row = mu_state_find_history(state, &key);
+
+    for (uint32_t i = 0; !row && mu_state_level(state) >= 7 && i < state->nodes_count; i++) {
+        key.node_id = state->nodes[i].id;
+        row = mu_state_find_history(state, &key);
+    }
+    return row;
+}
+
+/* Forgets what is known of the target, and tells whether there was anything to
+ * forget. An operation that is in flight there will tell by itself. */
+static bool
+target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
+{
+    const struct mu_state_filter filter = {.node_id = target_id,
+                                           .resource = resource};
+    const struct mu_state_node *target = mu_state_find_node(state, target_id);
+    const struct mu_state_flight *there =
+        flight_find(state, target_id, resource);
+    const struct mu_state_history *row = record_find(state, target_id, resource);
+    const struct mu_state_history like =
+        row ? *row : (struct mu_state_history){0};
+    bool is_any;
+
+    if (there && there->task != MU_TASK_MONITOR) {
+        return false;
+    }
+    is_any = mu_state_forget(state, &filter) > 0;
+    /* Nobody probes what has left the configuration: it must be stopped there. */
+    if (row && target && is_removed(state, resource) &&
+        (is_any || target->state != MU_NODE_STATE_DOWN)) {
+        mu_removed_presume(state, target, &like);
+    }
+    return is_any;
+}
+
+void
+mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
+                   const char *resource)
+{
+    struct mu_state *state = apply->state;
+    uint32_t kept = 0;
+    bool is_any;
+
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        struct mu_state_move move = state->moves[i];
+        const struct mu_state_flight *there =
+            flight_find(state, move.target_id, move.resource);
+
+        if (move.node_id != node->id ||
+            (resource && strcmp(move.resource, resource) != 0)) {
+            state->moves[kept++] = move;
+        } else if (there && (there->task == MU_TASK_MONITOR ||
+                             (is_removed(state, move.resource) &&
+                              mu_state_level(state) >= 7))) {
+            /* It may have looked, or stopped it, too early: that does not count. */
+            move.node_id = move.target_id;
+            state->moves[kept++] = move;
+        } else {
+            (void)target_forget(state, move.target_id, move.resource);
+        }
+    }
+    is_any = kept < state->moves_count;
+    state->moves_count = kept;
+    if (is_any) {
+        mu_apply_touch(apply);
+    }
+}
+
+bool
+mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
+                     const char *resource)
+{
+    bool is_any = false;
+    uint32_t i = 0;
+
+    while (i < state->histories_count) {
+        const struct mu_state_history row = state->histories[i++];
+        struct mu_state_history key = {.resource = row.resource,
+                                       .slot = MU_SLOT_LAST};
+        const struct mu_state_history *there;
+        const struct mu_state_node *target;
+
+        if (row.node_id != node->id || row.slot != MU_SLOT_LAST ||
+            row.status == MU_OP_STATUS_PENDING ||
+            strcmp(row.op_name, "migrate_to") != 0 ||
+            (resource && strcmp(row.resource, resource) != 0)) {
+            continue;
+        }
+        target = mu_state_find_node_by_name(state, row.migrate_target);
+        if (!target || target == node) {
+            continue;
+        }
+        key.node_id = target->id;
+        there = mu_state_find_history(state, &key);
+        if (there && there->call_id < row.call_id &&
+            target_forget(state, target->id, row.resource)) {
+            is_any = true;
+            i = 0; /* Rows have moved; what is forgotten is not found again. */
+        }
+    }
+    return is_any;
+}

@@ -1,0 +1,616 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What clients ask of the status: cleanup, attributes, fencing by hand,
+ * tickets. Each is answered once, at the position where it was applied. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "model/failcount.h"
+#include "model/status_edit.h"
+#include "model/ticket_edit.h"
+#include "replica/apply.h"
+#include "replica/fence.h"
+#include "replica/removed.h"
+#include "replica/runner.h"
+#include "replica/safety.h"
+
+/* Strikes what has ended off the record; what goes on stays. */
+static void
+fences_forget(struct mu_apply *apply, const char *node)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *target =
+        mu_state_find_node_by_name(state, node);
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        bool has_ended = fence->state == MU_FENCE_DONE ||
+                         fence->state == MU_FENCE_CANCELLED;
+
+        if (!has_ended ||
+            (*node && (!target || target->id != fence->target_id))) {
+            state->fences[kept++] = *fence;
+        }
+    }
+    if (kept < state->fences_count) {
+        state->fences_count = kept;
+        mu_apply_touch(apply);
+    }
+}
+
+static int
+nodes_find(struct mu_apply *apply, const char *name, struct mu_errbuf *err)
+{
+    if (!*name || mu_state_find_node_by_name(apply->state, name)) {
+        return 0;
+    }
+    mu_errbuf_set(err, "node \"%s\": there is no such node; see 'muster node "
+                       "show'",
+                  name);
+    return -ENOENT;
+}
+
+static bool
+has_failed(const struct mu_state *state, const struct mu_state_node *node,
+           const char *resource)
+{
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->node_id == node->id && strcmp(row->resource, resource) == 0 &&
+            mu_evidence_is_failure(state, row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes way for a new look; false when an operation is in flight whose result will tell.
+ * A notification tells nothing. The first run of a monitor does not do for a look, and is
+ * ended. */
+static bool
+way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
+{
+    const struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->node_id != about->node_id ||
+            strcmp(flight->resource, about->resource) != 0) {
+            continue;
+        }
+        if (mu_state_level(state) < 7 ||
+            (flight->task != MU_TASK_NOTIFY && flight->interval_ms == 0)) {
+            return false;
+        }
+        if (flight->interval_ms > 0) {
+            mu_apply_cut_short(apply, flight->op_id);
+            mu_apply_touch(apply);
+        }
+        break; /* One at a time. */
+    }
+    return true;
+}
+
+/* Forgets one resource on one node, so that it is looked at again; only its failure
+ * while it is being changed or looked at. */
+static bool
+cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
+            const char *resource, bool is_all)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_filter filter = {
+        .node_id = node->id,
+        .resource = mu_arena_strdup(apply->scratch, resource)};
+
+    if (!is_all && !has_failed(state, node, resource)) {
+        return false;
+    }
+    /* Nobody is there who would look again what runs on. */
+    if (mu_state_is_left_alone(node) && mu_state_level(state) >= 4 &&
+        mu_safety_hold(state, node, resource) != MU_HOLD_NO) {
+        return false;
+    }
+    if (!way_clear(apply, &filter)) {
+        filter.failures_only = true;
+        return mu_state_level(state) >= 7 && mu_state_forget(state, &filter) > 0;
+    }
+    if (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
+        mu_safety_hold(state, node, resource) == MU_HOLD_YES) {
+        return has_failed(state, node, resource) &&
+               mu_removed_retry(state, node->id, filter.resource);
+    }
+    if (mu_state_level(state) >= 6) {
+        (void)mu_apply_moves_doubt(state, node, filter.resource);
+    }
+    return mu_state_forget(state, &filter) > 0;
+}
+
+static bool
+counts_clear(struct mu_state *state, struct mu_state_node *node,
+             const struct mu_config *config, uint32_t resource)
+{
+    bool is_changed = false;
+    uint32_t i = 0;
+
+    while (i < node->attributes_count) {
+        const char *name = node->attributes[i].name;
+        struct mu_failcount_key key;
+        char id[MU_NAME_SIZE_MAX];
+
+        if (mu_failcount_read(name, &key) && key.op &&
+            mu_text_format(id, sizeof(id), "%.*s", (int)key.resource_length,
+                           key.resource) &&
+            (resource == MU_CONFIG_NONE ||
+             mu_apply_belongs_to(config, id, resource))) {
+            is_changed |= mu_state_set_attribute(state, node, name, NULL);
+        } else {
+            i++;
+        }
+    }
+    return is_changed;
+}
+
+static bool
+locks_clear(struct mu_state *state, const struct mu_state_node *node,
+            uint32_t resource)
+{
+    bool is_changed = false;
+    uint32_t i = 0;
+
+    while (i < state->locks_count) {
+        const struct mu_state_lock *lock = &state->locks[i];
+
+        if (lock->node_id == node->id &&
+            mu_apply_belongs_to(state->config, lock->resource, resource)) {
+            is_changed |=
+                mu_state_end_locks(state, node->id, lock->resource);
+        } else {
+            i++;
+        }
+    }
+    return is_changed;
+}
+
+/* A partition without quorum gives up its state when it rejoins, and the cleanup with it.
+ * Returns a node outside it that the cleanup is meant for and cannot reach, or null. */
+static const struct mu_state_node *
+find_unreached(const struct mu_state *state, const char *name)
+{
+    if (state->is_quorate ||
+        (state->config && state->config->options.quorum_policy == MU_QUORUM_IGNORE)) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if ((!*name || strcmp(name, node->name) == 0) &&
+            node->state != MU_NODE_STATE_DOWN && !mu_state_find_member(state, node->id)) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+static int
+cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
+               struct mu_errbuf *err)
+{
+    const struct mu_state_node *unreached = find_unreached(state, name);
+
+    if (unreached) {
+        mu_errbuf_set(err,
+                      "the cleanup did not reach node %s: this partition has no quorum; "
+                      "repeat it when quorum is back",
+                      unreached->name);
+        return -EHOSTUNREACH;
+    }
+    mu_errbuf_set(err, is_changed ? "failures are forgotten; the state is "
+                                    "looked at again"
+                                  : "there was nothing to clean up");
+    return 0;
+}
+
+static int
+cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
+           struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = state->config;
+    uint32_t resource = MU_CONFIG_NONE;
+    bool is_changed = false;
+    int r;
+
+    if (strcmp(body->name, MU_CLEANUP_FENCING) == 0 &&
+        mu_state_level(state) >= 2) {
+        fences_forget(apply, body->node);
+        return 0;
+    }
+    r = nodes_find(apply, body->node, err);
+    if (r < 0) {
+        return r;
+    }
+    if (*body->resource) {
+        resource = config ? mu_config_find_resource(config, body->resource)
+                          : MU_CONFIG_NONE;
+        if (resource == MU_CONFIG_NONE) {
+            mu_errbuf_set(err, "resource \"%s\": there is no such resource",
+                          body->resource);
+            return -ENOENT;
+        }
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        uint32_t k = 0;
+
+        if (*body->node && strcmp(body->node, node->name) != 0) {
+            continue;
+        }
+        while (k < state->histories_count) {
+            const struct mu_state_history *row = &state->histories[k];
+            bool is_move = *row->migrate_target != '\0';
+
+            if (row->node_id == node->id &&
+                (resource == MU_CONFIG_NONE ||
+                 mu_apply_belongs_to(config, row->resource, resource)) &&
+                cleanup_one(apply, node, row->resource, body->is_all)) {
+                /* Its rows were those from 'k' on, and those of a move's target. */
+                k = is_move ? 0 : k;
+                is_changed = true;
+            } else {
+                k++;
+            }
+        }
+        is_changed |= counts_clear(state, node, config, resource);
+        /* A refresh of everything is no word against a lock. */
+        if (body->is_all && *body->node && *body->resource) {
+            is_changed |= locks_clear(state, node, resource);
+        }
+    }
+    if (is_changed) {
+        mu_apply_touch(apply);
+    }
+    return cleanup_answer(state, body->node, is_changed, err);
+}
+
+static int
+attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
+             struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *found =
+        mu_state_find_node_by_name(state, body->node);
+    bool is_shutdown = strcmp(body->name, "shutdown") == 0;
+    struct mu_state_node *node;
+
+    if (!found) {
+        (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
+        return -ENOENT;
+    }
+    if (!*body->name || strlen(body->name) >= MU_NAME_SIZE_MAX) {
+        mu_errbuf_set(err, "attribute \"%.40s\": not a name", body->name);
+        return -EBADMSG;
+    }
+    node = mu_state_get_node(state, found->id);
+    if (body->delay_ms > 0 && !is_shutdown && mu_state_level(state) >= 2) {
+        mu_dampen_put(state, node, body);
+        return 0;
+    }
+    mu_dampen_forget(state, node->id, body->name);
+    if (mu_state_set_attribute(state, node, body->name,
+                               body->has_value ? body->value : NULL)) {
+        mu_apply_touch(apply);
+    }
+    if (is_shutdown && body->has_value && strcmp(body->value, "0") != 0 &&
+        node->state == MU_NODE_STATE_ACTIVE) {
+        mu_apply_node_state(apply, node, MU_NODE_STATE_LEAVING,
+                            "it was asked to stop");
+        if (!state->config && mu_state_level(state) >= 2) {
+            struct mu_errbuf ignored;
+
+            /* Nothing is configured, so nothing is planned that would let it go. */
+            (void)mu_runner_let_leave(apply, node, &ignored);
+        }
+    }
+    return 0;
+}
+
+static int
+fence_do(struct mu_apply *apply, const struct mu_body_request *body,
+         struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *found =
+        mu_state_find_node_by_name(state, body->node);
+
+    if (!found) {
+        (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
+        return -ENOENT;
+    }
+    if (!state->config || !state->config->options.fencing_enabled) {
+        mu_errbuf_set(err, "node \"%s\": fencing is disabled; set the property "
+                           "fencing-enabled=true",
+                      body->node);
+        return -EPROTO;
+    }
+    (void)mu_state_set_attribute(state, mu_state_get_node(state, found->id),
+                                 "terminate", "true");
+    mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
+                   "%s asks for fencing of %s", body->user, body->node);
+    mu_apply_touch(apply);
+    return 0;
+}
+
+void
+mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char *user)
+{
+    struct mu_state *state = apply->state;
+    const char *how = mu_text_make(apply->scratch, "%s confirmed that it is down",
+                                   *user ? user : "an operator");
+
+    if (mu_state_find_fence(state, node->id)) {
+        struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
+
+        fence->device = mu_state_text(state, how);
+        mu_fence_end(apply, node->id, true, how);
+    } else {
+        mu_apply_node_forget(apply, node);
+        mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN, how);
+        node->was_fenced = true;
+        mu_apply_completeness(apply);
+    }
+    mu_apply_touch(apply);
+}
+
+static int
+confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
+           struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *found =
+        mu_state_find_node_by_name(state, body->node);
+    struct mu_state_node *node;
+
+    if (!found) {
+        (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
+        return -ENOENT;
+    }
+    node = mu_state_get_node(state, found->id);
+    if (mu_state_get_member(state, node->id)) {
+        mu_errbuf_set(err, "node \"%s\": it is a member and plainly not down; "
+                           "to fence it use 'muster node fence %s'",
+                      node->name, node->name);
+        return -EPROTO;
+    }
+    mu_apply_confirm(apply, node, body->user);
+    return 0;
+}
+
+static struct mu_status_ticket *
+ticket_find(const struct mu_state *state, const char *id)
+{
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        if (strcmp(state->tickets[i].id, id) == 0) {
+            return &state->tickets[i];
+        }
+    }
+    return NULL;
+}
+
+/* The rows are copied: pictures of the state share them. */
+static void
+ticket_forget(struct mu_state *state, const struct mu_status_ticket *ticket)
+{
+    struct mu_status_ticket *rows = mu_arena_new(
+        state->arena, struct mu_status_ticket, state->tickets_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        if (&state->tickets[i] != ticket) {
+            rows[count++] = state->tickets[i];
+        }
+    }
+    state->tickets = rows;
+    state->tickets_count = count;
+}
+
+static int
+ticket_do(struct mu_apply *apply, const struct mu_body_request *body,
+          struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    struct mu_status_ticket wanted = {.id = body->name, .last_granted_s = -1};
+    struct mu_status_ticket *ticket;
+    int r;
+
+    if (!*body->name || strlen(body->name) >= MU_NAME_SIZE_MAX) {
+        mu_errbuf_set(err, "ticket \"%.40s\": not a name", body->name);
+        return -EBADMSG;
+    }
+    if (mu_state_level(state) < 2 && strpbrk(body->value, "\n=-")) {
+        mu_errbuf_set(err, "ticket \"%s\": it keeps attributes once all nodes "
+                           "have this version",
+                      body->name);
+        return -EBADMSG;
+    }
+    ticket = ticket_find(state, body->name);
+    if (mu_state_level(state) >= 2 && strcmp(body->value, "forget") == 0) {
+        ticket_forget(state, ticket);
+        mu_apply_touch(apply);
+        return 0;
+    }
+    wanted = ticket ? *ticket : wanted;
+    r = mu_ticket_edit(state->arena, &wanted, body->value,
+                       mu_apply_bound_wall_ms(apply, body->wall_ms), err);
+    if (r == 0) {
+        ticket = mu_status_get_ticket(state->arena, &state->tickets,
+                                      &state->tickets_count,
+                                      mu_state_text(state, body->name));
+        wanted.id = ticket->id;
+        *ticket = wanted;
+        mu_apply_touch(apply);
+    }
+    return r;
+}
+
+/* Records a failure that somebody else has seen (crm_resource --fail). */
+static int
+fail_do(struct mu_apply *apply, const struct mu_body_request *body,
+        struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *found =
+        mu_state_find_node_by_name(state, body->node);
+    const struct mu_state_history *last = NULL;
+    struct mu_state_history *row;
+    struct mu_state_history key = {.slot = MU_SLOT_FAILURE,
+                                   .resource = body->resource,
+                                   .op_name = "asyncmon"};
+
+    for (uint32_t i = 0; found && i < state->histories_count; i++) {
+        if (state->histories[i].node_id == found->id &&
+            state->histories[i].slot == MU_SLOT_LAST &&
+            strcmp(state->histories[i].resource, body->resource) == 0) {
+            last = &state->histories[i];
+        }
+    }
+    if (!last) {
+        mu_errbuf_set(err, "resource \"%s\": it is not known on node \"%s\"",
+                      body->resource, body->node);
+        return -ENOENT;
+    }
+    key.node_id = found->id;
+    key.class_name = last->class_name;
+    key.provider = last->provider;
+    key.type = last->type;
+    row = mu_state_put_history(state, &key);
+    row->call_id = state->next_call_id++;
+    row->rc = 1;
+    row->expected_rc = 0;
+    row->status = MU_OP_STATUS_DONE;
+    row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
+    row->exit_reason = mu_state_text(state, "reported from outside");
+    if (mu_state_level(state) >= MU_FEATURE_FAIL_COUNTS) {
+        mu_apply_count_failure(apply, found->id,
+                               (struct mu_failcount_op){body->resource, key.op_name, 0});
+    }
+    mu_apply_touch(apply);
+    return 0;
+}
+
+/* Questions about the nodes themselves and the answers travel in the order
+ * like all else, but no state comes of them. */
+static int
+survey_do(struct mu_apply *apply, const struct mu_body_request *body,
+          struct mu_errbuf *err)
+{
+    const struct mu_state_node *asker =
+        mu_state_find_node_by_name(apply->state, body->node);
+    struct mu_outcome *outcome;
+    int64_t request = 0;
+
+    if (body->type == MU_REQUEST_SURVEY) {
+        outcome = mu_apply_add(apply, MU_OUTCOME_SURVEY);
+        outcome->request = body->request;
+        outcome->node_id = apply->sender_id;
+        outcome->text = body->name;
+        return 0;
+    }
+    if (!asker || mu_text_parse_int64(body->name, &request) < 0) {
+        mu_errbuf_set(err, "facts that nobody has asked for");
+        return -EBADMSG;
+    }
+    outcome = mu_apply_add(apply, MU_OUTCOME_FACTS);
+    outcome->index = asker->id;
+    outcome->request = (uint64_t)request;
+    outcome->node_id = apply->sender_id;
+    outcome->text = body->value;
+    return 0;
+}
+
+static int
+request_do(struct mu_apply *apply, const struct mu_body_request *body,
+           struct mu_errbuf *err)
+{
+    switch (body->type) {
+    case MU_REQUEST_CONFIG:
+        mu_errbuf_set(err, "a configuration travels in a message of its own");
+        return -EBADMSG;
+    case MU_REQUEST_CLEANUP:
+        return cleanup_do(apply, body, err);
+    case MU_REQUEST_ATTRIBUTE:
+        return attribute_do(apply, body, err);
+    case MU_REQUEST_FENCE:
+        return fence_do(apply, body, err);
+    case MU_REQUEST_CONFIRM:
+        return confirm_do(apply, body, err);
+    case MU_REQUEST_TICKET:
+        return ticket_do(apply, body, err);
+    case MU_REQUEST_FAIL:
+        return fail_do(apply, body, err);
+    case MU_REQUEST_SURVEY:
+    case MU_REQUEST_FACTS:
+        return survey_do(apply, body, err);
+    case MU_REQUEST_FORCE_START:
+        return mu_apply_force(apply, body, err);
+    case MU_REQUEST_WITHDRAW:
+        mu_apply_withdraw(apply, body);
+        return 0;
+    }
+    mu_unreachable();
+}
+
+/* Whether it would matter if it were done twice. */
+static bool
+changes_state(enum mu_request_type type)
+{
+    return type != MU_REQUEST_SURVEY && type != MU_REQUEST_FACTS &&
+           type != MU_REQUEST_WITHDRAW;
+}
+
+void
+mu_apply_request(struct mu_apply *apply, const struct mu_body_request *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_errbuf err = {.text = "done"};
+    int r;
+
+    if (mu_state_find_request(state, apply->sender_incarnation,
+                              body->request)) {
+        mu_apply_answer(apply, body->request, 0, "done");
+        return;
+    }
+    r = request_do(apply, body, &err);
+    if (r == 0 && changes_state(body->type)) {
+        mu_state_add_request(state, apply->sender_incarnation, body->request);
+    }
+    mu_apply_answer(apply, body->request, r, err.text);
+}
+
+bool
+mu_apply_belongs_to(const struct mu_config *config, const char *history_id,
+                    uint32_t resource)
+{
+    uint32_t at;
+    char id[MU_NAME_SIZE_MAX];
+    const char *colon = strrchr(history_id, ':');
+    size_t length = colon ? (size_t)(colon - history_id) : strlen(history_id);
+
+    at = mu_config_find_resource(config, history_id);
+    if (at == MU_CONFIG_NONE && length < sizeof(id)) {
+        memcpy(id, history_id, length);
+        id[length] = '\0';
+        at = mu_config_find_resource(config, id);
+    }
+    while (at != MU_CONFIG_NONE) {
+        if (at == resource) {
+            return true;
+        }
+        at = config->resources[at].parent;
+    }
+    return false;
+}

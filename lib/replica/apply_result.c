@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Results of operations: what they say about a resource, and about the plan. */
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "model/failcount.h"
+#include "model/names.h"
+#include "model/status_edit.h"
+#include "replica/apply.h"
+#include "replica/evidence.h"
+#include "replica/fence.h"
+#include "replica/runner.h"
+
+static enum mu_op_status
+status_of(enum mu_op_end end)
+{
+    switch (end) {
+    case MU_OP_END_EXITED:
+        return MU_OP_STATUS_DONE;
+    case MU_OP_END_TIMEOUT:
+        return MU_OP_STATUS_TIMEOUT;
+    case MU_OP_END_NOT_INSTALLED:
+        return MU_OP_STATUS_NOT_INSTALLED;
+    case MU_OP_END_CANCELLED:
+        return MU_OP_STATUS_CANCELLED;
+    case MU_OP_END_ERROR:
+        return MU_OP_STATUS_ERROR;
+    }
+    mu_unreachable();
+}
+
+/* What the operation in 'flight' was, and how it ended. */
+static struct mu_status_op
+op_make(const struct mu_state_flight *flight, const struct mu_body_result *body)
+{
+    enum mu_op_status status = status_of(body->end);
+
+    return (struct mu_status_op){
+        .name = flight->op_name,
+        .interval_ms = flight->interval_ms,
+        .task = mu_names_op_task(flight->op_name),
+        .rc = status == MU_OP_STATUS_NOT_INSTALLED ? MU_RC_NOT_INSTALLED : body->rc,
+        .expected_rc = flight->expected_rc,
+        .status = status};
+}
+
+static void
+params_write(struct mu_state *state, struct mu_state_history *row,
+             const struct mu_body_result *body)
+{
+    const struct mu_state_parts *parts = &body->parts;
+
+    row->params_digest = mu_state_text(state, body->params_digest);
+    row->parts = mu_state_no_parts();
+    if (mu_state_level(state) >= 2) {
+        row->parts = (struct mu_state_parts){
+            .restart_params = mu_state_text(state, parts->restart_params),
+            .restart_digest = mu_state_text(state, parts->restart_digest),
+            .private_params = mu_state_text(state, parts->private_params),
+            .nonprivate_digest =
+                mu_state_text(state, parts->nonprivate_digest)};
+    }
+}
+
+static void
+reload_write(struct mu_state *state, const struct mu_state_flight *flight,
+             const struct mu_body_result *body)
+{
+    const struct mu_state_history key = {.node_id = flight->node_id,
+                                         .resource = flight->resource,
+                                         .slot = MU_SLOT_LAST,
+                                         .op_name = ""};
+    const struct mu_state_history *found = mu_state_find_history(state, &key);
+
+    if (found) {
+        params_write(state, &state->histories[found - state->histories], body);
+    }
+}
+
+/* Takes the row's place in the history; see MU_SLOT_LAST and friends. */
+static void
+row_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+          const struct mu_body_result *body, enum mu_slot slot)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_history key = {.node_id = flight->node_id,
+                                         .resource = flight->resource,
+                                         .slot = slot,
+                                         .op_name = flight->op_name,
+                                         .interval_ms = flight->interval_ms,
+                                         .class_name = flight->class_name,
+                                         .provider = flight->provider,
+                                         .type = flight->type};
+    struct mu_state_history *row = mu_evidence_put(state, &key);
+    const struct mu_status_op op = op_make(flight, body);
+    uint32_t primitive =
+        mu_state_find_primitive(state->config, flight->resource);
+
+    row->agent_class = primitive == MU_CONFIG_NONE
+                           ? MU_AGENT_OTHER
+                           : state->config->resources[primitive].agent_class;
+    row->call_id = state->next_call_id++;
+    row->rc = op.rc;
+    row->expected_rc = op.expected_rc;
+    row->status = op.status;
+    row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
+    row->exec_ms = body->exec_ms;
+    row->exit_reason = mu_state_text(state, body->reason);
+    params_write(state, row, body);
+    if (slot != MU_SLOT_LAST) {
+        row->parts = mu_state_no_parts();
+    }
+    row->migrate_source = flight->migrate_source;
+    row->migrate_target = flight->migrate_target;
+}
+
+/* The newest of its kind. A resource that was stopped because its node leaves waits
+ * for that node, until it is anything but stopped there. */
+static void
+newest_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+             const struct mu_body_result *body, const struct mu_status_mark *mark)
+{
+    struct mu_state *state = apply->state;
+
+    row_write(apply, flight, body,
+              flight->interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
+    if (mark->is_expected && flight->lock_ms > 0) {
+        mu_state_put_lock(state, &(struct mu_state_lock){flight->node_id,
+                                                         flight->resource,
+                                                         flight->lock_ms});
+    } else if (!mark->may_stay_locked) {
+        (void)mu_state_end_locks(state, flight->node_id, flight->resource);
+    }
+}
+
+void
+mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_failcount_op op)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_state_node *node = mu_state_get_node(apply->state, node_id);
+    const struct mu_failcount_failure failure = {
+        .op = op,
+        .is_start_fatal =
+            !state->config || state->config->options.start_failure_is_fatal,
+        .now_ms = state->wall_ms};
+    struct mu_pair pairs[2];
+
+    if (!mu_failcount_add(apply->scratch, node->attributes,
+                          node->attributes_count, &failure, pairs)) {
+        return;
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        (void)mu_state_set_attribute(apply->state, node, pairs[i].name,
+                                     pairs[i].value);
+    }
+}
+
+static void
+failure_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+              const struct mu_body_result *body)
+{
+    row_write(apply, flight, body, MU_SLOT_FAILURE);
+    mu_apply_count_failure(
+        apply, flight->node_id,
+        (struct mu_failcount_op){flight->resource, flight->op_name, flight->interval_ms});
+}
+
+static void
+result_trace(struct mu_apply *apply, const struct mu_state_flight *flight,
+             const struct mu_body_result *body, bool is_expected)
+{
+    const struct mu_effect_trace about = {
+        .resource = flight->resource,
+        .node = mu_apply_node_name(apply, flight->node_id),
+        .op_name = flight->op_name};
+    bool is_monitor = flight->task == MU_TASK_MONITOR;
+    bool has_reason = body->reason && *body->reason;
+
+    if (is_expected) {
+        mu_apply_trace(apply, is_monitor ? MU_TRACE_DEBUG : MU_TRACE_INFO,
+                       MU_TOPIC_RESULT, &about, "%s of %s on %s: ok in %lld ms",
+                       about.op_name, flight->resource, about.node,
+                       (long long)body->exec_ms);
+        return;
+    }
+    if (is_monitor && flight->interval_ms == 0 &&
+        body->end == MU_OP_END_EXITED && (body->rc == 0 || body->rc == 8)) {
+        mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_RESULT, &about,
+                       "%s was found running on %s", flight->resource,
+                       about.node);
+        return;
+    }
+    mu_apply_trace(
+        apply, MU_TRACE_WARNING, MU_TOPIC_RESULT, &about,
+        "%s of %s on %s failed: %s%s%s", about.op_name, flight->resource,
+        about.node,
+        body->end == MU_OP_END_TIMEOUT
+            ? "no answer in time"
+            : mu_text_make(apply->scratch, "exit code %d", body->rc),
+        has_reason ? ", " : "", has_reason ? body->reason : "");
+}
+
+/* Tells whether no operation has shown the resource to be active on the node of 'stop'. A
+ * probe that timed out has not, nor has a recurring monitor that found no agent. */
+static bool
+is_only_suspected(const struct mu_state *state, const struct mu_state_flight *stop)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(state, stop->node_id, stop->resource);
+    const struct mu_state_history *failure = mu_state_find_history(
+        state, &(struct mu_state_history){.node_id = stop->node_id,
+                                          .resource = stop->resource,
+                                          .slot = MU_SLOT_FAILURE});
+
+    if (mu_state_level(state) < MU_FEATURE_PRESUMED_STOP) {
+        return false;
+    }
+    if (last && mu_evidence_is_unproven(state, last)) {
+        return true;
+    }
+    if (!last || mu_evidence_hold(state, last) == MU_HOLD_NO) {
+        return failure && (failure->rc == MU_RC_NOT_INSTALLED ||
+                           failure->status == MU_OP_STATUS_NOT_INSTALLED);
+    }
+    return strcmp(last->op_name, "monitor") == 0 && last->status == MU_OP_STATUS_TIMEOUT;
+}
+
+/* A missing agent answers a presumption as it would have answered a probe: nothing runs
+ * there. Returns 'body', or a success in its place. */
+static const struct mu_body_result *
+presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight,
+                    const struct mu_body_result *body)
+{
+    struct mu_body_result *stopped;
+
+    if (flight->task != MU_TASK_STOP || op_make(flight, body).rc != MU_RC_NOT_INSTALLED ||
+        !is_only_suspected(apply->state, flight)) {
+        return body;
+    }
+    stopped = mu_arena_new(apply->scratch, struct mu_body_result, 1);
+    *stopped = *body;
+    stopped->end = MU_OP_END_EXITED;
+    stopped->rc = MU_RC_OK;
+    return stopped;
+}
+
+/* A probe replaces a presumption: the stop that is planned may be needless. */
+static bool
+replaces_presumption(const struct mu_state *state, const struct mu_state_flight *flight)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last(state, flight->node_id, flight->resource);
+
+    return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
+}
+
+void
+mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_flight *found =
+        mu_state_get_flight(state, body->op_id);
+    struct mu_state_flight flight;
+    struct mu_state_node *node;
+    struct mu_status_mark mark;
+    struct mu_status_op op;
+    bool is_news;
+
+    if (!found) {
+        mu_fence_result(apply, body);
+        return;
+    }
+    if (body->rc == MU_RESULT_NOT_BEGUN && mu_state_level(state) >= 6) {
+        mu_state_remove_flight(state, body->op_id);
+        mu_apply_touch(apply);
+        return;
+    }
+    flight = *found;
+    is_news = replaces_presumption(state, &flight);
+    body = presumption_resolve(apply, &flight, body);
+    op = op_make(&flight, body);
+    mark = mu_status_mark(&op);
+    node = mu_state_get_node(state, flight.node_id);
+    mu_state_remove_flight(state, body->op_id);
+    if (node && flight.task != MU_TASK_NOTIFY && flight.interval_ms == 0 &&
+        mu_apply_moves_doubt(state, node, flight.resource)) {
+        mu_apply_touch(apply);
+    }
+    if (mark.is_reload) {
+        reload_write(state, &flight, body);
+    } else if (mark.is_newest) {
+        newest_write(apply, &flight, body, &mark);
+    }
+    if (node && body->has_moved) {
+        mu_apply_move_found(state, node, flight.resource);
+    }
+    if (node && flight.interval_ms == 0) {
+        mu_apply_moves_end(apply, node, flight.resource);
+    }
+    if (mark.is_failure && node) {
+        failure_write(apply, &flight, body);
+    }
+    if (mark.is_expected && flight.interval_ms == 0 && body->exec_ms >= 0) {
+        mu_state_measure(state, &(struct mu_state_duration){
+                                    .name = flight.resource,
+                                    .task = flight.task,
+                                    .node_id = flight.node_id,
+                                    .call_id = state->next_call_id - 1,
+                                    .newest_ms = body->exec_ms});
+    }
+    result_trace(apply, &flight, body, mark.is_expected);
+    mu_runner_end(apply, flight.action, mark.is_expected);
+    if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
+        (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {
+        mu_apply_touch(apply);
+    }
+}
+
+void
+mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_flight *found = mu_state_get_flight(state, op_id);
+    const struct mu_body_result nothing = {.end = MU_OP_END_CANCELLED,
+                                           .rc = -1,
+                                           .wall_ms = state->wall_ms,
+                                           .reason = "",
+                                           .params_digest = ""};
+    struct mu_state_flight flight;
+
+    mu_assert(found);
+    flight = *found;
+    mu_state_remove_flight(state, op_id);
+    if (flight.interval_ms > 0) {
+        row_write(apply, &flight, &nothing, MU_SLOT_RECURRING);
+    }
+    mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = op_id;
+}
+
+void
+mu_apply_recurring(struct mu_apply *apply, const struct mu_body_recurring *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_node *node = mu_state_get_node(state, apply->sender_id);
+    const struct mu_state_history key = {.node_id = apply->sender_id,
+                                         .resource = body->resource,
+                                         .slot = MU_SLOT_RECURRING,
+                                         .op_name = body->op_name,
+                                         .interval_ms = body->interval_ms};
+    const struct mu_state_history *row = mu_state_find_history(state, &key);
+    struct mu_state_flight like;
+    struct mu_body_result result;
+    struct mu_status_mark mark;
+    struct mu_status_op op;
+
+    if (!row || !node || node->incarnation != apply->sender_incarnation) {
+        return; /* Cancelled meanwhile. */
+    }
+    like = (struct mu_state_flight){.node_id = key.node_id,
+                                    .resource = row->resource,
+                                    .task = MU_TASK_MONITOR,
+                                    .op_name = row->op_name,
+                                    .interval_ms = key.interval_ms,
+                                    .expected_rc = row->expected_rc,
+                                    .class_name = row->class_name,
+                                    .provider = row->provider,
+                                    .type = row->type,
+                                    .migrate_source = "",
+                                    .migrate_target = ""};
+    result = (struct mu_body_result){.end = body->end,
+                                     .rc = body->rc,
+                                     .exec_ms = body->exec_ms,
+                                     .wall_ms = body->wall_ms,
+                                     .reason = body->reason,
+                                     .params_digest = row->params_digest};
+    op = op_make(&like, &result);
+    mark = mu_status_mark(&op);
+    row_write(apply, &like, &result, MU_SLOT_RECURRING);
+    if (mark.is_failure) {
+        failure_write(apply, &like, &result);
+    }
+    result_trace(apply, &like, &result, mark.is_expected);
+    mu_apply_touch(apply);
+}

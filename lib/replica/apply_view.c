@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Views: who is here, who is lost, who comes back.
+ *
+ * A view is announced in the order, so everybody changes at the same position.
+ * Whoever was a member and is not any more may still run anything: it is
+ * unclean until it is fenced, unless only its daemon has died and its node is
+ * still in the ring: then it gets a moment to come back. */
+
+#include <string.h>
+
+#include "base/text.h"
+#include "replica/apply.h"
+#include "replica/fence.h"
+#include "replica/removed.h"
+
+bool
+mu_apply_may_rename(const struct mu_state *state, const char *name)
+{
+    return *name && !mu_state_find_node_by_name(state, name) &&
+           mu_state_level(state) >= MU_FEATURE_RENAME;
+}
+
+bool
+mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node *nodelist,
+                     uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (nodelist[i].id == node->id) {
+            return false;
+        }
+    }
+    return node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN;
+}
+
+/* Nodes come and go with Corosync's nodelist; one that may still run something
+ * stays until it is known to be down. */
+static void
+nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
+{
+    struct mu_state *state = apply->state;
+    /* Who is added to a cluster that lives has run nothing of it. */
+    bool is_living = state->nodes_count > 0 && mu_state_level(state) >= 2;
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < view->nodelist_count; i++) {
+        const struct mu_body_node *listed = &view->nodelist[i];
+        struct mu_state_node *known = mu_state_get_node(state, listed->id);
+
+        if (known && mu_apply_may_rename(state, listed->name)) {
+            known->name = mu_state_text(state, listed->name);
+        }
+        if (listed->id != 0 && *listed->name && !known &&
+            state->nodes_count < MU_NODES_COUNT_MAX) {
+            struct mu_state_node *node =
+                mu_state_add_node(state, listed->id, listed->name);
+
+            node->state =
+                is_living ? MU_NODE_STATE_DOWN : MU_NODE_STATE_UNKNOWN;
+        }
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node node = state->nodes[i];
+
+        if (!mu_apply_is_unlisted(&node, view->nodelist, view->nodelist_count)) {
+            state->nodes[kept++] = node;
+        } else {
+            (void)mu_state_end_locks(state, node.id, NULL);
+        }
+    }
+    state->nodes_count = kept;
+}
+
+static bool
+view_has(const struct mu_body_view *view, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        if (view->members[i].node_id == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+node_leave(struct mu_apply *apply, struct mu_state_node *node, bool is_in_ring)
+{
+    switch (node->state) {
+    case MU_NODE_STATE_UNKNOWN:
+    case MU_NODE_STATE_DOWN:
+    case MU_NODE_STATE_UNCLEAN:
+        return;
+    case MU_NODE_STATE_PENDING:
+    case MU_NODE_STATE_ACTIVE:
+    case MU_NODE_STATE_LEAVING:
+        if (is_in_ring) {
+            node->grace_until_ms = apply->state->time_ms + MU_STATE_GRACE_MS;
+            mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
+                                "its daemon is gone, its node is there");
+            return;
+        }
+        break;
+    case MU_NODE_STATE_LOST_GRACE:
+        if (is_in_ring || mu_state_is_left_alone(node)) {
+            return;
+        }
+        break;
+    }
+    mu_apply_node_lost(apply, node);
+    mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN,
+                        "it has left the membership");
+}
+
+static bool
+ring_has(const struct mu_body_view *view, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < view->ring_nodes_count; i++) {
+        if (view->ring_nodes[i] == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A new boot identity proves that the old life is over. The same one proves
+ * nothing: what is recorded stays until the node has reported. */
+static void
+node_join(struct mu_apply *apply, struct mu_state_node *node,
+          const struct mu_body_view_member *member)
+{
+    struct mu_state *state = apply->state;
+    bool is_new_boot = strcmp(node->boot_id, member->boot_id) != 0;
+    /* All that is recorded of it is what was removed before it came. */
+    bool is_unseen = node->boot_id[0] == '\0' &&
+                     node->state != MU_NODE_STATE_DOWN &&
+                     mu_state_level(state) >= 2;
+
+    if (node->was_fenced && node->state == MU_NODE_STATE_DOWN && !is_new_boot &&
+        node->incarnation == member->incarnation &&
+        mu_state_level(state) >= 2) {
+        return; /* Cut off, it has run on: it ends itself now. */
+    }
+    if (node->state == MU_NODE_STATE_PENDING &&
+        node->incarnation == member->incarnation) {
+        return; /* Still on its way; it gets the state once more. */
+    }
+    if (is_new_boot) {
+        bool is_proof = !is_unseen || mu_state_level(state) < 4;
+
+        mu_fence_end(apply, node->id, is_proof,
+                     is_proof ? "it came back with a new boot identity"
+                              : "it is here, and was not seen before");
+        if (!is_unseen) {
+            mu_apply_node_forget(apply, node);
+        }
+        node->attributes_count = 0;
+        /* Of a node that this state has never seen it says nothing: its
+         * daemon may only have been started again, as all of them were. */
+        node->has_run = node->boot_id[0] == '\0';
+    } else {
+        mu_fence_end(apply, node->id, false,
+                     "it came back before it was fenced");
+        mu_apply_node_lost(apply, node);
+        (void)mu_state_set_attribute(state, node, "shutdown", NULL);
+    }
+    node->incarnation = member->incarnation;
+    node->boot_id = mu_state_text(state, member->boot_id);
+    node->joined_view = state->view;
+    node->was_fenced = false;
+    mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING,
+                        is_new_boot ? "it joins after a boot"
+                                    : "its daemon joins again");
+    node->grace_until_ms = is_new_boot || mu_state_level(state) < 2
+                               ? 0
+                               : state->time_ms + MU_STATE_GRACE_MS;
+}
+
+static void
+members_replace(struct mu_apply *apply, const struct mu_body_view *view,
+                bool is_new_epoch)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_member *members = mu_arena_new(
+        state->arena, struct mu_state_member, view->members_count + 1);
+
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        const struct mu_body_view_member *from = &view->members[i];
+        const struct mu_state_member *old =
+            mu_state_get_member(state, from->node_id);
+
+        members[i] = (struct mu_state_member){
+            .node_id = from->node_id,
+            .incarnation = from->incarnation,
+            .feature_level = from->feature_level,
+            .processors = from->processors,
+            .has_promised = !is_new_epoch && old && old->has_promised &&
+                            old->incarnation == from->incarnation};
+    }
+    state->members = members;
+    state->members_count = view->members_count;
+}
+
+/* While the source was away from the group the others may have gone on. Of those who are
+ * not here with the same state it knows only what was. */
+static void
+others_doubt(struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        node->is_unheard = node->state == MU_NODE_STATE_LOST_GRACE;
+        node->has_run |= node->is_unheard || node->state == MU_NODE_STATE_PENDING;
+    }
+}
+
+/* What a member did not speak before this view, or does not speak now, is in nobody's
+ * state: who joins got none of it, and all would differ once everybody speaks it. */
+static void
+level_settle(struct mu_apply *apply, uint32_t level_before)
+{
+    struct mu_state *state = apply->state;
+    uint32_t level = mu_state_level(state);
+
+    if (level < 2) {
+        mu_state_set_zone(state, &(struct mu_zone){0}); /* All they know. */
+        for (uint32_t i = 0; i < state->histories_count; i++) {
+            state->histories[i].parts = mu_state_no_parts();
+        }
+    }
+    if (level < 3 || level_before < 3) {
+        mu_job_table_forget_refusals(&state->jobs);
+        state->removed_count = 0;
+        state->removed_index = 0;
+    }
+    for (uint32_t i = 0; level < 6 && i < state->histories_count; i++) {
+        state->histories[i].was_promoted = false;
+    }
+    for (uint32_t i = 0; level < 7 && i < state->nodes_count; i++) {
+        state->nodes[i].is_unheard = false;
+    }
+    for (uint32_t i = 0; level < MU_FEATURE_FENCE_CAUSE && i < state->fences_count; i++) {
+        state->fences[i].cause = "";
+    }
+    if (level >= 3 && level_before < 3) {
+        mu_removed_load(state, apply->scratch);
+    }
+}
+
+/* A node that was asked to store the proposal and has left may have decided it. */
+static void
+proposal_interrupt(struct mu_state *state, const struct mu_body_view *view,
+                   uint32_t level_before)
+{
+    struct mu_state_proposal *proposal = &state->proposal;
+    uint32_t stayed = 0;
+
+    for (uint32_t i = 0; i < proposal->asked_count; i++) {
+        for (uint32_t k = 0; k < view->members_count; k++) {
+            stayed += view->members[k].node_id == proposal->asked[i] &&
+                      !view->members[k].is_joiner;
+        }
+    }
+    proposal->was_interrupted |=
+        proposal->is_present && (stayed < proposal->asked_count || view->was_away ||
+                                 level_before < MU_FEATURE_WITHDRAW);
+}
+
+void
+mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
+{
+    struct mu_state *state = apply->state;
+    uint32_t level_before = mu_state_level(state);
+    bool is_new_epoch = view->epoch != state->epoch;
+
+    state->position++;
+    state->view = view->number;
+    state->epoch = view->epoch;
+    if (view->is_quorate && !state->is_quorate) {
+        state->quorate_since_ms = state->time_ms;
+    }
+    state->is_quorate = view->is_quorate;
+    state->had_quorum |= view->is_quorate;
+    state->is_forced = false;
+    state->wall_ms = view->wall_ms;
+    nodelist_merge(apply, view);
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (!view_has(view, node->id)) {
+            node_leave(apply, node, ring_has(view, node->id));
+        }
+    }
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        const struct mu_body_view_member *member = &view->members[i];
+        struct mu_state_node *node = mu_state_get_node(state, member->node_id);
+
+        if (node && member->is_joiner) {
+            node_join(apply, node, member);
+        } else if (node && view->is_cold) {
+            /* The source itself: it begins with nothing known. */
+            node->incarnation = member->incarnation;
+            node->boot_id = mu_state_text(state, member->boot_id);
+            node->joined_view = view->number;
+            node->has_run = true;
+            mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE,
+                                "it starts the cluster from its disk");
+        }
+    }
+    members_replace(apply, view, is_new_epoch);
+    if (view->is_cold) {
+        mu_removed_expect(state);
+    }
+    if (view->was_away) {
+        others_doubt(state);
+    }
+    level_settle(apply, level_before);
+    proposal_interrupt(state, view, level_before);
+    mu_apply_ask_members(state, is_new_epoch);
+    mu_fence_reassign(apply);
+    mu_apply_completeness(apply);
+    mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
+                   "view %llu: %u of %u nodes, %s, epoch %llu",
+                   (unsigned long long)view->number, view->members_count,
+                   state->nodes_count,
+                   view->is_quorate ? "quorate" : "no quorum",
+                   (unsigned long long)view->epoch);
+    mu_apply_touch(apply);
+}

@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/body.h"
+
+#include "base/panic.h"
+
+void
+mu_body_zone(struct mu_archive *archive, struct mu_zone *zone)
+{
+    mu_archive_i32(archive, &zone->offset_s);
+    mu_archive_count(archive, &zone->changes_count);
+    if (zone->changes_count > MU_ZONE_CHANGES_MAX) {
+        archive->reader->has_failed = true;
+        zone->changes_count = 0;
+    }
+    for (uint32_t i = 0; i < zone->changes_count; i++) {
+        mu_archive_i64(archive, &zone->changes[i].at_s);
+        mu_archive_i32(archive, &zone->changes[i].offset_s);
+    }
+}
+
+static void
+visit_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
+{
+    mu_archive_count(archive, count);
+    if (*count > MU_NODES_COUNT_MAX) {
+        mu_assert(archive->reader);
+        archive->reader->has_failed = true;
+        *count = 0;
+    }
+    for (uint32_t i = 0; i < *count; i++) {
+        mu_archive_u32(archive, &ids[i]);
+    }
+}
+
+static void
+visit_nodelist(struct mu_archive *archive, struct mu_body_node **nodes,
+               uint32_t *count)
+{
+    struct mu_body_node *list = *nodes;
+
+    mu_archive_count(archive, count);
+    if (archive->reader) {
+        list = mu_arena_new(archive->arena, struct mu_body_node, *count + 1);
+        *nodes = list;
+    }
+    for (uint32_t i = 0; i < *count; i++) {
+        mu_archive_u32(archive, &list[i].id);
+        mu_archive_text(archive, &list[i].name);
+    }
+}
+
+void
+mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
+{
+    mu_archive_text(archive, &body->boot_id);
+    mu_archive_u32(archive, &body->feature_level);
+    mu_archive_u32(archive, &body->processors);
+    mu_archive_bool(archive, &body->is_hot);
+    mu_archive_u64(archive, &body->state_epoch);
+    mu_archive_u64(archive, &body->state_view);
+    mu_archive_u64(archive, &body->position);
+    mu_archive_u64(archive, &body->digest_high);
+    mu_archive_u64(archive, &body->digest_low);
+    mu_archive_u64(archive, &body->state_index);
+    mu_archive_u64(archive, &body->promised_epoch);
+    visit_ids(archive, body->promised_ids, &body->promised_count);
+    mu_archive_u64(archive, &body->durable_epoch);
+    mu_archive_u64(archive, &body->durable_index);
+    mu_archive_bool(archive, &body->is_damaged);
+    mu_archive_bool(archive, &body->is_quorate);
+    visit_nodelist(archive, &body->nodelist, &body->nodelist_count);
+    if (mu_archive_more(archive, body->is_outvoted || body->wants_force || body->has_linked_peer)) {
+        mu_archive_bool(archive, &body->is_outvoted);
+    }
+    if (mu_archive_more(archive, body->wants_force || body->has_linked_peer)) {
+        mu_archive_bool(archive, &body->wants_force);
+        mu_archive_bool(archive, &body->has_linked_peer);
+    }
+}
+
+void
+mu_body_view(struct mu_archive *archive, struct mu_body_view *body)
+{
+    mu_archive_u64(archive, &body->number);
+    mu_archive_u64(archive, &body->previous);
+    mu_archive_u64(archive, &body->epoch);
+    mu_archive_bool(archive, &body->is_quorate);
+    mu_archive_bool(archive, &body->is_cold);
+    mu_archive_u32(archive, &body->source_id);
+    mu_archive_i64(archive, &body->wall_ms);
+    mu_archive_count(archive, &body->members_count);
+    if (archive->reader) {
+        body->members = mu_arena_new(archive->arena, struct mu_body_view_member,
+                                     body->members_count + 1);
+    }
+    for (uint32_t i = 0; i < body->members_count; i++) {
+        struct mu_body_view_member *member = &body->members[i];
+
+        mu_archive_u32(archive, &member->node_id);
+        mu_archive_u32(archive, &member->pid);
+        mu_archive_u64(archive, &member->incarnation);
+        mu_archive_text(archive, &member->boot_id);
+        mu_archive_u32(archive, &member->feature_level);
+        mu_archive_u32(archive, &member->processors);
+        mu_archive_bool(archive, &member->is_joiner);
+    }
+    visit_nodelist(archive, &body->nodelist, &body->nodelist_count);
+    mu_archive_count(archive, &body->ring_nodes_count);
+    if (archive->reader) {
+        body->ring_nodes =
+            mu_arena_new(archive->arena, uint32_t, body->ring_nodes_count + 1);
+    }
+    for (uint32_t i = 0; i < body->ring_nodes_count; i++) {
+        mu_archive_u32(archive, &body->ring_nodes[i]);
+    }
+    if (mu_archive_more(archive, body->was_away)) {
+        mu_archive_bool(archive, &body->was_away);
+    }
+}
+
+void
+mu_body_exclude(struct mu_archive *archive, struct mu_body_exclude *body)
+{
+    mu_archive_u64(archive, &body->view);
+    mu_archive_u32(archive, &body->node_id);
+    mu_archive_u32(archive, &body->pid);
+}
+
+void
+mu_body_snapshot(struct mu_archive *archive, struct mu_body_snapshot *body)
+{
+    mu_archive_u64(archive, &body->view);
+    mu_archive_span(archive, &body->state);
+    if (mu_archive_more(archive, body->sequence != 0)) {
+        mu_archive_u64(archive, &body->sequence);
+    }
+}
+
+void
+mu_body_synced(struct mu_archive *archive, struct mu_body_synced *body)
+{
+    mu_archive_u64(archive, &body->view);
+}
+
+void
+mu_body_promised(struct mu_archive *archive, struct mu_body_promised *body)
+{
+    mu_archive_u64(archive, &body->epoch);
+}
+
+void
+mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
+{
+    mu_archive_i64(archive, &body->time_ms);
+    mu_archive_i64(archive, &body->wall_ms);
+    mu_archive_u64(archive, &body->digest_position);
+    mu_archive_u64(archive, &body->digest_high);
+    mu_archive_u64(archive, &body->digest_low);
+    if (mu_archive_more(archive, body->has_zone)) {
+        body->has_zone = true;
+        mu_body_zone(archive, &body->zone);
+    }
+}
+
+void
+mu_body_config(struct mu_archive *archive, struct mu_body_config *body)
+{
+    mu_archive_u64(archive, &body->request);
+    mu_archive_text(archive, &body->base_revision);
+    mu_archive_text(archive, &body->user);
+    mu_archive_text(archive, &body->program);
+    mu_archive_text(archive, &body->message);
+    mu_archive_u32(archive, &body->objects_count);
+    mu_archive_span(archive, &body->xml);
+    if (mu_archive_more(archive, body->is_difference || body->is_kept)) {
+        mu_archive_u64(archive, &body->base.high);
+        mu_archive_u64(archive, &body->base.low);
+        mu_archive_u64(archive, &body->whole.high);
+        mu_archive_u64(archive, &body->whole.low);
+        if (mu_archive_more(archive, body->is_kept)) {
+            mu_archive_bool(archive, &body->is_kept);
+        }
+        body->is_difference = !body->is_kept;
+    }
+}
+
+void
+mu_body_stored(struct mu_archive *archive, struct mu_body_stored *body)
+{
+    mu_archive_u64(archive, &body->epoch);
+    mu_archive_u64(archive, &body->index);
+    mu_archive_bool(archive, &body->is_stored);
+    mu_archive_text(archive, &body->reason);
+}
+
+void
+mu_body_decide(struct mu_archive *archive, struct mu_body_decide *body)
+{
+    mu_archive_u64(archive, &body->number);
+    mu_archive_u64(archive, &body->version);
+    mu_archive_count(archive, &body->actions_count);
+    if (archive->reader) {
+        body->actions = mu_arena_new(archive->arena, struct mu_state_action,
+                                     body->actions_count + 1);
+    }
+    for (uint32_t i = 0; i < body->actions_count; i++) {
+        mu_body_action(archive, &body->actions[i]);
+    }
+}
+
+void
+mu_body_parts(struct mu_archive *archive, struct mu_state_parts *parts)
+{
+    mu_archive_text(archive, &parts->restart_params);
+    mu_archive_text(archive, &parts->restart_digest);
+    mu_archive_text(archive, &parts->private_params);
+    mu_archive_text(archive, &parts->nonprivate_digest);
+}
+
+void
+mu_body_result(struct mu_archive *archive, struct mu_body_result *body)
+{
+    mu_archive_u64(archive, &body->op_id);
+    mu_archive_u32(archive, &body->attempt);
+    body->end = (enum mu_op_end)mu_archive_enum(archive, body->end,
+                                                MU_OP_END_ERROR + 1);
+    mu_archive_i32(archive, &body->rc);
+    mu_archive_i64(archive, &body->exec_ms);
+    mu_archive_i64(archive, &body->wall_ms);
+    mu_archive_text(archive, &body->reason);
+    mu_archive_text(archive, &body->params_digest);
+    if (mu_archive_more(archive, body->has_moved ||
+                                     mu_state_has_parts(&body->parts))) {
+        mu_body_parts(archive, &body->parts);
+    } else {
+        body->parts = mu_state_no_parts();
+    }
+    if (mu_archive_more(archive, body->has_moved)) {
+        mu_archive_bool(archive, &body->has_moved);
+    }
+}
+
+void
+mu_body_recurring(struct mu_archive *archive, struct mu_body_recurring *body)
+{
+    mu_archive_text(archive, &body->resource);
+    mu_archive_text(archive, &body->op_name);
+    mu_archive_i64(archive, &body->interval_ms);
+    body->end = (enum mu_op_end)mu_archive_enum(archive, body->end,
+                                                MU_OP_END_ERROR + 1);
+    mu_archive_i32(archive, &body->rc);
+    mu_archive_i64(archive, &body->exec_ms);
+    mu_archive_i64(archive, &body->wall_ms);
+    mu_archive_text(archive, &body->reason);
+}
+
+static const char *
+or_empty(const char *text)
+{
+    return text ? text : "";
+}
+
+struct mu_body_config
+mu_body_config_make(const struct mu_event_request *event)
+{
+    return (struct mu_body_config){
+        .request = event->request,
+        .base_revision = or_empty(event->base_revision),
+        .user = or_empty(event->user),
+        .program = or_empty(event->program),
+        .message = or_empty(event->message),
+        .objects_count = event->objects_count,
+        .xml = event->xml,
+    };
+}
+
+struct mu_body_request
+mu_body_request_make(const struct mu_event_request *event, uint32_t level,
+                     int64_t wall_ms)
+{
+    return (struct mu_body_request){
+        .request = event->request,
+        .type = event->type,
+        .user = or_empty(event->user),
+        .message = or_empty(event->message),
+        .resource = or_empty(event->resource),
+        .node = or_empty(event->node),
+        .name = or_empty(event->name),
+        .value = or_empty(event->value),
+        .has_value = event->value != NULL,
+        .is_all = event->is_all,
+        .wall_ms = wall_ms,
+        .delay_ms = level >= 2 ? event->delay_ms : 0,
+    };
+}
+
+void
+mu_body_request(struct mu_archive *archive, struct mu_body_request *body)
+{
+    mu_archive_u64(archive, &body->request);
+    body->type = (enum mu_request_type)mu_archive_enum(archive, body->type,
+                                                       MU_REQUEST_WITHDRAW + 1);
+    mu_archive_text(archive, &body->user);
+    mu_archive_text(archive, &body->message);
+    mu_archive_text(archive, &body->resource);
+    mu_archive_text(archive, &body->node);
+    mu_archive_text(archive, &body->name);
+    mu_archive_text(archive, &body->value);
+    mu_archive_bool(archive, &body->has_value);
+    mu_archive_bool(archive, &body->is_all);
+    mu_archive_i64(archive, &body->wall_ms);
+    if (mu_archive_more(archive, body->delay_ms > 0)) {
+        mu_archive_i64(archive, &body->delay_ms);
+    }
+}
+
+void
+mu_body_jobs(struct mu_archive *archive, struct mu_body_jobs *body)
+{
+    uint32_t ignored;
+
+    MU_ARCHIVE_ROWS(archive, body->entries, body->entries_count, ignored,
+                    mu_job_entry_visit);
+    (void)ignored;
+}
+
+void
+mu_body_action(struct mu_archive *archive, struct mu_state_action *action)
+{
+    action->kind = (enum mu_action_kind)mu_archive_enum(archive, action->kind,
+                                                        MU_ACTION_PSEUDO + 1);
+    action->task = (enum mu_task)mu_archive_enum(archive, action->task,
+                                                 MU_TASK_PSEUDO + 1);
+    mu_archive_text(archive, &action->op_name);
+    mu_archive_text(archive, &action->resource);
+    mu_archive_text(archive, &action->instance);
+    mu_archive_text(archive, &action->class_name);
+    mu_archive_text(archive, &action->provider);
+    mu_archive_text(archive, &action->type);
+    mu_archive_u32(archive, &action->node_id);
+    mu_archive_i64(archive, &action->interval_ms);
+    mu_archive_i64(archive, &action->timeout_ms);
+    mu_archive_i64(archive, &action->start_delay_ms);
+    mu_archive_i64(archive, &action->fence_delay_ms);
+    mu_archive_i64(archive, &action->lock_ms);
+    mu_archive_i32(archive, &action->expected_rc);
+    mu_archive_i32(archive, &action->priority);
+    mu_archive_bool(archive, &action->can_fail);
+    mu_archive_u64(archive, &action->op_id);
+    mu_archive_pairs(archive, &action->meta, &action->meta_count);
+    mu_archive_count(archive, &action->after_count);
+    if (archive->reader) {
+        action->after =
+            mu_arena_new(archive->arena, uint32_t, action->after_count + 1);
+    }
+    for (uint32_t i = 0; i < action->after_count; i++) {
+        mu_archive_u32(archive, &action->after[i]);
+    }
+    action->run = (enum mu_run)mu_archive_enum(archive, action->run,
+                                               MU_RUN_DROPPED + 1);
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Attributes that wait a moment before they count.
+ *
+ * Agents on several nodes notice the same trouble one after the other. What the
+ * first one says must not move its services to a node that has not looked yet:
+ * each change lets all values of the attribute wait anew, and then they count
+ * together. */
+
+#include <string.h>
+
+#include "replica/apply.h"
+
+static struct mu_state_damped *
+damped_find(struct mu_state *state, uint32_t node_id, const char *name)
+{
+    for (uint32_t i = 0; i < state->damped_count; i++) {
+        struct mu_state_damped *one = &state->damped[i];
+
+        if (one->node_id == node_id && strcmp(one->name, name) == 0) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
+static bool
+is_same(const char *value, bool has_value, const char *other)
+{
+    return has_value ? other && strcmp(value, other) == 0 : !other;
+}
+
+void
+mu_dampen_put(struct mu_state *state, const struct mu_state_node *node,
+              const struct mu_body_request *body)
+{
+    struct mu_state_damped *found = damped_find(state, node->id, body->name);
+    struct mu_state_damped *grown;
+    const char *current = mu_state_get_attribute(node, body->name);
+
+    if (found) {
+        current = found->has_value ? found->value : NULL;
+    }
+    if (is_same(body->value, body->has_value, current)) {
+        return; /* Nothing new: nobody has to wait longer. */
+    }
+    if (!found) {
+        grown = mu_arena_new(state->arena, struct mu_state_damped,
+                             state->damped_count + 1);
+        for (uint32_t i = 0; i < state->damped_count; i++) {
+            grown[i] = state->damped[i];
+        }
+        state->damped = grown;
+        found = &grown[state->damped_count++];
+        found->node_id = node->id;
+        found->name = mu_state_text(state, body->name);
+    }
+    found->value = mu_state_text(state, body->value);
+    found->has_value = body->has_value;
+    for (uint32_t i = 0; i < state->damped_count; i++) {
+        if (strcmp(state->damped[i].name, body->name) == 0) {
+            state->damped[i].due_ms = state->time_ms + body->delay_ms;
+        }
+    }
+}
+
+void
+mu_dampen_forget(struct mu_state *state, uint32_t node_id, const char *name)
+{
+    struct mu_state_damped *found = damped_find(state, node_id, name);
+
+    if (found) {
+        *found = state->damped[--state->damped_count];
+    }
+}
+
+void
+mu_dampen_tick(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    bool is_changed = false;
+    uint32_t kept = 0;
+
+    if (mu_state_level(state) < 2) {
+        state->damped_count = 0; /* Not all members know of them. */
+    }
+    for (uint32_t i = 0; i < state->damped_count; i++) {
+        const struct mu_state_damped one = state->damped[i];
+        struct mu_state_node *node = mu_state_get_node(state, one.node_id);
+
+        if (one.due_ms > state->time_ms) {
+            state->damped[kept++] = one;
+        } else if (node && node->state == MU_NODE_STATE_ACTIVE) {
+            is_changed |= mu_state_set_attribute(
+                state, node, one.name, one.has_value ? one.value : NULL);
+        }
+    }
+    state->damped_count = kept;
+    if (is_changed) {
+        mu_apply_touch(apply);
+    }
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/difference.h"
+
+#include <errno.h>
+
+#include "base/limits.h"
+#include "wire/delta.h"
+
+struct mu_span
+mu_difference_encode(const struct mu_state *state, struct mu_span body,
+                     struct mu_arena *scratch)
+{
+    struct mu_body_config config = {0};
+    struct mu_span delta;
+
+    if (mu_state_level(state) < MU_BODY_DIFFERENCE_LEVEL || state->config_xml.size == 0 ||
+        !mu_body_decode(scratch, body, mu_body_config, &config)) {
+        return body;
+    }
+    delta = mu_delta_make(scratch, state->config_xml, config.xml);
+    if (delta.size >= config.xml.size) {
+        return body;
+    }
+    config.is_difference = true;
+    config.base = state->config_digest;
+    config.whole = mu_digest_of(config.xml.data, config.xml.size);
+    config.xml = delta;
+    return mu_body_encode(scratch, mu_body_config, &config);
+}
+
+int
+mu_difference_read(const struct mu_state *state, const struct mu_body_config *body,
+                   struct mu_arena *scratch, struct mu_span *ret_xml,
+                   struct mu_errbuf *err)
+{
+    *ret_xml = body->xml;
+    if (!body->is_difference) {
+        return 0;
+    }
+    if (!mu_digest_is_equal(body->base, state->config_digest) ||
+        mu_delta_apply(scratch, state->config_xml, body->xml, MU_CONFIG_SIZE_MAX,
+                       ret_xml) < 0 ||
+        !mu_digest_is_equal(body->whole,
+                            mu_digest_of(ret_xml->data, ret_xml->size))) {
+        mu_errbuf_set(err, "not changed: the configuration has changed meanwhile; try "
+                           "again");
+        return -EAGAIN;
+    }
+    return 0;
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/evidence.h"
+
+#include <string.h>
+
+#include "model/names.h"
+#include "model/params.h"
+#include "model/status_edit.h"
+#include "replica/feature.h"
+
+static const size_t PARAMS_SIZE_MAX = (size_t)1 << 30;
+
+/* The exit reason of a history row that no agent has reported. */
+static const char PRESUMED[] = "presumed active: removed without a probe";
+
+static bool
+is_op(const struct mu_state_history *row, const char *op_name)
+{
+    return strcmp(row->op_name, op_name) == 0;
+}
+
+/* The operator has said that this failure is to count as a success. */
+static bool
+is_ignored(const struct mu_state *state, const struct mu_state_history *row)
+{
+    struct mu_params_context context = {
+        .config = state->config,
+        .resource = mu_state_find_primitive(state->config, row->resource),
+        .now_ms = state->wall_ms};
+    struct mu_params params;
+    struct mu_arena arena;
+
+    if (context.resource == MU_CONFIG_NONE || mu_state_level(state) < 6 ||
+        row->status == MU_OP_STATUS_NOT_INSTALLED) {
+        return false;
+    }
+    mu_arena_init(&arena, PARAMS_SIZE_MAX);
+    context.node = mu_state_node_status(state, row->node_id, &arena);
+    mu_params_resolve_values(&arena, &context, row->op_name, 0, &params);
+    mu_arena_done(&arena);
+    return params.on_fail == MU_ON_FAIL_IGNORE;
+}
+
+static bool
+has_succeeded(const struct mu_state_history *row)
+{
+    return row->status != MU_OP_STATUS_PENDING && row->rc == MU_RC_OK;
+}
+
+/* An agent that is missing, or refuses its parameters, runs nothing. No plan stops it
+ * there: a doubt would last for ever. */
+static bool
+has_found_nothing(const struct mu_state *state, const struct mu_state_history *probe)
+{
+    return probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED ||
+           (probe->rc == MU_RC_INVALID_PARAM && mu_state_level(state) >= 6);
+}
+
+/* When in doubt it runs: a failed start may have left something behind. */
+enum mu_hold
+mu_evidence_hold(const struct mu_state *state, const struct mu_state_history *row)
+{
+    if (row->status == MU_OP_STATUS_PENDING) {
+        return is_op(row, "monitor") ? MU_HOLD_UNKNOWN : MU_HOLD_YES;
+    }
+    if (is_op(row, "stop")) {
+        return has_succeeded(row) || (!row->was_promoted && is_ignored(state, row))
+                   ? MU_HOLD_NO
+                   : MU_HOLD_YES;
+    }
+    return row->status == MU_OP_STATUS_NOT_INSTALLED ||
+                   (is_op(row, "monitor") && has_found_nothing(state, row))
+               ? MU_HOLD_NO
+               : MU_HOLD_YES;
+}
+
+static bool
+says_promoted(const struct mu_state_history *row)
+{
+    return row->rc == MU_RC_PROMOTED || row->rc == MU_RC_FAILED_PROMOTED ||
+           row->rc == MU_RC_DEGRADED_PROMOTED;
+}
+
+static bool
+says_unpromoted(const struct mu_state_history *row)
+{
+    return row->status == MU_OP_STATUS_DONE &&
+           (row->rc == MU_RC_OK || row->rc == MU_RC_DEGRADED ||
+            row->rc == MU_RC_NOT_RUNNING);
+}
+
+/* Returns the newest run of a monitor since 'last' that has told the role, or null. The
+ * other rows of a resource follow its last. */
+static const struct mu_state_history *
+later_look(const struct mu_state *state, const struct mu_state_history *last)
+{
+    const struct mu_state_history *end = state->histories + state->histories_count;
+    const struct mu_state_history *newest = last;
+
+    for (const struct mu_state_history *row = last + 1;
+         row < end && row->node_id == last->node_id &&
+         strcmp(row->resource, last->resource) == 0;
+         row++) {
+        if (row->interval_ms > 0 && row->call_id > newest->call_id &&
+            (says_promoted(row) || says_unpromoted(row))) {
+            newest = row;
+        }
+    }
+    return newest == last ? NULL : newest;
+}
+
+bool
+mu_evidence_may_be_promoted(const struct mu_state *state,
+                            const struct mu_state_history *row)
+{
+    const struct mu_state_history *look;
+
+    if (is_op(row, "promote") || (is_op(row, "monitor") && says_promoted(row))) {
+        return true; /* Whatever a monitor says: each plan demotes it first. */
+    }
+    if (mu_state_level(state) < 6) {
+        return is_op(row, "demote") && !has_succeeded(row);
+    }
+    look = later_look(state, row);
+    if (look) {
+        return says_promoted(look);
+    }
+    if (is_op(row, "demote")) {
+        return !says_unpromoted(row);
+    }
+    return (is_op(row, "monitor") ? !says_unpromoted(row) : row->was_promoted) &&
+           mu_evidence_hold(state, row) != MU_HOLD_NO;
+}
+
+bool
+mu_evidence_is_failure(const struct mu_state *state, const struct mu_state_history *row)
+{
+    const struct mu_status_op op = {.task = mu_names_op_task(row->op_name),
+                                    .rc = row->rc,
+                                    .expected_rc = row->expected_rc,
+                                    .status = row->status};
+
+    return row->slot == MU_SLOT_FAILURE ||
+           (row->slot == MU_SLOT_LAST && row->status != MU_OP_STATUS_PENDING &&
+            mu_status_mark(&op).is_failure && mu_state_level(state) >= 6);
+}
+
+void
+mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row)
+{
+    if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP) {
+        row->exit_reason = mu_state_text(state, PRESUMED);
+    }
+}
+
+bool
+mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return strcmp(row->exit_reason, PRESUMED) == 0 &&
+           mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP;
+}
+
+bool
+mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return mu_evidence_is_presumed(state, row) ||
+           (row->rc == MU_RC_NOT_INSTALLED &&
+            (is_op(row, "start") || is_op(row, "monitor")) &&
+            mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP);
+}
+
+bool
+mu_evidence_has_former_agent(const struct mu_state *state,
+                             const struct mu_state_history *row)
+{
+    uint32_t primitive = mu_state_find_primitive(state->config, row->resource);
+    const struct mu_config_resource *resource;
+
+    if (primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_AGENT_CHANGE) {
+        return false;
+    }
+    resource = &state->config->resources[primitive];
+    return strcmp(row->class_name, resource->class_name) != 0 ||
+           strcmp(row->provider, resource->provider ? resource->provider : "") != 0 ||
+           strcmp(row->type, resource->type) != 0;
+}
+
+const struct mu_state_history *
+mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_history key = {
+        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+
+    return mu_state_find_history(state, &key);
+}
+
+static bool
+is_promotable(const struct mu_state *state, const char *resource)
+{
+    uint32_t primitive = mu_state_find_primitive(state->config, resource);
+
+    return primitive != MU_CONFIG_NONE &&
+           mu_params_is_promotable(state->config, primitive, state->wall_ms);
+}
+
+struct mu_state_history *
+mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
+{
+    bool was_promoted = false;
+    bool is_unproven = false;
+    struct mu_state_history *row;
+
+    if (key->slot == MU_SLOT_LAST && mu_state_level(state) >= 6) {
+        const struct mu_state_history *before = mu_state_find_history(state, key);
+
+        was_promoted = before && mu_evidence_may_be_promoted(state, before) &&
+                       is_promotable(state, key->resource);
+        is_unproven = before && is_op(key, "stop") && mu_evidence_is_unproven(state, before);
+    }
+    row = mu_state_put_history(state, key);
+    if (is_unproven) {
+        mu_evidence_mark_presumed(state, row);
+    }
+    row->was_promoted = was_promoted;
+    return row;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_FEATURE_H
+#define MU_REPLICA_FEATURE_H
+
+/* Feature levels: the gates for rules and formats that all replicas must share.
+ *
+ * A release has one level. A gate is open once mu_state_level() has reached it; see
+ * muster-protocol(7), FEATURE LEVELS. */
+
+enum {
+    /* The level that this version supports. */
+    MU_FEATURE_LEVEL = 8,
+    /* A fencing records why it was needed. */
+    MU_FEATURE_FENCE_CAUSE = 8,
+    /* A minority can be forced to go on; conflicting configurations are kept. */
+    MU_FEATURE_FORCE = 8,
+    /* A change that has timed out is withdrawn. */
+    MU_FEATURE_WITHDRAW = 8,
+    /* A removed resource is presumed active only where it would have been probed, and a
+     * missing agent refutes the presumption. */
+    MU_FEATURE_PRESUMED_STOP = 8,
+    /* After a change of agent the former one stops the resource, and the new one probes
+     * before it starts. */
+    MU_FEATURE_AGENT_CHANGE = 8,
+    /* A node keeps its configuration when it gets another name. */
+    MU_FEATURE_RENAME = 8,
+    /* A HELLO can report that a lost node still answers on a link. */
+    MU_FEATURE_LINKED_PEER = 8,
+    /* A failure that a user reports raises the fail count. */
+    MU_FEATURE_FAIL_COUNTS = 8,
+    /* A promise records the nodes that are down. */
+    MU_FEATURE_KEPT_DOWN = 8,
+    /* A member can report incidents for the whole cluster. */
+    MU_FEATURE_INCIDENTS = 8,
+    /* start-delay delays operations that do not recur, and extends their deadline. */
+    MU_FEATURE_START_DELAY = 8,
+};
+
+#endif /* MU_REPLICA_FEATURE_H */

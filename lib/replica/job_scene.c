@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/rule.h"
+#include "replica/job_scene.h"
+#include "replica/safety.h"
+
+static const char queue_prefix[] = "job-queue-";
+
+struct making {
+    const struct mu_state *state;
+    struct mu_arena *arena;
+    struct mu_rule_input input;
+};
+
+struct names {
+    MU_VEC(const char *) ids;
+};
+
+bool
+mu_job_scene_is_over(const struct mu_state *state, uint32_t node_id, uint64_t life)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+    const struct mu_config *config = state->config;
+    bool is_fenced = !config || config->options.fencing_enabled;
+
+    if (!node || node->state == MU_NODE_STATE_DOWN ||
+        (*node->boot_id && mu_job_life(node->boot_id) != life)) {
+        return true;
+    }
+    if (node->state == MU_NODE_STATE_UNKNOWN) {
+        return config && (!is_fenced || !config->options.startup_fencing) &&
+               state->time_ms - state->quorate_since_ms >= MU_STATE_UNSEEN_GRACE_MS;
+    }
+    return node->state == MU_NODE_STATE_UNCLEAN && !is_fenced;
+}
+
+/* Why nothing is begun on a node. */
+static const char *
+node_obstacle(const struct making *making, const struct mu_state_node *node)
+{
+    const struct mu_config *config = making->state->config;
+
+    if (node->state == MU_NODE_STATE_LEAVING) {
+        return "it is about to leave the cluster";
+    }
+    if (node->state != MU_NODE_STATE_ACTIVE) {
+        return mu_text_make(making->arena, "it is %s", mu_state_node_word(node->state));
+    }
+    if (mu_safety_is_said_of(making->state, node, "standby")) {
+        return "it is in standby";
+    }
+    if (mu_safety_is_said_of(making->state, node, "maintenance")) {
+        return "it is in maintenance";
+    }
+    if (config && config->options.node_health_strategy &&
+        strcmp(config->options.node_health_strategy, "none") != 0) {
+        for (uint32_t i = 0; i < node->attributes_count; i++) {
+            if (strncmp(node->attributes[i].name, "#health", 7) == 0 &&
+                strcmp(node->attributes[i].value, "red") == 0) {
+                return mu_text_make(making->arena, "its %s is red",
+                                    node->attributes[i].name);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* What a node has: as declared for services, and its processors. */
+static void
+rooms_make(const struct making *making, const struct mu_state_node *node,
+           struct mu_job_node *to)
+{
+    const struct mu_config_node *configured =
+        making->state->config
+            ? mu_config_find_node(making->state->config, node->name)
+            : NULL;
+    const struct mu_config_blocks none = {0};
+    const struct mu_config_blocks *blocks = configured ? &configured->utilization : &none;
+    const struct mu_state_member *member = mu_state_find_member(making->state, node->id);
+    MU_VEC(struct mu_job_room) rooms = {0};
+    bool has_processors = false;
+
+    for (uint32_t i = 0; i < blocks->count; i++) {
+        for (uint32_t k = 0; k < blocks->blocks[i].pairs_count; k++) {
+            const char *name = blocks->blocks[i].pairs[k].name;
+            const char *value = mu_config_lookup(blocks, name, &making->input, NULL);
+            struct mu_job_room *room;
+            int32_t amount;
+            bool is_known = false;
+
+            for (size_t m = 0; m < rooms.count; m++) {
+                is_known |= strcmp(rooms.items[m].name, name) == 0;
+            }
+            if (is_known || !value || mu_text_parse_score(value, &amount) < 0) {
+                continue;
+            }
+            room = mu_vec_add(making->arena, &rooms);
+            *room = (struct mu_job_room){name, amount, amount};
+            has_processors |= strcmp(name, "cpu") == 0;
+        }
+    }
+    if (!has_processors && member) {
+        *mu_vec_add(making->arena, &rooms) = (struct mu_job_room){
+            "cpu", (int32_t)member->processors, (int32_t)member->processors};
+    }
+    to->rooms = rooms.items;
+    to->rooms_count = (uint32_t)rooms.count;
+}
+
+/* Takes what a service needs out of the node's rooms. */
+static void
+service_book(const struct making *making, const struct mu_config_resource *resource,
+             struct mu_job_node *node)
+{
+    for (uint32_t i = 0; resource->utilization.count > 0 && i < node->rooms_count; i++) {
+        struct mu_job_room *room = &node->rooms[i];
+        const char *value = mu_config_lookup(&resource->utilization, room->name,
+                                             &making->input, NULL);
+        int32_t amount;
+
+        if (value && mu_text_parse_score(value, &amount) == 0 && amount > 0) {
+            room->left = room->left < INT32_MIN + amount ? INT32_MIN
+                                                         : room->left - amount;
+        }
+    }
+}
+
+/* What the plan is about to do with a resource on a node. */
+static enum mu_task
+task_ahead(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && action->node_id == node_id &&
+            (action->run == MU_RUN_WAITING || action->run == MU_RUN_RUNNING) &&
+            (action->task == MU_TASK_START || action->task == MU_TASK_STOP) &&
+            strcmp(action->resource, resource) == 0) {
+            return action->task;
+        }
+    }
+    return MU_TASK_MONITOR;
+}
+
+/* A resource, and the groups and clones that it belongs to, are active there. */
+static void
+service_name(const struct making *making, uint32_t primitive, struct names *names)
+{
+    const struct mu_config *config = making->state->config;
+
+    for (uint32_t at = primitive; at != MU_CONFIG_NONE;
+         at = config->resources[at].parent) {
+        *mu_vec_add(making->arena, &names->ids) = config->resources[at].id;
+    }
+}
+
+/* Services that run there, and those that the plan is about to start. */
+static void
+services_count(const struct making *making, const struct mu_state_node *node,
+               struct mu_job_node *to)
+{
+    const struct mu_state *state = making->state;
+    struct names names = {0};
+
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+        uint32_t primitive;
+
+        if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
+            strcmp(row->class_name, "stonith") == 0 ||
+            mu_safety_hold(state, node, row->resource) != MU_HOLD_YES) {
+            continue;
+        }
+        primitive = mu_state_find_primitive(state->config, row->resource);
+        if (primitive == MU_CONFIG_NONE) {
+            continue;
+        }
+        service_book(making, &state->config->resources[primitive], to);
+        if (task_ahead(state, node->id, row->resource) != MU_TASK_STOP) {
+            service_name(making, primitive, &names);
+        }
+    }
+    to->resources = names.ids.items;
+    to->resources_count = (uint32_t)names.ids.count;
+    for (uint32_t i = 0; state->config && i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+        uint32_t primitive;
+
+        if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_START ||
+            action->node_id != node->id || action->run != MU_RUN_WAITING ||
+            mu_safety_hold(state, node, action->resource) == MU_HOLD_YES) {
+            continue;
+        }
+        primitive = mu_state_find_primitive(state->config, action->resource);
+        if (primitive != MU_CONFIG_NONE) {
+            service_book(making, &state->config->resources[primitive], to);
+        }
+    }
+}
+
+/* The number behind 'word' in 'text', such as 4 in "at-once=4 per-node=1"; 0: none. */
+static uint32_t
+limit_read(const char *text, const char *word)
+{
+    const char *found = strstr(text, word);
+    uint32_t value = 0;
+
+    if (!found) {
+        return 0;
+    }
+    for (found += strlen(word); *found >= '0' && *found <= '9' && value < 1000000;
+         found++) {
+        value = value * 10 + (uint32_t)(*found - '0');
+    }
+    return value;
+}
+
+static void
+queues_make(const struct making *making, struct mu_job_scene *scene)
+{
+    const struct mu_config *config = making->state->config;
+    MU_VEC(struct mu_job_queue) queues = {0};
+
+    for (uint32_t i = 0; config && i < config->properties.count; i++) {
+        const struct mu_config_block *block = &config->properties.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count; k++) {
+            const char *name = block->pairs[k].name;
+            const char *value;
+            bool is_known = false;
+
+            if (strncmp(name, queue_prefix, strlen(queue_prefix)) != 0) {
+                continue;
+            }
+            for (size_t m = 0; m < queues.count; m++) {
+                is_known |=
+                    strcmp(queues.items[m].name, name + strlen(queue_prefix)) == 0;
+            }
+            value = mu_config_lookup(&config->properties, name, &making->input, NULL);
+            if (value && !is_known) {
+                *mu_vec_add(making->arena, &queues) =
+                    (struct mu_job_queue){name + strlen(queue_prefix),
+                                          limit_read(value, "at-once="),
+                                          limit_read(value, "per-node=")};
+            }
+        }
+    }
+    scene->queues = queues.items;
+    scene->queues_count = (uint32_t)queues.count;
+}
+
+/* Whether 'primitive' is the resource called 'id', or belongs to it. */
+static bool
+is_part_of(const struct mu_config *config, uint32_t primitive, const char *id)
+{
+    while (primitive != MU_CONFIG_NONE &&
+           strcmp(config->resources[primitive].id, id) != 0) {
+        primitive = config->resources[primitive].parent;
+    }
+    return primitive != MU_CONFIG_NONE;
+}
+
+bool
+mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *run,
+                    const char *resource)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, run->node_id);
+    bool is_gone = false;
+
+    if (!*resource || !node || !state->config) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+        enum mu_hold hold;
+
+        if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
+            !is_part_of(state->config,
+                        mu_state_find_primitive(state->config, row->resource),
+                        resource)) {
+            continue;
+        }
+        hold = mu_safety_hold(state, node, row->resource);
+        if (hold == MU_HOLD_NO ||
+            task_ahead(state, node->id, row->resource) == MU_TASK_STOP) {
+            is_gone = true;
+        } else if (hold == MU_HOLD_YES) {
+            return false;
+        }
+    }
+    return is_gone;
+}
+
+bool
+mu_job_scene_has_schedule(const struct mu_state *state, const char *name)
+{
+    char resource[MU_NAME_SIZE_MAX];
+    size_t length = strcspn(name, "@");
+    bool has_node = !name[length];
+
+    for (uint32_t i = 0; !has_node && i < state->nodes_count; i++) {
+        has_node = strcmp(state->nodes[i].name, name + length + 1) == 0;
+    }
+    return has_node &&
+           mu_text_format(resource, sizeof(resource), "%.*s", (int)length, name) &&
+           mu_config_find_resource(state->config, resource) != MU_CONFIG_NONE;
+}
+
+static const char *
+scene_obstacle(const struct making *making)
+{
+    const struct mu_state *state = making->state;
+    struct mu_config_options options = {0};
+
+    if (!state->config) {
+        return "the cluster has no configuration yet";
+    }
+    if (!state->is_quorate) {
+        return "there is no quorum";
+    }
+    if (!state->is_complete) {
+        return "too few nodes have confirmed the membership on their disks";
+    }
+    mu_config_options_at(state->config, making->input.now_ms, &options, NULL);
+    return options.maintenance_mode ? "the cluster is in maintenance" : NULL;
+}
+
+static int
+node_cmp(const void *a, const void *b)
+{
+    return strcmp(((const struct mu_job_node *)a)->name,
+                  ((const struct mu_job_node *)b)->name);
+}
+
+struct mu_job_scene
+mu_job_scene_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena *arena)
+{
+    const struct making making = {state, arena, {.now_ms = wall_ms}};
+    struct mu_job_scene scene = {.jobs = &state->jobs, .wall_ms = wall_ms};
+
+    scene.nodes = mu_arena_new(arena, struct mu_job_node, state->nodes_count + 1);
+    scene.nodes_count = state->nodes_count;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_job_node *to = &scene.nodes[i];
+
+        to->id = node->id;
+        to->name = node->name;
+        to->life = mu_job_life(node->boot_id);
+        to->obstacle = node_obstacle(&making, node);
+        to->is_leaving = node->state == MU_NODE_STATE_LEAVING ||
+                         (node->state == MU_NODE_STATE_ACTIVE &&
+                          mu_safety_is_said_of(state, node, "standby"));
+        rooms_make(&making, node, to);
+        services_count(&making, node, to);
+    }
+    qsort(scene.nodes, scene.nodes_count, sizeof(*scene.nodes), node_cmp);
+    queues_make(&making, &scene);
+    scene.obstacle = scene_obstacle(&making);
+    return scene;
+}
+
+const char *
+mu_job_scene_obstacle(const struct mu_state *state)
+{
+    return mu_state_level(state) >= 2
+               ? NULL
+               : "some node of the cluster has a version that knows no jobs; update "
+                 "all of them first";
+}
+
+uint32_t
+mu_job_scene_understood(const struct mu_state *state, struct mu_job_entry *entries,
+                        uint32_t count)
+{
+    uint32_t kept = 0;
+
+    if (mu_state_level(state) >= 3) {
+        return count;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (entries[i].type < MU_JOB_ENTRY_LEVEL_3) {
+            entries[kept++] = entries[i];
+        }
+    }
+    return kept;
+}

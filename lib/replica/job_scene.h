@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_JOB_SCENE_H
+#define MU_REPLICA_JOB_SCENE_H
+
+/* Jobs in the core: what does the cluster look like to them?
+ *
+ * Services come first: a node has room for jobs where none that runs there, or that
+ * the plan is about to start there, needs it. */
+
+#include "job/pick.h"
+#include "replica/state.h"
+
+/* Describes the cluster as jobs see it at 'wall_ms', on 'arena'; for mu_job_why().
+ * Texts are borrowed from 'state'. */
+struct mu_job_scene mu_job_scene_make(const struct mu_state *state, int64_t wall_ms,
+                                  struct mu_arena *arena);
+
+/* Returns why this cluster can have no jobs, or null. */
+const char *mu_job_scene_obstacle(const struct mu_state *state);
+
+/* Keeps those of 'entries' that every member can read. Returns how many. */
+uint32_t mu_job_scene_understood(const struct mu_state *state, struct mu_job_entry *entries,
+                            uint32_t count);
+
+/* Tells whether nothing can run any more of what was begun on the node with 'node_id'
+ * in its life 'life': it was fenced, has booted anew, or has left in order. */
+bool mu_job_scene_is_over(const struct mu_state *state, uint32_t node_id, uint64_t life);
+
+/* Tells whether 'resource', with which a run is to be, has been stopped on its node, or
+ * is about to be. */
+bool mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *run,
+                         const char *resource);
+
+/* Tells whether the schedule is configured that submits jobs by this name: its own, or for
+ * a clone RESOURCE@NODE. There must be a configuration. */
+bool mu_job_scene_has_schedule(const struct mu_state *state, const char *name);
+
+#endif /* MU_REPLICA_JOB_SCENE_H */

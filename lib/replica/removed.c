@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/removed.h"
+
+#include <string.h>
+
+#include "replica/earlier.h"
+#include "replica/evidence.h"
+#include "replica/feature.h"
+#include "replica/safety.h"
+#include "sched/sched.h"
+
+static const size_t SCRATCH_SIZE_MAX = (size_t)1 << 32;
+
+/* So many configurations may be decided before the list is on disk. */
+enum { LATE_COUNT_MAX = 4 };
+
+/* What a row needs on disk beside its texts. */
+enum { ROW_SIZE = 5 * sizeof(uint64_t) };
+
+struct mu_removed
+mu_removed_list(struct mu_arena *arena, const struct mu_config *config)
+{
+    struct mu_removed list = {NULL, 0};
+
+    if (!config) {
+        return list;
+    }
+    list.items = mu_arena_new(arena, struct mu_state_removed,
+                              config->resources_count + 1);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+        const char *provider = resource->provider ? resource->provider : "";
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE ||
+            resource->agent_class == MU_AGENT_FENCE) {
+            continue;
+        }
+        list.items[list.count++] = (struct mu_state_removed){
+            .resource = mu_arena_strdup(arena, resource->id),
+            .agent_class = resource->agent_class,
+            .class_name = mu_arena_strdup(arena, resource->class_name),
+            .provider = mu_arena_strdup(arena, provider),
+            .type = mu_arena_strdup(arena, resource->type)};
+    }
+    return list;
+}
+
+/* Of a node that nobody has seen since this state began nothing is known: its
+ * daemon, as all others, may only have been started again. */
+static bool
+may_run(const struct mu_state *state, const struct mu_state_node *node)
+{
+    if (node->state == MU_NODE_STATE_UNKNOWN) {
+        return mu_state_level(state) >= 2;
+    }
+    return node->state != MU_NODE_STATE_DOWN && node->has_run;
+}
+
+static struct mu_state_history
+key_of(const struct mu_state_removed *removed, const struct mu_state_node *node)
+{
+    return (struct mu_state_history){.node_id = node->id,
+                                     .resource = removed->resource,
+                                     .slot = MU_SLOT_LAST,
+                                     .op_name = "monitor"};
+}
+
+/* What is recorded of a member counts. Who is cut off may have gone on alone since,
+ * with the configuration that it knew. */
+static bool
+is_known(const struct mu_state *state, const struct mu_state_node *node,
+         const struct mu_state_history *row)
+{
+    bool is_running = row && row->rc == 0 && strcmp(row->op_name, "stop") != 0;
+
+    return row && (is_running || mu_state_level(state) < 3 ||
+                   mu_state_find_member(state, node->id));
+}
+
+static bool
+was_in_force(const struct mu_revision *revision)
+{
+    return strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
+}
+
+static const struct mu_config *
+config_find(struct mu_arena *arena, const struct mu_state *state, const char *resource,
+            size_t *budget)
+{
+    const struct mu_revisions *log = &state->revisions;
+
+    for (uint32_t i = log->count; i > 1; i--) {
+        const struct mu_config *config;
+
+        if (!was_in_force(&log->items[i - 2])) {
+            continue;
+        }
+        config = mu_earlier_read(arena, state, &log->items[i - 2], budget);
+        if (!config || mu_state_find_primitive(config, resource) != MU_CONFIG_NONE) {
+            return config;
+        }
+    }
+    return NULL;
+}
+
+const struct mu_config *
+mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state,
+                       const char *resource)
+{
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+
+    return config_find(arena, state, resource, &budget);
+}
+
+/* The last configuration that had a removed resource. It is read only on demand, and
+ * serves all resources that were removed with it. */
+struct origin {
+    struct mu_arena arena;
+    const struct mu_config *config; /* Null: none was read. */
+    const struct mu_plan *probes;   /* Null: not made yet. */
+    const struct mu_status *status; /* The nodes of 'probes'. */
+    size_t budget;
+    bool is_cold; /* No node has a record. */
+};
+
+static void
+origin_init(struct origin *origin, const struct mu_state *state)
+{
+    *origin = (struct origin){.budget = MU_EARLIER_SIZE_MAX + state->config_xml.size};
+    mu_arena_init(&origin->arena, SCRATCH_SIZE_MAX);
+}
+
+/* Returns the index of 'resource' in origin->config, or MU_CONFIG_NONE when the log
+ * does not reach back to it. */
+static uint32_t
+origin_find(struct origin *origin, const struct mu_state *state, const char *resource)
+{
+    if (mu_state_find_primitive(origin->config, resource) == MU_CONFIG_NONE) {
+        mu_arena_reset(&origin->arena);
+        origin->probes = NULL;
+        origin->config = config_find(&origin->arena, state, resource, &origin->budget);
+    }
+    return mu_state_find_primitive(origin->config, resource);
+}
+
+/* Asks the scheduler what it would probe if all nodes had just joined. */
+static void
+origin_plan(struct origin *origin, const struct mu_state *state)
+{
+    struct mu_state fresh = {
+        .config = origin->config,
+        .nodes = mu_arena_copy(&origin->arena, state->nodes,
+                               state->nodes_count * sizeof(*state->nodes)),
+        .nodes_count = state->nodes_count,
+        .is_quorate = true};
+    const struct mu_snapshot *snapshot;
+
+    for (uint32_t i = 0; i < fresh.nodes_count; i++) {
+        fresh.nodes[i].state = MU_NODE_STATE_ACTIVE;
+    }
+    snapshot = mu_state_make_snapshot(&fresh, 0, state->wall_ms, &origin->arena);
+    origin->status = snapshot->status;
+    origin->probes = mu_sched_plan(&origin->arena, snapshot, 0);
+}
+
+/* Tells whether the configuration forbade a probe of 'resource' on 'node'. Without any
+ * probes only the record of an active member tells where it does not run. */
+static bool
+is_undiscovered(struct origin *origin, const struct mu_state *state,
+                const struct mu_state_node *node, const char *resource)
+{
+    uint32_t primitive = origin_find(origin, state, resource);
+
+    if (primitive == MU_CONFIG_NONE ||
+        mu_safety_is_probed_everywhere(origin->config, primitive)) {
+        return false;
+    }
+    if (!origin->config->options.enable_startup_probes) {
+        return node->state == MU_NODE_STATE_ACTIVE && !origin->is_cold;
+    }
+    if (!origin->probes) {
+        origin_plan(origin, state);
+    }
+    for (uint32_t i = 0; i < origin->probes->actions_count; i++) {
+        const struct mu_action *action = &origin->probes->actions[i];
+
+        if (action->task == MU_TASK_MONITOR && action->interval_ms == 0 &&
+            action->primitive == primitive && action->node != MU_PLAN_NONE &&
+            strcmp(origin->status->nodes[action->node].name, node->name) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Records 'removed' as active on 'node', unless it cannot have run there. 'last' is
+ * what was recorded before, or null. */
+static void
+presume(struct origin *origin, struct mu_state *state, const struct mu_state_node *node,
+        const struct mu_state_removed *removed, const struct mu_state_history *last)
+{
+    const struct mu_state_history key = key_of(removed, node);
+    bool is_held = last && mu_evidence_hold(state, last) == MU_HOLD_YES;
+    bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
+    struct mu_state_history *put;
+
+    if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP && !is_held &&
+        (last && last->rc == MU_RC_NOT_INSTALLED
+             ? strcmp(last->type, removed->type) == 0
+             : is_undiscovered(origin, state, node, removed->resource))) {
+        return;
+    }
+    put = mu_state_put_history(state, &key);
+    if (!has_evidence) {
+        mu_evidence_mark_presumed(state, put);
+    }
+    put->rc = put->expected_rc = 0;
+    put->status = MU_OP_STATUS_DONE;
+    put->agent_class = removed->agent_class;
+    put->class_name = mu_state_text(state, removed->class_name);
+    put->provider = mu_state_text(state, removed->provider);
+    put->type = mu_state_text(state, removed->type);
+    put->call_id = state->next_call_id++;
+    put->changed_ms = state->wall_ms;
+}
+
+void
+mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
+                   const struct mu_state_history *like)
+{
+    const struct mu_state_removed removed = {.resource = like->resource,
+                                             .agent_class = like->agent_class,
+                                             .class_name = like->class_name,
+                                             .provider = like->provider,
+                                             .type = like->type};
+    struct origin origin;
+
+    origin_init(&origin, state);
+    presume(&origin, state, node, &removed, like->node_id == node->id ? like : NULL);
+    mu_arena_done(&origin.arena);
+}
+
+/* It counts as running wherever nobody knows better, so that it is stopped. */
+static void
+expect(struct origin *origin, struct mu_state *state,
+       const struct mu_state_removed *removed)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_state_history row = key_of(removed, node);
+        const struct mu_state_history *last = mu_state_find_history(state, &row);
+
+        if (may_run(state, node) && !is_known(state, node, last)) {
+            presume(origin, state, node, removed, last);
+        }
+    }
+}
+
+/* What is recorded of it goes when it is stopped. */
+static bool
+is_left(const struct mu_state *state, const struct mu_state_removed *removed)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_history row = key_of(removed, &state->nodes[i]);
+
+        if (state->nodes[i].state != MU_NODE_STATE_DOWN &&
+            mu_state_find_history(state, &row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_configured(const struct mu_state *state,
+              const struct mu_state_removed *removed)
+{
+    return state->config &&
+           mu_config_find_resource(state->config, removed->resource) !=
+               MU_CONFIG_NONE;
+}
+
+static bool
+has(const struct mu_removed *list, const char *resource)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (strcmp(list->items[i].resource, resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The list of 'state' becomes what 'list' has, copied. */
+static void
+put(struct mu_state *state, const struct mu_removed *list)
+{
+    struct mu_state_removed *items = mu_arena_new(
+        state->arena, struct mu_state_removed, (size_t)list->count + 1);
+
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct mu_state_removed *one = &list->items[i];
+
+        items[i] = (struct mu_state_removed){
+            .resource = mu_state_text(state, one->resource),
+            .agent_class = one->agent_class,
+            .class_name = mu_state_text(state, one->class_name),
+            .provider = mu_state_text(state, one->provider),
+            .type = mu_state_text(state, one->type)};
+    }
+    state->removed = items;
+    state->removed_count = list->count;
+}
+
+static bool
+is_stopping(const struct mu_state *state, const struct mu_state_history *row)
+{
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->task == MU_TASK_STOP && flight->node_id == row->node_id &&
+            strcmp(flight->resource, row->resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A resource that is configured again is probed, which is better than a presumption. */
+static void
+presumptions_withdraw(struct mu_state *state)
+{
+    uint32_t i = 0;
+
+    while (i < state->histories_count) {
+        const struct mu_state_history *row = &state->histories[i++];
+
+        if (mu_evidence_is_presumed(state, row) && row->status != MU_OP_STATUS_PENDING &&
+            mu_state_find_primitive(state->config, row->resource) != MU_CONFIG_NONE &&
+            !mu_evidence_has_former_agent(state, row) &&
+            !is_stopping(state, row)) {
+            (void)mu_state_forget(state,
+                                  &(struct mu_state_filter){.node_id = row->node_id,
+                                                            .resource = row->resource});
+            i--;
+        }
+    }
+}
+
+void
+mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
+{
+    struct mu_removed list = {state->removed, 0};
+    struct mu_removed gone = {former->items, 0};
+    struct origin origin;
+
+    origin_init(&origin, state);
+    for (uint32_t i = 0; i < former->count; i++) {
+        if (!is_configured(state, &former->items[i])) {
+            expect(&origin, state, &former->items[i]);
+            gone.items[gone.count++] = former->items[i];
+        }
+    }
+    mu_arena_done(&origin.arena);
+    presumptions_withdraw(state);
+    if (mu_state_level(state) < 3 || gone.count + state->removed_count == 0) {
+        return;
+    }
+    list.items = mu_arena_new(state->arena, struct mu_state_removed,
+                              (size_t)gone.count + state->removed_count + 1);
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        if (!is_configured(state, &state->removed[i]) &&
+            is_left(state, &state->removed[i])) {
+            list.items[list.count++] = state->removed[i];
+        }
+    }
+    for (uint32_t i = 0; i < gone.count; i++) {
+        if (is_left(state, &gone.items[i])) {
+            list.items[list.count++] = gone.items[i];
+        }
+    }
+    put(state, &list);
+    if (gone.count > 0) {
+        state->removed_index = state->config_index;
+    }
+}
+
+struct mu_removed
+mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
+                size_t size_max)
+{
+    struct mu_removed list = {mu_arena_new(arena, struct mu_state_removed,
+                                           (size_t)state->removed_count + 1),
+                              0};
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < state->removed_count && size <= size_max; i++) {
+        const struct mu_state_removed *one = &state->removed[i];
+
+        if (is_left(state, one)) {
+            size += ROW_SIZE + strlen(one->resource) + strlen(one->class_name) +
+                    strlen(one->provider) + strlen(one->type);
+            list.items[list.count++] = *one;
+        }
+    }
+    return list;
+}
+
+void
+mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
+{
+    const struct mu_revisions *log = &state->revisions;
+    size_t budget = MU_EARLIER_SIZE_MAX;
+    struct mu_removed list = {state->removed, 0};
+
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        if (!is_configured(state, &state->removed[i])) {
+            list.items[list.count++] = state->removed[i];
+        }
+    }
+    for (uint32_t i = 0; i < LATE_COUNT_MAX && i + 1 < log->count; i++) {
+        const struct mu_revision *newer = &log->items[log->count - 1 - i];
+        const struct mu_config *config;
+        struct mu_removed former;
+        struct mu_removed sum;
+
+        if (newer->index <= state->removed_index) {
+            break;
+        }
+        if (!was_in_force(newer - 1)) {
+            continue;
+        }
+        config = mu_earlier_read(scratch, state, newer - 1, &budget);
+        former = mu_removed_list(scratch, config);
+        sum.items = mu_arena_new(scratch, struct mu_state_removed,
+                                 (size_t)list.count + former.count + 1);
+        sum.count = list.count;
+        if (list.count > 0) {
+            memcpy(sum.items, list.items, list.count * sizeof(*list.items));
+        }
+        for (uint32_t k = 0; k < former.count; k++) {
+            if (!is_configured(state, &former.items[k]) &&
+                !has(&list, former.items[k].resource)) {
+                sum.items[sum.count++] = former.items[k];
+            }
+        }
+        list = sum;
+    }
+    put(state, &list);
+    state->removed_index = state->config_index;
+}
+
+void
+mu_removed_expect(struct mu_state *state)
+{
+    struct origin origin;
+
+    origin_init(&origin, state);
+    origin.is_cold = true;
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        expect(&origin, state, &state->removed[i]);
+    }
+    mu_arena_done(&origin.arena);
+}
+
+bool
+mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_filter filter = {.node_id = node_id, .resource = resource};
+    const struct mu_state_history key = {
+        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *found = mu_state_find_history(state, &key);
+    struct mu_state_history last;
+    struct mu_state_history *row;
+
+    if (!found) {
+        return false;
+    }
+    last = *found;
+    (void)mu_state_forget(state, &filter);
+    row = mu_state_put_history(state, &last);
+    *row = last;
+    row->op_name = "monitor";
+    row->interval_ms = 0;
+    row->rc = 0;
+    row->status = MU_OP_STATUS_DONE;
+    row->exit_reason = "";
+    return true;
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_REMOVED_H
+#define MU_REPLICA_REMOVED_H
+
+/* Removed: what may still run although the configuration does not name it?
+ *
+ * A primitive that is removed is stopped. Where nobody has looked for it
+ * before, nobody would look again: it counts as running there, unless
+ * resource-discovery forbade a probe or the agent is missing, and that node
+ * probes it before it runs the stop (local.c). When all daemons
+ * die before it is stopped, only their disks know of it: the list of what is
+ * not stopped yet is written beside the promise (durable.c), and the log of
+ * revisions knows what went with the newest configurations, should that have
+ * come too late.
+ *
+ * It decides nothing about stopping: that is the scheduler's business. */
+
+#include "replica/state.h"
+
+struct mu_removed {
+    struct mu_state_removed *items;
+    uint32_t count;
+};
+
+/* Copies the primitives of 'config' (null: none) to 'arena'. */
+struct mu_removed mu_removed_list(struct mu_arena *arena,
+                                  const struct mu_config *config);
+
+/* Of 'former', the primitives of the configuration before, takes up what that
+ * of 'state' does not name. */
+void mu_removed_remember(struct mu_state *state,
+                         const struct mu_removed *former);
+
+/* Returns on 'arena' those of the list of 'state' that are not stopped yet, as
+ * many as fit into about 'size_max' bytes. */
+struct mu_removed mu_removed_left(struct mu_arena *arena,
+                                  const struct mu_state *state,
+                                  size_t size_max);
+
+/* A cluster begins again with 'state', which was read from a disk: completes
+ * its list from the log of revisions. */
+void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
+
+/* Its first view is known: what is in the list is looked for everywhere. */
+void mu_removed_expect(struct mu_state *state);
+
+/* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
+ * its last record there, or else on another node. */
+void mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
+                        const struct mu_state_history *like);
+
+/* Reads on 'arena' the last configuration that had 'resource', or returns null. */
+const struct mu_config *mu_removed_read_config(struct mu_arena *arena,
+                                               const struct mu_state *state,
+                                               const char *resource);
+
+/* Forgets the failures of a removed resource on a node. Nobody would look for it again:
+ * it counts as running, so that it is stopped. False when nothing is recorded of it. */
+bool mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource);
+
+#endif /* MU_REPLICA_REMOVED_H */

@@ -1,0 +1,701 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/safety.h"
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "model/params.h"
+
+/* A live move brings a resource to a node before anything is done on that node.
+ * However it ended, it may be there, until something later on the node itself
+ * says otherwise; 'own' is what is known of it there, or null. */
+static bool
+is_arriving(const struct mu_state *state, const struct mu_state_node *node,
+            const char *resource, const struct mu_state_history *own)
+{
+    struct mu_state_history key = {.resource = resource,
+                                   .slot = MU_SLOT_LAST};
+
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->task == MU_TASK_MIGRATE_TO &&
+            strcmp(flight->migrate_target, node->name) == 0 &&
+            strcmp(flight->resource, resource) == 0) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        if (state->moves[i].target_id == node->id &&
+            strcmp(state->moves[i].resource, resource) == 0) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *row;
+
+        key.node_id = state->nodes[i].id;
+        row = mu_state_find_history(state, &key);
+        if (row && strcmp(row->op_name, "migrate_to") == 0 &&
+            strcmp(row->migrate_target, node->name) == 0 &&
+            (!own || own->call_id < row->call_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum mu_hold
+mu_safety_hold(const struct mu_state *state, const struct mu_state_node *node,
+               const char *resource)
+{
+    const struct mu_state_history key = {
+        .node_id = node->id, .resource = resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history *row =
+        mu_state_find_history(state, &key);
+
+    if (is_arriving(state, node, resource, row)) {
+        return MU_HOLD_YES;
+    }
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->node_id == node->id &&
+            flight->task != MU_TASK_MONITOR &&
+            strcmp(flight->resource, resource) == 0) {
+            return MU_HOLD_YES;
+        }
+    }
+    return row ? mu_evidence_hold(state, row) : MU_HOLD_UNKNOWN;
+}
+
+static bool
+has_quorum_for(const struct mu_state *state,
+               const struct mu_state_action *action)
+{
+    const struct mu_state_node *node;
+
+    if (state->is_quorate) {
+        return true;
+    }
+    if (!state->config) {
+        return false;
+    }
+    switch (state->config->options.quorum_policy) {
+    case MU_QUORUM_IGNORE:
+        return true;
+    case MU_QUORUM_FREEZE:
+        /* Recovery in place of what was here already. */
+        node = mu_state_find_node(state, action->node_id);
+        return node &&
+               mu_safety_hold(state, node, action->resource) == MU_HOLD_YES;
+    case MU_QUORUM_STOP:
+    case MU_QUORUM_DEMOTE:
+    case MU_QUORUM_FENCE:
+        return false;
+    }
+    mu_unreachable();
+}
+
+/* A meta attribute for all nodes and times, or null. */
+static const char *
+meta_of(const struct mu_state *state, uint32_t primitive, const char *name)
+{
+    const struct mu_params_context context = {.config = state->config,
+                                              .resource = primitive,
+                                              .now_ms = state->wall_ms};
+
+    return state->config && primitive != MU_CONFIG_NONE
+               ? mu_params_meta(&context, name, NULL)
+               : NULL;
+}
+
+static int32_t
+promoted_max(const struct mu_state *state, uint32_t primitive)
+{
+    const char *text = meta_of(state, primitive, "promoted-max");
+    int32_t most;
+
+    return text && mu_text_parse_score(text, &most) == 0 ? most : 1;
+}
+
+static bool
+is_instance_of(const char *resource, const char *id)
+{
+    size_t length = strlen(id);
+
+    return strncmp(resource, id, length) == 0 &&
+           (resource[length] == '\0' || resource[length] == ':');
+}
+
+/* The documented meaning of "requires": unless it says otherwise, a resource
+ * is started only when every lost node is known to be down. */
+static bool
+must_wait_for_fencing(const struct mu_state *state, uint32_t primitive)
+{
+    const char *value = meta_of(state, primitive, "requires");
+
+    return !value || (strcmp(value, "quorum") != 0 &&
+                      strcmp(value, "nothing") != 0);
+}
+
+/* Only a demote or a stop that succeeded proves that it is not promoted, or the
+ * end of its node. What a lost node did last was perhaps seen by nobody. */
+static bool
+may_be_promoted(const struct mu_state *state, uint32_t primitive,
+                const struct mu_state_history *row)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, row->node_id);
+
+    if (!node || node->state == MU_NODE_STATE_DOWN) {
+        return false;
+    }
+    if (node->state == MU_NODE_STATE_UNCLEAN) {
+        if (!state->config->options.fencing_enabled) {
+            return false;
+        }
+        if (must_wait_for_fencing(state, primitive) &&
+            mu_evidence_hold(state, row) != MU_HOLD_NO) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->task == MU_TASK_PROMOTE &&
+            flight->node_id == row->node_id &&
+            strcmp(flight->resource, row->resource) == 0) {
+            return true;
+        }
+    }
+    return mu_evidence_may_be_promoted(state, row);
+}
+
+/* Who was lost, or returns and was not asked yet, or went on while all who are here
+ * were away, may have seen messages that nobody else got, and acted on them: that its
+ * record names nothing proves nothing. */
+static bool
+is_record_proof(const struct mu_state *state, const struct mu_state_node *node,
+                uint32_t primitive)
+{
+    if (node->state == MU_NODE_STATE_UNCLEAN) {
+        return !must_wait_for_fencing(state, primitive);
+    }
+    return !node->is_unheard && (node->state != MU_NODE_STATE_PENDING || !node->has_run);
+}
+
+/* Whether anything is known of a primitive, or of an instance of it. */
+static bool
+is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
+              const char *id)
+{
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->node_id == node->id && is_instance_of(row->resource, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_within(const struct mu_config *config, uint32_t resource, uint32_t other)
+{
+    while (resource != MU_CONFIG_NONE && resource != other) {
+        resource = config->resources[resource].parent;
+    }
+    return resource != MU_CONFIG_NONE;
+}
+
+static bool
+is_about(const struct mu_config *config,
+         const struct mu_config_location *location, uint32_t primitive)
+{
+    if (location->resource != MU_CONFIG_NONE &&
+        is_within(config, primitive, location->resource)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < location->matches_count; i++) {
+        if (is_within(config, primitive, location->matches[i].resource)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < location->sets_count; i++) {
+        for (uint32_t k = 0; k < location->sets[i].resources_count; k++) {
+            if (is_within(config, primitive,
+                          location->sets[i].resources[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool
+mu_safety_is_probed_everywhere(const struct mu_config *config, uint32_t primitive)
+{
+    if (!config || primitive == MU_CONFIG_NONE) {
+        return true;
+    }
+    if (!config->options.enable_startup_probes) {
+        return false;
+    }
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        if (config->locations[i].discovery != MU_DISCOVERY_ALWAYS &&
+            is_about(config, &config->locations[i], primitive)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether 'node' may run the primitive, or an instance of it, without a word of
+ * that on record: what its daemon knew is gone, and no probe has ended. */
+static bool
+is_unseen(const struct mu_state *state, const struct mu_state_node *node,
+          uint32_t primitive)
+{
+    const struct mu_config *config = state->config;
+
+    if ((is_record_proof(state, node, primitive) &&
+         is_looked_for(state, node, config->resources[primitive].id)) ||
+        !mu_safety_is_probed_everywhere(config, primitive)) {
+        return false;
+    }
+    switch (node->state) {
+    case MU_NODE_STATE_DOWN:
+        return false;
+    case MU_NODE_STATE_UNKNOWN:
+        return config->options.fencing_enabled &&
+               config->options.startup_fencing;
+    case MU_NODE_STATE_UNCLEAN:
+        return config->options.fencing_enabled;
+    case MU_NODE_STATE_PENDING:
+        return node->has_run;
+    case MU_NODE_STATE_ACTIVE:
+    case MU_NODE_STATE_LEAVING:
+    case MU_NODE_STATE_LOST_GRACE:
+        return !mu_state_is_left_alone(node);
+    }
+    mu_unreachable();
+}
+
+/* Whether an instance on 'node' is on record as one that may be promoted. */
+static bool
+has_promoted(const struct mu_state *state, const struct mu_state_node *node,
+             uint32_t primitive)
+{
+    const char *id = state->config->resources[primitive].id;
+
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->node_id == node->id && row->slot == MU_SLOT_LAST &&
+            is_instance_of(row->resource, id) &&
+            may_be_promoted(state, primitive, row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Two databases that both take writes are as bad as one that runs twice: no
+ * more are promoted than may be, whatever else a plan could not do first. Where
+ * nobody has looked there may be one. */
+static bool
+promote_is_safe(const struct mu_state *state,
+                const struct mu_state_action *action, struct mu_errbuf *err)
+{
+    uint32_t primitive =
+        mu_state_find_primitive(state->config, action->resource);
+    int32_t left = promoted_max(state, primitive);
+
+    if (primitive == MU_CONFIG_NONE) {
+        return true; /* Removed: it is not promoted any more. */
+    }
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->slot != MU_SLOT_LAST ||
+            !is_instance_of(row->resource,
+                            state->config->resources[primitive].id) ||
+            (row->node_id == action->node_id &&
+             strcmp(row->resource, action->resource) == 0) ||
+            !may_be_promoted(state, primitive, row)) {
+            continue;
+        }
+        if (--left <= 0) {
+            mu_errbuf_set(err, "node %s may have it promoted",
+                          mu_state_find_node(state, row->node_id)->name);
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->id != action->node_id && is_unseen(state, node, primitive) &&
+            !has_promoted(state, node, primitive) && --left <= 0) {
+            mu_errbuf_set(err, "nobody has looked whether node %s has it "
+                               "promoted",
+                          node->name);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+may_run_on_many(const struct mu_config *config, uint32_t primitive,
+                const char *resource)
+{
+    uint32_t at = primitive;
+
+    if (!config || primitive == MU_CONFIG_NONE) {
+        return false;
+    }
+    if (strcmp(config->resources[primitive].id, resource) != 0) {
+        return false; /* A numbered instance is unique. */
+    }
+    while (at != MU_CONFIG_NONE) {
+        if (config->resources[at].kind == MU_RESOURCE_CLONE ||
+            config->resources[at].kind == MU_RESOURCE_BUNDLE) {
+            return true;
+        }
+        at = config->resources[at].parent;
+    }
+    return false;
+}
+
+/* Returns whether what is known of 'node' forbids the start. */
+static bool
+node_objects(const struct mu_state *state, const struct mu_state_node *node,
+             const struct mu_state_action *action, struct mu_errbuf *err)
+{
+    const struct mu_config *config = state->config;
+    uint32_t primitive = mu_state_find_primitive(config, action->resource);
+    bool needs_fencing = !config || config->options.fencing_enabled;
+    enum mu_hold hold = mu_safety_hold(state, node, action->resource);
+    bool is_other = node->id != action->node_id;
+
+    if (node->state == MU_NODE_STATE_DOWN) {
+        return false;
+    }
+    if (is_other && may_run_on_many(config, primitive, action->resource)) {
+        return false;
+    }
+    if (node->state == MU_NODE_STATE_UNKNOWN) {
+        if (needs_fencing && config && config->options.startup_fencing) {
+            mu_errbuf_set(err, "nothing is known of node %s", node->name);
+            return true;
+        }
+        return false;
+    }
+    if (node->state == MU_NODE_STATE_UNCLEAN) {
+        /* What is recorded of it is what was agreed; it may have seen more
+         * before it was lost, and acted on it. */
+        if (needs_fencing && (hold != MU_HOLD_NO ||
+                              must_wait_for_fencing(state, primitive))) {
+            mu_errbuf_set(err, "node %s may run it and is not fenced",
+                          node->name);
+            return true;
+        }
+        return false;
+    }
+    if (hold == MU_HOLD_YES && is_other) {
+        mu_errbuf_set(err, "node %s holds it", node->name);
+        return true;
+    }
+    /* One that left in order ran nothing but what is recorded. */
+    if ((hold == MU_HOLD_UNKNOWN ||
+         !is_record_proof(state, node, primitive)) &&
+        !mu_state_is_left_alone(node) &&
+        (node->state != MU_NODE_STATE_PENDING || node->has_run) &&
+        mu_safety_is_probed_everywhere(config, primitive)) {
+        mu_errbuf_set(err, "nobody has looked whether node %s runs it",
+                      node->name);
+        return true;
+    }
+    return false;
+}
+
+/* A clone may have fewer instances than there are nodes: what each of the others
+ * holds, or may hold unseen, counts. */
+static bool
+is_clone_full(const struct mu_state *state,
+              const struct mu_state_action *action, struct mu_errbuf *err)
+{
+    uint32_t primitive =
+        mu_state_find_primitive(state->config, action->resource);
+    const char *text = meta_of(state, primitive, "clone-max");
+    int32_t left;
+
+    if (!may_run_on_many(state->config, primitive, action->resource) || !text ||
+        mu_text_parse_score(text, &left) < 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        enum mu_hold hold = mu_safety_hold(state, node, action->resource);
+
+        if (node->id == action->node_id || node->state == MU_NODE_STATE_DOWN ||
+            (hold != MU_HOLD_YES && !is_unseen(state, node, primitive))) {
+            continue;
+        }
+        if (node->state == MU_NODE_STATE_UNCLEAN &&
+            !state->config->options.fencing_enabled) {
+            continue;
+        }
+        if (--left <= 0) {
+            mu_errbuf_set(err, "node %s may run the last of its instances",
+                          node->name);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+start_is_safe(const struct mu_state *state,
+              const struct mu_state_action *action, struct mu_errbuf *err)
+{
+    if (strcmp(action->class_name, "stonith") == 0) {
+        return true; /* Only a registration; several do no harm. */
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (node_objects(state, &state->nodes[i], action, err)) {
+            return false;
+        }
+    }
+    return !is_clone_full(state, action, err);
+}
+
+bool
+mu_safety_may_release(const struct mu_state *state,
+                      const struct mu_state_action *action,
+                      struct mu_errbuf *err)
+{
+    const struct mu_state_node *node =
+        mu_state_find_node(state, action->node_id);
+
+    if (!node || (node->state != MU_NODE_STATE_ACTIVE &&
+                  node->state != MU_NODE_STATE_LEAVING)) {
+        mu_errbuf_set(err, "node %s does not take part",
+                      node ? node->name : "(unknown)");
+        return false;
+    }
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        if (state->flights[i].node_id == node->id &&
+            strcmp(state->flights[i].resource, action->resource) == 0) {
+            mu_errbuf_set(err, "another operation of %s is in flight on %s",
+                          action->resource, node->name);
+            return false;
+        }
+    }
+    if (action->task != MU_TASK_START && action->task != MU_TASK_PROMOTE &&
+        action->task != MU_TASK_MIGRATE_TO) {
+        return true;
+    }
+    if (!has_quorum_for(state, action)) {
+        mu_errbuf_set(err, "there is no quorum");
+        return false;
+    }
+    if (action->task == MU_TASK_PROMOTE) {
+        return promote_is_safe(state, action, err);
+    }
+    return action->task != MU_TASK_START || start_is_safe(state, action, err);
+}
+
+bool
+mu_safety_may_begin(const struct mu_state *state, const struct mu_state_flight *flight)
+{
+    const struct mu_state_action action = {.resource = flight->resource,
+                                           .class_name = flight->class_name,
+                                           .node_id = flight->node_id};
+    struct mu_errbuf err;
+
+    if (!state->config || state->config->options.fencing_enabled ||
+        mu_state_level(state) < 6) {
+        return true;
+    }
+    return flight->task == MU_TASK_PROMOTE
+               ? promote_is_safe(state, &action, &err)
+               : flight->task != MU_TASK_START || start_is_safe(state, &action, &err);
+}
+
+static bool
+is_maintenance_mode(const struct mu_state *state)
+{
+    struct mu_config_options options = {0};
+
+    if (state->config) {
+        mu_config_options_at(state->config, state->wall_ms, &options, NULL);
+    }
+    return options.maintenance_mode;
+}
+
+static bool
+is_managed(const struct mu_state *state, const char *resource)
+{
+    const struct mu_config *config = state->config;
+    uint32_t primitive = mu_state_find_primitive(config, resource);
+    const char *value = meta_of(state, primitive, "is-managed");
+    const char *maintenance = meta_of(state, primitive, "maintenance");
+    bool is_wanted = true;
+    bool is_in_maintenance = is_maintenance_mode(state);
+
+    if (value && mu_text_parse_bool(value, &is_wanted) < 0) {
+        is_wanted = true; /* The default. */
+    }
+    if (maintenance && mu_text_parse_bool(maintenance, &is_in_maintenance) < 0) {
+        is_in_maintenance = false;
+    }
+    return is_wanted && !is_in_maintenance;
+}
+
+/* Returns a resource that may run on 'node' without anybody knowing, or null. Also
+ * what is not managed must be known: it may be managed again while nobody is there
+ * to ask. */
+static const char *
+unseen_find(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_config *config = state->config;
+
+    for (uint32_t i = 0; config && i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        if (resource->kind == MU_RESOURCE_PRIMITIVE &&
+            resource->agent_class != MU_AGENT_FENCE &&
+            mu_safety_is_probed_everywhere(config, i) &&
+            (mu_state_level(state) >= 4 || is_managed(state, resource->id)) &&
+            !is_looked_for(state, node, resource->id)) {
+            return resource->id;
+        }
+    }
+    return NULL;
+}
+
+static bool
+is_in_maintenance(const struct mu_state *state,
+                  const struct mu_state_node *node)
+{
+    return mu_safety_is_said_of(state, node, "maintenance");
+}
+
+/* Who leaves waits for its runs, unless their ends cannot be recorded: then they are
+ * looked into when it comes back. */
+static bool
+are_runs_awaited(const struct mu_state *state)
+{
+    return state->is_complete && !is_maintenance_mode(state);
+}
+
+bool
+mu_safety_may_leave(const struct mu_state *state,
+                    const struct mu_state_node *node, struct mu_errbuf *err)
+{
+    const char *unseen = unseen_find(state, node);
+
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->node_id == node->id) {
+            mu_errbuf_set(err, "an operation of %s is in flight there",
+                          flight->resource);
+            return false;
+        }
+    }
+    if (is_in_maintenance(state, node) && (!unseen || mu_state_level(state) < 4)) {
+        return true; /* People look after what runs there. */
+    }
+    if (mu_safety_has_runs(state, node->id) && are_runs_awaited(state)) {
+        mu_errbuf_set(err, "parts of jobs run there");
+        return false;
+    }
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->node_id == node->id && row->slot == MU_SLOT_LAST &&
+            strcmp(row->class_name, "stonith") != 0 &&
+            mu_evidence_hold(state, row) == MU_HOLD_YES &&
+            is_managed(state, row->resource)) {
+            mu_errbuf_set(err, "it still holds %s", row->resource);
+            return false;
+        }
+    }
+    if (unseen) {
+        mu_errbuf_set(err, "nobody has looked whether it runs %s", unseen);
+        return false;
+    }
+    return true;
+}
+
+bool
+mu_safety_holds_back(const struct mu_state *state, const struct mu_state_action *action,
+                     struct mu_errbuf *why)
+{
+    const struct mu_state_node *node;
+
+    if (action->run != MU_RUN_HELD || state->is_plan_dropped) {
+        return false;
+    }
+    if (action->kind == MU_ACTION_RESOURCE) {
+        return !mu_safety_may_release(state, action, why);
+    }
+    node = mu_state_find_node(state, action->node_id);
+    return node && !mu_safety_may_leave(state, node, why);
+}
+
+bool
+mu_safety_is_left_alone(const struct mu_state *state,
+                        const struct mu_state_node *node)
+{
+    bool is_all = is_in_maintenance(state, node);
+    bool is_any = mu_safety_has_runs(state, node->id);
+
+    if (is_any && !is_all && are_runs_awaited(state)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+
+        if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
+            strcmp(row->class_name, "stonith") == 0 ||
+            mu_evidence_hold(state, row) != MU_HOLD_YES) {
+            continue;
+        }
+        if (!is_all && is_managed(state, row->resource)) {
+            return false;
+        }
+        is_any = true;
+    }
+    return is_any;
+}
+
+bool
+mu_safety_is_said_of(const struct mu_state *state, const struct mu_state_node *node,
+                     const char *attribute)
+{
+    const struct mu_rule_input input = {.now_ms = state->wall_ms};
+    const struct mu_config_node *configured =
+        state->config ? mu_config_find_node(state->config, node->name) : NULL;
+    const char *value = mu_state_get_attribute(node, attribute);
+    bool is_on;
+
+    if (!value && configured) {
+        value = mu_config_lookup(&configured->attributes, attribute, &input, NULL);
+    }
+    return value && mu_text_parse_bool(value, &is_on) == 0 && is_on;
+}
+
+bool
+mu_safety_has_runs(const struct mu_state *state, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < state->jobs.runs_count; i++) {
+        if (state->jobs.runs[i].node_id == node_id) {
+            return true;
+        }
+    }
+    return false;
+}

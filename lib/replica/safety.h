@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_SAFETY_H
+#define MU_REPLICA_SAFETY_H
+
+/* Kernel: could this action make a resource run twice, or be promoted twice?
+ *
+ * A small check that does not trust the planner. Whatever a plan says, a start
+ * is refused while another node may hold the resource, while fencing is owed,
+ * without quorum, or on a node that does not take part; and a promote while as
+ * many as promoted-max allows may be promoted. A planner's bug can make the
+ * cluster slow, never unsafe. */
+
+#include "base/errbuf.h"
+#include "replica/evidence.h"
+#include "replica/state.h"
+
+/* Tells whether 'node' holds the resource with history id 'resource'. */
+enum mu_hold mu_safety_hold(const struct mu_state *state,
+                            const struct mu_state_node *node,
+                            const char *resource);
+
+/* Returns whether 'action' may be released now; if not, 'err' says why. */
+bool mu_safety_may_release(const struct mu_state *state,
+                           const struct mu_state_action *action,
+                           struct mu_errbuf *err);
+
+/* Returns whether what was released may still begin. Without fencing, a node that was
+ * taken for dead then may be back by now, with all that it runs. */
+bool mu_safety_may_begin(const struct mu_state *state,
+                         const struct mu_state_flight *flight);
+
+/* Returns whether 'node' may leave as one that runs nothing: no operation is in
+ * flight there, it holds no resource that is managed, and there is none for
+ * which nobody has looked. If not, 'err' says why. */
+bool mu_safety_may_leave(const struct mu_state *state,
+                         const struct mu_state_node *node,
+                         struct mu_errbuf *err);
+
+/* Tells whether 'action' of the current plan was refused by one of these, and would be
+ * again; then 'why' says why. */
+bool mu_safety_holds_back(const struct mu_state *state,
+                          const struct mu_state_action *action, struct mu_errbuf *why);
+
+/* Tells whether something runs on 'node', and all of it is in maintenance or not
+ * managed: when its daemon leaves, that runs on. */
+bool mu_safety_is_left_alone(const struct mu_state *state,
+                             const struct mu_state_node *node);
+
+/* Tells whether parts of jobs run on the node with 'node_id', or may. */
+bool mu_safety_has_runs(const struct mu_state *state, uint32_t node_id);
+
+/* Tells whether the attribute 'attribute' of 'node' is on, such as "standby". */
+bool mu_safety_is_said_of(const struct mu_state *state,
+                          const struct mu_state_node *node, const char *attribute);
+
+/* Some resources are not looked for everywhere, because the operator said so;
+ * then an unknown state is what is to be expected. */
+bool mu_safety_is_probed_everywhere(const struct mu_config *config, uint32_t primitive);
+
+#endif /* MU_REPLICA_SAFETY_H */

@@ -1,0 +1,544 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The state as bytes and back.
+ *
+ * One function per kind of row serves both directions (see archive.h), so that
+ * encoding and decoding cannot drift apart. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "replica/body.h"
+#include "replica/state.h"
+#include "wire/archive.h"
+
+#define COMPACT_SIZE_MIN (512 << 10)
+
+static void
+visit_member(struct mu_archive *archive, struct mu_state_member *member)
+{
+    mu_archive_u32(archive, &member->node_id);
+    mu_archive_u64(archive, &member->incarnation);
+    mu_archive_u32(archive, &member->feature_level);
+    mu_archive_u32(archive, &member->processors);
+    mu_archive_bool(archive, &member->has_promised);
+}
+
+static void
+visit_attribute(struct mu_archive *archive, struct mu_pair *attribute)
+{
+    mu_archive_text(archive, &attribute->name);
+    mu_archive_text(archive, &attribute->value);
+}
+
+static void
+visit_node(struct mu_archive *archive, struct mu_state_node *node)
+{
+    uint32_t capacity;
+
+    mu_archive_u32(archive, &node->id);
+    mu_archive_text(archive, &node->name);
+    node->state = (enum mu_node_state)mu_archive_enum(archive, node->state,
+                                                 MU_NODE_STATE_DOWN + 1);
+    mu_archive_u64(archive, &node->incarnation);
+    mu_archive_text(archive, &node->boot_id);
+    mu_archive_u64(archive, &node->joined_view);
+    mu_archive_i64(archive, &node->since_ms);
+    mu_archive_i64(archive, &node->grace_until_ms);
+    mu_archive_bool(archive, &node->has_run);
+    mu_archive_bool(archive, &node->was_fenced);
+    MU_ARCHIVE_ROWS(archive, node->attributes, node->attributes_count, capacity,
+               visit_attribute);
+    (void)capacity; /* Attributes are copied when they change. */
+}
+
+static void
+visit_history(struct mu_archive *archive, struct mu_state_history *row)
+{
+    int32_t status = row->status;
+
+    mu_archive_u32(archive, &row->node_id);
+    mu_archive_text(archive, &row->resource);
+    row->slot =
+        (enum mu_slot)mu_archive_enum(archive, row->slot, MU_SLOT_RECURRING + 1);
+    mu_archive_text(archive, &row->op_name);
+    mu_archive_i64(archive, &row->interval_ms);
+    row->agent_class = (enum mu_agent_class)mu_archive_enum(
+        archive, row->agent_class, MU_AGENT_OTHER + 1);
+    mu_archive_text(archive, &row->class_name);
+    mu_archive_text(archive, &row->provider);
+    mu_archive_text(archive, &row->type);
+    mu_archive_i32(archive, &row->call_id);
+    mu_archive_i32(archive, &row->rc);
+    mu_archive_i32(archive, &row->expected_rc);
+    mu_archive_i32(archive, &status);
+    if (archive->reader) {
+        if (status < MU_OP_STATUS_PENDING || status > MU_OP_STATUS_INVALID) {
+            archive->reader->has_failed = true;
+            status = MU_OP_STATUS_ERROR;
+        }
+        row->status = (enum mu_op_status)status;
+    }
+    mu_archive_i64(archive, &row->changed_ms);
+    mu_archive_i64(archive, &row->exec_ms);
+    mu_archive_text(archive, &row->exit_reason);
+    mu_archive_text(archive, &row->params_digest);
+    mu_archive_text(archive, &row->migrate_source);
+    mu_archive_text(archive, &row->migrate_target);
+    if (archive->reader) {
+        row->parts = mu_state_no_parts();
+    }
+}
+
+static void
+visit_flight(struct mu_archive *archive, struct mu_state_flight *flight)
+{
+    mu_archive_u64(archive, &flight->op_id);
+    mu_archive_u32(archive, &flight->node_id);
+    mu_archive_text(archive, &flight->resource);
+    mu_archive_text(archive, &flight->instance);
+    flight->task =
+        (enum mu_task)mu_archive_enum(archive, flight->task, MU_TASK_PSEUDO + 1);
+    mu_archive_text(archive, &flight->op_name);
+    mu_archive_i64(archive, &flight->interval_ms);
+    mu_archive_i64(archive, &flight->timeout_ms);
+    mu_archive_i32(archive, &flight->expected_rc);
+    mu_archive_text(archive, &flight->class_name);
+    mu_archive_text(archive, &flight->provider);
+    mu_archive_text(archive, &flight->type);
+    mu_archive_text(archive, &flight->migrate_source);
+    mu_archive_text(archive, &flight->migrate_target);
+    mu_archive_pairs(archive, &flight->meta, &flight->meta_count);
+    mu_archive_i64(archive, &flight->deadline_ms);
+    mu_archive_i64(archive, &flight->released_wall_ms);
+    mu_archive_u32(archive, &flight->action);
+    mu_archive_i64(archive, &flight->lock_ms);
+}
+
+static void
+visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
+{
+    mu_archive_u64(archive, &fence->op_id);
+    mu_archive_u32(archive, &fence->target_id);
+    mu_archive_text(archive, &fence->action);
+    fence->state = (enum mu_fence_state)mu_archive_enum(archive, fence->state,
+                                                   MU_FENCE_CANCELLED + 1);
+    mu_archive_u32(archive, &fence->executor_id);
+    mu_archive_u64(archive, &fence->target_incarnation);
+    mu_archive_text(archive, &fence->device);
+    mu_archive_u32(archive, &fence->attempt);
+    mu_archive_u32(archive, &fence->step);
+    mu_archive_u32(archive, &fence->tries);
+    mu_archive_u32(archive, &fence->rounds);
+    mu_archive_i64(archive, &fence->due_ms);
+    mu_archive_i64(archive, &fence->delay_ms);
+    mu_archive_i64(archive, &fence->asked_wall_ms);
+    mu_archive_i64(archive, &fence->ended_wall_ms);
+    mu_archive_text(archive, &fence->reason);
+    mu_archive_u32(archive, &fence->action_index);
+    if (archive->reader) {
+        fence->cause = "";
+    }
+}
+
+static void
+visit_duration(struct mu_archive *archive, struct mu_state_duration *row)
+{
+    mu_archive_text(archive, &row->name);
+    row->task = (enum mu_task)mu_archive_enum(archive, row->task,
+                                              MU_TASK_PSEUDO + 1);
+    mu_archive_u32(archive, &row->node_id);
+    mu_archive_i32(archive, &row->call_id);
+    mu_archive_i64(archive, &row->newest_ms);
+    mu_archive_i64(archive, &row->mean_ms);
+}
+
+static void
+visit_ticket(struct mu_archive *archive, struct mu_status_ticket *ticket)
+{
+    mu_archive_text(archive, &ticket->id);
+    mu_archive_bool(archive, &ticket->is_granted);
+    mu_archive_bool(archive, &ticket->is_standby);
+    mu_archive_i64(archive, &ticket->last_granted_s);
+}
+
+static void
+visit_lock(struct mu_archive *archive, struct mu_state_lock *lock)
+{
+    mu_archive_u32(archive, &lock->node_id);
+    mu_archive_text(archive, &lock->resource);
+    mu_archive_i64(archive, &lock->since_ms);
+}
+
+static void
+visit_move(struct mu_archive *archive, struct mu_state_move *move)
+{
+    mu_archive_u32(archive, &move->node_id);
+    mu_archive_u32(archive, &move->target_id);
+    mu_archive_text(archive, &move->resource);
+}
+
+static void
+visit_locks(struct mu_archive *archive, struct mu_state *state)
+{
+    uint32_t ignored;
+
+    MU_ARCHIVE_ROWS(archive, state->locks, state->locks_count, ignored,
+                    visit_lock);
+    (void)ignored; /* Those rows are copied when they grow. */
+}
+
+static void
+visit_tickets(struct mu_archive *archive, struct mu_state *state)
+{
+    uint32_t ignored;
+
+    MU_ARCHIVE_ROWS(archive, state->tickets, state->tickets_count, ignored,
+                    visit_ticket);
+    (void)ignored;
+}
+
+static void
+visit_tickets_attributes(struct mu_archive *archive, struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        mu_archive_pairs(archive, &state->tickets[i].attributes,
+                         &state->tickets[i].attributes_count);
+    }
+}
+
+static void
+visit_removed_row(struct mu_archive *archive, struct mu_state_removed *row)
+{
+    mu_archive_text(archive, &row->resource);
+    row->agent_class = (enum mu_agent_class)mu_archive_enum(
+        archive, row->agent_class, MU_AGENT_OTHER + 1);
+    mu_archive_text(archive, &row->class_name);
+    mu_archive_text(archive, &row->provider);
+    mu_archive_text(archive, &row->type);
+}
+
+static void
+visit_removed(struct mu_archive *archive, struct mu_state *state)
+{
+    uint32_t ignored;
+
+    MU_ARCHIVE_ROWS(archive, state->removed, state->removed_count, ignored,
+                    visit_removed_row);
+    (void)ignored; /* Those rows are copied when they change. */
+    mu_archive_u64(archive, &state->removed_index);
+}
+
+/* Each part came with a later version. */
+void
+mu_state_visit_kept(struct mu_archive *archive, struct mu_state *state)
+{
+    visit_locks(archive, state);
+    if (mu_archive_more(archive, true)) {
+        visit_tickets(archive, state);
+    }
+    if (mu_archive_more(archive, true)) {
+        visit_tickets_attributes(archive, state);
+    }
+    if (mu_archive_more(archive, true)) {
+        visit_removed(archive, state);
+    }
+}
+
+static void
+visit_request(struct mu_archive *archive, struct mu_state_request *request)
+{
+    mu_archive_u64(archive, &request->incarnation);
+    mu_archive_u64(archive, &request->request);
+}
+
+static void
+visit_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
+{
+    mu_archive_count(archive, count);
+    if (*count > MU_NODES_COUNT_MAX) {
+        archive->reader->has_failed = true;
+        *count = 0;
+    }
+    for (uint32_t i = 0; i < *count; i++) {
+        mu_archive_u32(archive, &ids[i]);
+    }
+}
+
+static void
+visit_proposal(struct mu_archive *archive, struct mu_state_proposal *proposal)
+{
+    mu_archive_bool(archive, &proposal->is_present);
+    if (!proposal->is_present) {
+        *proposal = mu_state_no_proposal();
+        return;
+    }
+    mu_archive_u64(archive, &proposal->index);
+    mu_archive_u64(archive, &proposal->origin_incarnation);
+    mu_archive_u64(archive, &proposal->request);
+    visit_ids(archive, proposal->acked, &proposal->acked_count);
+    visit_ids(archive, proposal->refused, &proposal->refused_count);
+    mu_archive_text(archive, &proposal->refusal);
+    mu_archive_span(archive, &proposal->xml);
+    mu_archive_span(archive, &proposal->former);
+    mu_revision_visit_author(archive, &proposal->author);
+}
+
+static void
+visit_scalars(struct mu_archive *archive, struct mu_state *state)
+{
+    mu_archive_u64(archive, &state->position);
+    mu_archive_u64(archive, &state->epoch);
+    mu_archive_u64(archive, &state->view);
+    mu_archive_bool(archive, &state->is_quorate);
+    mu_archive_bool(archive, &state->had_quorum);
+    mu_archive_bool(archive, &state->is_complete);
+    mu_archive_u64(archive, &state->version);
+    mu_archive_u64(archive, &state->next_op_id);
+    mu_archive_i32(archive, &state->next_call_id);
+    mu_archive_i64(archive, &state->time_ms);
+    mu_archive_i64(archive, &state->wall_ms);
+    mu_archive_i64(archive, &state->quorate_since_ms);
+    mu_archive_i64(archive, &state->admin_epoch);
+    mu_archive_i64(archive, &state->config_epoch);
+    mu_archive_u64(archive, &state->config_view_epoch);
+    mu_archive_u64(archive, &state->config_index);
+    mu_archive_u64(archive, &state->plan_version);
+    mu_archive_u64(archive, &state->plan_number);
+    mu_archive_bool(archive, &state->is_plan_dropped);
+}
+
+static void
+visit_damped(struct mu_archive *archive, struct mu_state_damped *damped)
+{
+    mu_archive_u32(archive, &damped->node_id);
+    mu_archive_text(archive, &damped->name);
+    mu_archive_text(archive, &damped->value);
+    mu_archive_bool(archive, &damped->has_value);
+    mu_archive_i64(archive, &damped->due_ms);
+}
+
+/* Most rows have none. */
+static void
+visit_parts(struct mu_archive *archive, struct mu_state_parts *parts)
+{
+    bool is_known = mu_state_has_parts(parts);
+
+    mu_archive_bool(archive, &is_known);
+    if (is_known) {
+        mu_body_parts(archive, parts);
+    }
+}
+
+static void
+visit_job_entry(struct mu_archive *archive, struct mu_state_job_entry *entry)
+{
+    entry->type = (enum mu_job_entry_type)mu_archive_enum(archive, entry->type,
+                                                          MU_JOB_ENTRY_TYPES_COUNT);
+    mu_archive_u64(archive, &entry->incarnation);
+    mu_archive_u64(archive, &entry->request);
+    mu_archive_u32(archive, &entry->node_id);
+    mu_archive_span(archive, &entry->bytes);
+}
+
+static void
+visit_jobs(struct mu_archive *archive, struct mu_state *state)
+{
+    mu_archive_bool(archive, &state->proposal.is_jobs);
+    MU_ARCHIVE_ROWS(archive, state->job_entries, state->job_entries_count,
+                    state->job_entries_capacity, visit_job_entry);
+    mu_archive_u32(archive, &state->job_entries_proposed);
+    if (state->job_entries_proposed > state->job_entries_count) {
+        mu_assert(archive->reader);
+        archive->reader->has_failed = true;
+        state->job_entries_proposed = 0;
+    }
+    mu_archive_bool(archive, &state->is_config_waiting);
+    mu_job_table_visit(archive, &state->jobs);
+}
+
+/* What level 2 has added. Where a member does not speak it, each value is what
+ * mu_state_init() made it. */
+static void
+visit_level_2(struct mu_archive *archive, struct mu_state *state)
+{
+    struct mu_state_proposal *proposal = &state->proposal;
+    uint32_t ignored;
+
+    visit_ids(archive, proposal->asked, &proposal->asked_count);
+    mu_archive_u32(archive, &proposal->needed_count);
+    mu_archive_bool(archive, &proposal->is_refused);
+    mu_body_zone(archive, &state->zone);
+    MU_ARCHIVE_ROWS(archive, state->damped, state->damped_count, ignored,
+                    visit_damped);
+    (void)ignored; /* Those rows are copied when they grow. */
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        visit_parts(archive, &state->histories[i].parts);
+    }
+    visit_jobs(archive, state);
+    visit_tickets_attributes(archive, state);
+}
+
+/* Others get what all members speak; 'is_own' is all there is. */
+static void
+visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
+{
+    uint32_t ignored;
+
+    visit_scalars(archive, state);
+    mu_revision_visit(archive, &state->revisions);
+    visit_proposal(archive, &state->proposal);
+    MU_ARCHIVE_ROWS(archive, state->members, state->members_count, ignored,
+               visit_member);
+    MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, ignored, visit_node);
+    MU_ARCHIVE_ROWS(archive, state->histories, state->histories_count,
+               state->histories_capacity, visit_history);
+    MU_ARCHIVE_ROWS(archive, state->flights, state->flights_count,
+               state->flights_capacity, visit_flight);
+    MU_ARCHIVE_ROWS(archive, state->fences, state->fences_count, ignored,
+               visit_fence);
+    visit_tickets(archive, state);
+    visit_locks(archive, state);
+    MU_ARCHIVE_ROWS(archive, state->moves, state->moves_count, ignored,
+                    visit_move);
+    MU_ARCHIVE_ROWS(archive, state->durations, state->durations_count,
+                    state->durations_capacity, visit_duration);
+    MU_ARCHIVE_ROWS(archive, state->requests, state->requests_count, ignored,
+               visit_request);
+    MU_ARCHIVE_ROWS(archive, state->actions, state->actions_count, ignored,
+               mu_body_action);
+    if (is_own || mu_state_level(state) >= 2) {
+        visit_level_2(archive, state);
+    }
+    if (is_own || mu_state_level(state) >= 3) {
+        mu_job_table_visit_refused(archive, &state->jobs);
+        visit_removed(archive, state);
+    }
+    if (is_own || mu_state_level(state) >= 6) {
+        for (uint32_t i = 0; i < state->histories_count; i++) {
+            mu_archive_bool(archive, &state->histories[i].was_promoted);
+        }
+    }
+    if (is_own || mu_state_level(state) >= 7) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            mu_archive_bool(archive, &state->nodes[i].is_unheard);
+        }
+    }
+    if (is_own || mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
+        for (uint32_t i = 0; i < state->fences_count; i++) {
+            mu_archive_text(archive, &state->fences[i].cause);
+        }
+    }
+    if (is_own || mu_state_level(state) >= MU_FEATURE_FORCE) {
+        mu_archive_bool(archive, &state->is_forced);
+        mu_archive_span(archive, &state->proposal.kept);
+        mu_archive_bool(archive, &state->proposal.was_interrupted);
+    }
+    if (is_own) {
+        mu_job_table_visit_digests(archive, &state->jobs);
+    }
+    (void)ignored; /* Those rows are copied when they grow. */
+}
+
+/* An encoded plan must be a graph over its own actions. */
+static bool
+plan_is_sound(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        for (uint32_t k = 0; k < state->actions[i].after_count; k++) {
+            if (state->actions[i].after[k] >= state->actions_count) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Visiting in writing mode leaves every value as it is. */
+static struct mu_span
+state_write(struct mu_state *state, struct mu_arena *arena)
+{
+    struct mu_writer writer;
+    struct mu_archive archive = {.writer = &writer};
+
+    mu_writer_init(&writer, arena);
+    visit_state(&archive, state, false);
+    mu_archive_span(&archive, &state->config_xml);
+    return mu_writer_get(&writer);
+}
+
+struct mu_span
+mu_state_encode(const struct mu_state *state, struct mu_arena *arena)
+{
+    struct mu_state copy = *state;
+
+    return state_write(&copy, arena);
+}
+
+int
+mu_state_decode(struct mu_state *state, struct mu_span bytes)
+{
+    struct mu_reader reader;
+    struct mu_archive archive = {.reader = &reader};
+    struct mu_span xml;
+
+    mu_state_init(state, state->arena, state->config_arena);
+    archive.arena = state->arena;
+    mu_reader_init(&reader, bytes);
+    visit_state(&archive, state, false);
+    xml = mu_reader_span(&reader);
+    if (!mu_reader_is_done(&reader) || !plan_is_sound(state) ||
+        state->nodes_count > MU_NODES_COUNT_MAX ||
+        !mu_revision_is_sound(&state->revisions, state->config_index) ||
+        (xml.size > 0 && mu_state_set_config(state, xml, NULL) < 0)) {
+        mu_state_init(state, state->arena, state->config_arena);
+        return -EBADMSG;
+    }
+    mu_state_index_plan(state);
+    /* Now, rather than when a node is lost. */
+    (void)mu_job_table_digest(&state->jobs, state->arena);
+    return 0;
+}
+
+void
+mu_state_compact(struct mu_state *state, struct mu_arena *scratch)
+{
+    struct mu_state fresh;
+    struct mu_writer writer;
+    struct mu_reader reader;
+    struct mu_archive archive = {.writer = &writer};
+
+    if (state->arena->used < COMPACT_SIZE_MIN ||
+        state->arena->used < 4 * state->live_bytes) {
+        return;
+    }
+    fresh = *state;
+    mu_writer_init(&writer, scratch);
+    visit_state(&archive, &fresh, true);
+    mu_arena_reset(state->arena);
+    mu_reader_init(&reader, mu_writer_get(&writer));
+    archive = (struct mu_archive){.reader = &reader, .arena = state->arena};
+    visit_state(&archive, state, true);
+    mu_assert(mu_reader_is_done(&reader));
+    mu_state_index_plan(state);
+    state->live_bytes = state->arena->used;
+}
+
+struct mu_digest
+mu_state_digest(const struct mu_state *state, struct mu_arena *scratch)
+{
+    struct mu_state rest = *state;
+    struct mu_digest digest;
+    struct mu_span bytes;
+
+    if (mu_state_level(state) < 4) {
+        bytes = state_write(&rest, scratch);
+        return mu_digest_of(bytes.data, bytes.size);
+    }
+    digest = mu_digest_join(state->config_digest,
+                            mu_job_table_digest(&state->jobs, scratch));
+    rest.config_xml = (struct mu_span){0};
+    mu_job_table_init(&rest.jobs);
+    bytes = state_write(&rest, scratch);
+    return mu_digest_join(digest, mu_digest_of(bytes.data, bytes.size));
+}

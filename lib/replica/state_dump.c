@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/state_dump.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "replica/apply.h"
+#include "replica/job_scene.h"
+#include "wire/reader.h"
+#include "wire/writer.h"
+
+static const char MAGIC[] = "muster picture ";
+
+enum {
+    PICKS_MAX = 1024, /* Of jobs, at once; */
+    ROUNDS_MAX = 32,  /* so all that may run have begun by then. */
+};
+
+struct mu_span
+mu_state_dump_encode(const struct mu_state *state, uint32_t coordinator,
+                     const char *version, struct mu_arena *arena)
+{
+    struct mu_writer writer;
+
+    mu_writer_init(&writer, arena);
+    mu_writer_raw(&writer, MAGIC, strlen(MAGIC));
+    mu_writer_text(&writer, version);
+    mu_writer_u32(&writer, coordinator);
+    mu_writer_span(&writer, mu_state_encode(state, arena));
+    return mu_writer_get(&writer);
+}
+
+int
+mu_state_dump_decode(struct mu_span bytes, const char *version,
+                     struct mu_state *state, uint32_t *ret_coordinator)
+{
+    size_t length = strlen(MAGIC);
+    struct mu_reader reader;
+    struct mu_span theirs;
+    struct mu_span encoded;
+
+    if (bytes.size < length || memcmp(bytes.data, MAGIC, length) != 0) {
+        return -EBADMSG;
+    }
+    mu_reader_init(&reader,
+                   (struct mu_span){bytes.data + length, bytes.size - length});
+    theirs = mu_reader_span(&reader);
+    if (!reader.has_failed &&
+        (theirs.size != strlen(version) ||
+         memcmp(theirs.data, version, theirs.size) != 0)) {
+        return -EPROTO;
+    }
+    *ret_coordinator = mu_reader_u32(&reader);
+    encoded = mu_reader_span(&reader);
+    if (reader.has_failed || reader.size > 0) {
+        return -EBADMSG;
+    }
+    return mu_state_decode(state, encoded);
+}
+
+/* What is proposed is on all disks, and so is what waits behind it. */
+static void
+proposals_store(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    for (unsigned k = 0; k < ROUNDS_MAX && state->proposal.is_present; k++) {
+        const struct mu_body_stored stored = {.epoch = state->epoch,
+                                              .index = state->proposal.index,
+                                              .is_stored = true};
+
+        for (uint32_t i = 0; i < state->members_count; i++) {
+            apply->sender_id = state->members[i].node_id;
+            mu_apply_stored(apply, &stored);
+        }
+    }
+}
+
+/* What others have asked for before comes first. */
+static void
+others_settle(struct mu_state *state, struct mu_arena *scratch)
+{
+    struct mu_apply apply = {.state = state, .scratch = scratch};
+
+    proposals_store(&apply);
+    state->is_config_waiting = false;
+    mu_apply_jobs_propose(&apply);
+    proposals_store(&apply);
+}
+
+/* Null: there is none. */
+static const struct mu_outcome *
+answer_find(const struct mu_apply *apply)
+{
+    for (size_t i = 0; i < apply->outcomes.count; i++) {
+        if (apply->outcomes.items[i].type == MU_OUTCOME_ANSWER) {
+            return &apply->outcomes.items[i];
+        }
+    }
+    return NULL;
+}
+
+int
+mu_state_dump_change(struct mu_state *state,
+                     const struct mu_event_request *request, int64_t wall_ms,
+                     struct mu_arena *scratch, const char **ret_text)
+{
+    const struct mu_body_request body =
+        mu_body_request_make(request, mu_state_level(state), wall_ms);
+    struct mu_apply apply = {.state = state, .scratch = scratch};
+    const struct mu_outcome *answer;
+
+    if (request->type == MU_REQUEST_CONFIG) {
+        struct mu_body_config config = mu_body_config_make(request);
+
+        others_settle(state, scratch);
+        mu_apply_config(&apply, &config);
+        proposals_store(&apply);
+    } else {
+        mu_apply_request(&apply, &body);
+    }
+    answer = answer_find(&apply);
+    mu_assert(answer); /* Every request has one. */
+    *ret_text = answer->text;
+    return answer->error;
+}
+
+struct mu_job_answer
+mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entry,
+                         struct mu_arena *scratch)
+{
+    struct mu_apply apply = {.state = state,
+                             .scratch = scratch,
+                             .sender_incarnation = entry->incarnation};
+    struct mu_job_entry wanted = *entry;
+    const char *obstacle = mu_job_scene_obstacle(state);
+    const struct mu_outcome *answer;
+
+    if (obstacle) {
+        return (struct mu_job_answer){.error = -EOPNOTSUPP, .text = obstacle};
+    }
+    wanted.request = entry->request ? entry->request : 1; /* Else nobody hears. */
+    (void)mu_body_encode(scratch, mu_job_entry_visit, &wanted); /* No text is null now. */
+    others_settle(state, scratch);
+    mu_apply_jobs(&apply, &(struct mu_body_jobs){&wanted, 1});
+    proposals_store(&apply);
+    answer = answer_find(&apply);
+    return answer ? (struct mu_job_answer){answer->error, answer->job, answer->text}
+                  : (struct mu_job_answer){-EAGAIN, 0,
+                                           "another change is being stored; try again"};
+}
+
+void
+mu_state_dump_begin_jobs(struct mu_state *state, int64_t wall_ms, struct mu_arena *scratch)
+{
+    struct mu_apply apply = {.state = state, .scratch = scratch};
+
+    for (unsigned k = 0; k < ROUNDS_MAX; k++) {
+        struct mu_job_scene scene = mu_job_scene_make(state, wall_ms, scratch);
+        struct mu_body_jobs body;
+
+        for (uint32_t i = 0; i < scene.nodes_count; i++) {
+            scene.nodes[i].is_leaving = false; /* Runs have a while to end. */
+        }
+        body.entries_count = mu_job_pick(&scene, scratch, PICKS_MAX, &body.entries);
+        body.entries_count =
+            mu_job_scene_understood(state, body.entries, body.entries_count);
+        if (body.entries_count == 0) {
+            return;
+        }
+        mu_apply_jobs(&apply, &body);
+        proposals_store(&apply);
+    }
+}

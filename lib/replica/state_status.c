@@ -1,0 +1,579 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The replicated state as the scheduler's typed status. What has the same form
+ * in both is borrowed. */
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/panic.h"
+#include "base/text.h"
+#include "model/names.h"
+#include "replica/fence.h"
+#include "replica/state.h"
+
+struct order {
+    uint32_t positions[MU_NODES_COUNT_MAX]; /* In state->nodes, sorted. */
+    uint32_t indexes[MU_NODES_COUNT_MAX];   /* The other way round. */
+};
+
+const struct mu_snapshot *
+mu_state_make_snapshot(const struct mu_state *state, uint32_t coordinator,
+                       int64_t wall_ms, struct mu_arena *arena)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, coordinator);
+    struct mu_snapshot *snapshot;
+
+    if (!state->config) {
+        return NULL;
+    }
+    snapshot = mu_arena_new(arena, struct mu_snapshot, 1);
+    snapshot->config = state->config;
+    snapshot->status = mu_state_make_status(state, arena);
+    snapshot->now_ms = wall_ms;
+    snapshot->is_quorate = state->is_quorate;
+    snapshot->had_quorum = state->had_quorum;
+    snapshot->coordinator = MU_CONFIG_NONE;
+    for (uint32_t i = 0; node && i < snapshot->status->nodes_count; i++) {
+        if (strcmp(snapshot->status->nodes[i].name, node->name) == 0) {
+            snapshot->coordinator = i;
+        }
+    }
+    return snapshot;
+}
+
+static void
+order_make(const struct mu_state *state, struct order *order)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        uint32_t at = i;
+
+        while (at > 0 &&
+               mu_text_natural_cmp(
+                   state->nodes[order->positions[at - 1]].name,
+                   state->nodes[i].name) > 0) {
+            order->positions[at] = order->positions[at - 1];
+            at--;
+        }
+        order->positions[at] = i;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        order->indexes[order->positions[i]] = i;
+    }
+}
+
+static const char *
+null_if_empty(const char *text)
+{
+    return *text ? text : NULL;
+}
+
+static void
+op_fill(const struct mu_state_history *row, struct mu_arena *arena,
+        struct mu_status_op *op)
+{
+    switch (row->slot) {
+    case MU_SLOT_LAST:
+        op->id = mu_text_make(arena, "%s_last_0", row->resource);
+        break;
+    case MU_SLOT_FAILURE:
+        op->id = mu_text_make(arena, "%s_last_failure_0", row->resource);
+        op->is_failure = true;
+        break;
+    case MU_SLOT_RECURRING:
+        op->id = mu_text_make(arena, "%s_%s_%lld", row->resource, row->op_name,
+                              (long long)row->interval_ms);
+        break;
+    }
+    op->name = row->op_name;
+    op->task = mu_names_op_task(row->op_name);
+    op->interval_ms = row->interval_ms;
+    op->call_id = row->status == MU_OP_STATUS_PENDING ? -1 : row->call_id;
+    op->rc = row->rc;
+    op->expected_rc = row->expected_rc;
+    op->status = row->status;
+    op->last_change_ms = row->changed_ms;
+    op->last_run_ms = row->changed_ms;
+    op->exec_ms = row->exec_ms;
+    op->exit_reason = null_if_empty(row->exit_reason);
+    op->digest_all = null_if_empty(row->params_digest);
+    op->digest_restart = null_if_empty(row->parts.restart_digest);
+    op->restart_params = null_if_empty(row->parts.restart_params);
+    op->digest_nonprivate = null_if_empty(row->parts.nonprivate_digest);
+    op->private_params = null_if_empty(row->parts.private_params);
+    op->migrate_source = null_if_empty(row->migrate_source);
+    op->migrate_target = null_if_empty(row->migrate_target);
+    op->transition = -1;
+}
+
+/* By call id, pending ones last; equal ones by their entry's id. */
+static int
+op_cmp(const void *a, const void *b)
+{
+    const struct mu_status_op *left = a;
+    const struct mu_status_op *right = b;
+    uint32_t left_call = (uint32_t)left->call_id;
+    uint32_t right_call = (uint32_t)right->call_id;
+
+    if (left_call != right_call) {
+        return left_call < right_call ? -1 : 1;
+    }
+    return strcmp(left->id, right->id);
+}
+
+/* Rows are sorted by node and resource: each run of them is one resource. */
+static void
+histories_fill(const struct mu_state *state, uint32_t node_id,
+               struct mu_arena *arena, struct mu_status_node *to)
+{
+    struct mu_status_resource *resources;
+    struct mu_status_op *ops;
+    uint32_t first = 0;
+    uint32_t last;
+
+    while (first < state->histories_count &&
+           state->histories[first].node_id < node_id) {
+        first++;
+    }
+    last = first;
+    while (last < state->histories_count &&
+           state->histories[last].node_id == node_id) {
+        last++;
+    }
+    resources = mu_arena_new(arena, struct mu_status_resource,
+                             last - first + 1);
+    ops = mu_arena_new(arena, struct mu_status_op, last - first + 1);
+    to->resources = resources;
+    for (uint32_t i = first; i < last; i++) {
+        const struct mu_state_history *row = &state->histories[i];
+        struct mu_status_resource *resource;
+
+        if (i == first ||
+            strcmp(row->resource, state->histories[i - 1].resource) != 0) {
+            resource = &resources[to->resources_count++];
+            resource->id = row->resource;
+            resource->class_name = row->class_name;
+            resource->provider = null_if_empty(row->provider);
+            resource->type = row->type;
+            resource->ops = &ops[i - first];
+        }
+        resource = &resources[to->resources_count - 1];
+        op_fill(row, arena, &ops[i - first]);
+        resource->ops_count++;
+    }
+    for (uint32_t i = 0; i < to->resources_count; i++) {
+        struct mu_status_op *begin = &ops[resources[i].ops - ops];
+
+        qsort(begin, resources[i].ops_count, sizeof(*begin), op_cmp);
+    }
+}
+
+/* The history of a resource to which nothing has happened yet. */
+static struct mu_status_resource
+unknown_make(const struct mu_state *state, const char *id)
+{
+    uint32_t primitive = mu_state_find_primitive(state->config, id);
+    struct mu_status_resource row = {.id = id, .class_name = "", .type = ""};
+
+    if (primitive != MU_CONFIG_NONE) {
+        const struct mu_config_resource *resource =
+            &state->config->resources[primitive];
+
+        row.class_name = resource->class_name;
+        row.provider = resource->provider;
+        row.type = resource->type;
+    }
+    return row;
+}
+
+/* A lock belongs to the history of its resource, and outlives it. */
+static void
+locks_fill(const struct mu_state *state, uint32_t node_id,
+           struct mu_arena *arena, struct mu_status_node *to)
+{
+    struct mu_status_resource *rows =
+        mu_arena_new(arena, struct mu_status_resource,
+                     to->resources_count + state->locks_count + 1);
+    uint32_t count = 0;
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; i < state->locks_count; i++) {
+        const struct mu_state_lock *lock = &state->locks[i];
+
+        if (lock->node_id != node_id) {
+            continue;
+        }
+        while (at < to->resources_count &&
+               strcmp(to->resources[at].id, lock->resource) < 0) {
+            rows[count++] = to->resources[at++];
+        }
+        if (at < to->resources_count &&
+            strcmp(to->resources[at].id, lock->resource) == 0) {
+            rows[count] = to->resources[at++];
+        } else {
+            rows[count] = unknown_make(state, lock->resource);
+        }
+        rows[count++].shutdown_lock_ms = lock->since_ms;
+    }
+    if (count == 0) {
+        return; /* None is locked to it. */
+    }
+    while (at < to->resources_count) {
+        rows[count++] = to->resources[at++];
+    }
+    to->resources = rows;
+    to->resources_count = count;
+}
+
+static void
+membership_fill(const struct mu_state *state, const struct mu_state_node *from,
+                struct mu_status_node *to)
+{
+    /* Who has booted and waits for a shot that may come is waited for by nothing. */
+    bool is_waiting = from->state == MU_NODE_STATE_PENDING && !from->has_run &&
+                      mu_fence_late_ms(state, from->id) > 0;
+
+    to->is_seen = true;
+    switch (is_waiting ? MU_NODE_STATE_DOWN : from->state) {
+    case MU_NODE_STATE_UNKNOWN:
+        /* What is locked to it is all that is known of it. */
+        to->is_seen = to->resources_count > 0;
+        to->is_member_unknown = true;
+        to->is_held = state->time_ms - state->quorate_since_ms <
+                      MU_STATE_UNSEEN_GRACE_MS;
+        break;
+    case MU_NODE_STATE_PENDING:
+        to->is_member = to->is_process_up = true;
+        to->is_held = from->grace_until_ms != 0;
+        to->member_since_ms = from->since_ms;
+        to->join = MU_JOIN_PENDING;
+        to->expected = MU_EXPECTED_MEMBER;
+        break;
+    case MU_NODE_STATE_ACTIVE:
+    case MU_NODE_STATE_LEAVING:
+        to->is_member = to->is_process_up = true;
+        to->join = MU_JOIN_MEMBER;
+        to->expected = MU_EXPECTED_MEMBER;
+        break;
+    case MU_NODE_STATE_LOST_GRACE:
+        to->is_member = to->is_held = true;
+        to->join = MU_JOIN_MEMBER;
+        to->expected = MU_EXPECTED_MEMBER;
+        break;
+    case MU_NODE_STATE_UNCLEAN:
+        to->join = MU_JOIN_MEMBER;
+        to->expected = MU_EXPECTED_MEMBER;
+        break;
+    case MU_NODE_STATE_DOWN:
+        to->join = MU_JOIN_DOWN;
+        to->expected = MU_EXPECTED_DOWN;
+        break;
+    }
+}
+
+/* Without fencing a lost node runs nothing. With shutdown-lock the scheduler would still
+ * read its history, and plan a stop there again and again. */
+static bool
+is_written_off(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
+           !state->config->options.fencing_enabled && state->config->options.shutdown_lock;
+}
+
+static void
+node_fill(const struct mu_state *state, const struct mu_state_node *from,
+          struct mu_arena *arena, struct mu_status_node *to)
+{
+    to->name = from->name;
+    to->id = mu_text_make(arena, "%u", from->id);
+    to->config_node = mu_state_find_configured(state, from->name);
+    to->attributes = from->attributes;
+    to->attributes_count = from->attributes_count;
+    if (!is_written_off(state, from)) {
+        histories_fill(state, from->id, arena, to);
+    }
+    locks_fill(state, from->id, arena, to);
+    membership_fill(state, from, to);
+}
+
+static void
+flights_fill(const struct mu_state *state, const struct order *order,
+             struct mu_arena *arena, struct mu_status *status)
+{
+    status->flights = mu_arena_new(arena, struct mu_status_flight,
+                                   state->flights_count +
+                                       state->fences_count + 1);
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *from = &state->flights[i];
+        const struct mu_state_node *node =
+            mu_state_find_node(state, from->node_id);
+
+        mu_assert(node);
+        status->flights[status->flights_count++] = (struct mu_status_flight){
+            .op_id = from->op_id,
+            .resource = from->resource,
+            .task = from->op_name,
+            .interval_ms = from->interval_ms,
+            .node = order->indexes[node - state->nodes],
+            .migrate_source = null_if_empty(from->migrate_source),
+            .migrate_target = null_if_empty(from->migrate_target)};
+    }
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *from = &state->fences[i];
+        const struct mu_state_node *node =
+            mu_state_find_node(state, from->target_id);
+
+        if (!node || (from->state != MU_FENCE_RUNNING &&
+                      from->state != MU_FENCE_PAUSING)) {
+            continue;
+        }
+        status->flights[status->flights_count++] = (struct mu_status_flight){
+            .op_id = from->op_id,
+            .task = from->action,
+            .node = order->indexes[node - state->nodes]};
+    }
+}
+
+/* Cuts the first word off 'text'; empty: there is none. */
+static struct mu_span
+word_cut(const char **text)
+{
+    const char *word = *text + strspn(*text, " ");
+    size_t length = strcspn(word, " ");
+
+    *text = word + length;
+    return (struct mu_span){(const unsigned char *)word, length};
+}
+
+/* Tells whether what has got so far is news to who hears 'notice'. A demote that fails,
+ * as that of a dead primary does, is not tried again: replicas that were not told of its
+ * end would go on following, and fail. */
+static bool
+is_news(enum mu_run run, const struct mu_status_notice *notice)
+{
+    if (!notice->is_post) {
+        return run == MU_RUN_WAITING || run == MU_RUN_HELD || run == MU_RUN_DROPPED;
+    }
+    return run == MU_RUN_DONE ||
+           (run == MU_RUN_FAILED && strcmp(notice->task, "demote") == 0);
+}
+
+static bool
+is_word(const char *text, struct mu_span word)
+{
+    return strlen(text) == word.size && memcmp(text, word.data, word.size) == 0;
+}
+
+static bool
+is_unclean(const struct mu_state *state, struct mu_span node)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (is_word(state->nodes[i].name, node)) {
+            return state->nodes[i].state == MU_NODE_STATE_UNCLEAN;
+        }
+    }
+    return false;
+}
+
+/* How far the plan has got with what 'instance' is to do on 'node'. What it does
+ * not know had ended when it was made; but what is told of before waits for the
+ * fencing of its node, which the plan lacks while it may not fence. */
+static enum mu_run
+run_find(const struct mu_state *state, const struct mu_status_notice *notice,
+         struct mu_span instance, struct mu_span node)
+{
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+        const struct mu_state_node *where;
+
+        if (action->node_id == 0 || action->kind == MU_ACTION_NODE ||
+            strcmp(mu_plan_task_name(action->task), notice->task) != 0 ||
+            !is_word(*action->instance ? action->instance : action->resource,
+                     instance)) {
+            continue;
+        }
+        where = mu_state_find_node(state, action->node_id);
+        if (where && is_word(where->name, node)) {
+            return action->run;
+        }
+    }
+    return !notice->is_post && is_unclean(state, node) ? MU_RUN_WAITING
+                                                       : MU_RUN_DONE;
+}
+
+/* Who does what the notification is about: all, or with 'state' only those that
+ * are news. */
+static const char *
+about_make(const struct mu_state *state, const struct mu_state_action *action,
+           const struct mu_status_notice *notice, struct mu_arena *arena)
+{
+    const char *instances = mu_state_get_meta(
+        action, mu_text_make(arena, "notify_%s_resource", notice->task));
+    const char *nodes = mu_state_get_meta(
+        action, mu_text_make(arena, "notify_%s_uname", notice->task));
+    struct mu_span instance = word_cut(&instances);
+    struct mu_span node = word_cut(&nodes);
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    while (instance.size > 0 && node.size > 0) {
+        if (!state || is_news(run_find(state, notice, instance, node), notice)) {
+            mu_text_buffer_add(&text, "%s%.*s@%.*s", text.data ? " " : "",
+                               (int)instance.size, instance.data,
+                               (int)node.size, node.data);
+        }
+        instance = word_cut(&instances);
+        node = word_cut(&nodes);
+    }
+    return text.data ? text.data : "";
+}
+
+static void
+notice_add(const struct mu_state *state, const struct order *order,
+           const struct mu_state_action *action, struct mu_arena *arena,
+           struct mu_status *status)
+{
+    const struct mu_state_node *node =
+        mu_state_find_node(state, action->node_id);
+    struct mu_status_notice *notice = &status->notices[status->notices_count];
+    bool is_flying = false;
+
+    if (!node) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        is_flying |= state->flights[i].op_id == action->op_id;
+    }
+    *notice = (struct mu_status_notice){
+        .op_id = action->op_id,
+        .has_ended = action->op_id != 0 && !is_flying,
+        .resource = action->resource,
+        .node = order->indexes[node - state->nodes],
+        .is_post = strcmp(mu_state_get_meta(action, "notify_type"), "post") == 0,
+        .task = mu_state_get_meta(action, "notify_operation"),
+        .meta = action->meta,
+        .meta_count = action->meta_count};
+    notice->about = about_make(NULL, action, notice, arena);
+    if (status->notices_count > 0 && notice[-1].is_post == notice->is_post &&
+        strcmp(notice[-1].task, notice->task) == 0 &&
+        strcmp(notice[-1].about, notice->about) == 0) {
+        notice->news = notice[-1].news;
+    } else {
+        notice->news = about_make(state, action, notice, arena);
+    }
+    status->notices_count++;
+}
+
+/* The plan itself is the record of who has heard what. */
+static void
+notices_fill(const struct mu_state *state, const struct order *order,
+             struct mu_arena *arena, struct mu_status *status)
+{
+    uint32_t count = state->flights_count;
+
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        count += state->actions[i].task == MU_TASK_NOTIFY;
+    }
+    status->notices = mu_arena_new(arena, struct mu_status_notice, count + 1);
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        if (state->actions[i].task == MU_TASK_NOTIFY &&
+            state->actions[i].kind == MU_ACTION_RESOURCE) {
+            notice_add(state, order, &state->actions[i], arena, status);
+        }
+    }
+    for (uint32_t i = 0; i < state->flights_count; i++) {
+        const struct mu_state_flight *flight = &state->flights[i];
+
+        if (flight->task == MU_TASK_NOTIFY && flight->action == MU_PLAN_NONE) {
+            const struct mu_state_action action = {
+                .resource = flight->resource,
+                .node_id = flight->node_id,
+                .op_id = flight->op_id,
+                .meta = flight->meta,
+                .meta_count = flight->meta_count};
+
+            notice_add(state, order, &action, arena, status);
+        }
+    }
+}
+
+const struct mu_status *
+mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
+{
+    struct mu_status *status = mu_arena_new(arena, struct mu_status, 1);
+    struct order order;
+
+    order_make(state, &order);
+    status->nodes =
+        mu_arena_new(arena, struct mu_status_node, state->nodes_count + 1);
+    status->nodes_count = state->nodes_count;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        node_fill(state, &state->nodes[order.positions[i]], arena,
+                  &status->nodes[i]);
+    }
+    status->tickets = state->tickets;
+    status->tickets_count = state->tickets_count;
+    flights_fill(state, &order, arena, status);
+    notices_fill(state, &order, arena, status);
+    status->durations = mu_arena_new(arena, struct mu_status_duration,
+                                     state->durations_count + 1);
+    status->durations_count = state->durations_count;
+    for (uint32_t i = 0; i < state->durations_count; i++) {
+        status->durations[i] = (struct mu_status_duration){
+            state->durations[i].name,
+            mu_plan_task_name(state->durations[i].task),
+            state->durations[i].mean_ms};
+    }
+    return status;
+}
+
+uint32_t
+mu_state_find_configured(const struct mu_state *state, const char *name)
+{
+    const struct mu_config_node *found =
+        state->config ? mu_config_find_node(state->config, name) : NULL;
+    const struct mu_state_node *node =
+        state->config && !found ? mu_state_find_node_by_name(state, name) : NULL;
+
+    found = node ? mu_state_find_renamed(state, node) : found;
+    return found ? (uint32_t)(found - state->config->nodes) : MU_CONFIG_NONE;
+}
+
+const struct mu_config_node *
+mu_state_find_renamed(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_config *config = state->config;
+    char id[16];
+
+    if (config->nodes_count == 0 || mu_config_find_node(config, node->name) ||
+        mu_state_level(state) < MU_FEATURE_RENAME) {
+        return NULL;
+    }
+    mu_text_format(id, sizeof(id), "%u", node->id);
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        const struct mu_config_node *entry = &config->nodes[i];
+
+        if (entry->kind == MU_NODE_MEMBER && entry->id && strcmp(entry->id, id) == 0 &&
+            !mu_state_find_node_by_name(state, entry->name)) {
+            return entry;
+        }
+    }
+    return NULL;
+}
+
+const struct mu_status_node *
+mu_state_node_status(const struct mu_state *state, uint32_t node_id,
+                     struct mu_arena *arena)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+    struct mu_status_node *status = mu_arena_new(arena, struct mu_status_node, 1);
+
+    if (!node) {
+        return NULL;
+    }
+    status->name = node->name;
+    status->id = mu_text_make(arena, "%u", node->id);
+    status->config_node = mu_state_find_configured(state, node->name);
+    status->attributes = node->attributes;
+    status->attributes_count = node->attributes_count;
+    return status;
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sys/zone.h"
+
+#include <time.h>
+
+enum {
+    WEEK_S = 7 * 86400, /* No clock is changed there and back within it. */
+    WEEKS_COUNT = 4 * 52,
+};
+
+/* 0, which is UTC, for times that the C library cannot tell. */
+static int32_t
+offset_at(int64_t at_s)
+{
+    time_t time = (time_t)at_s;
+    struct tm local;
+
+    return localtime_r(&time, &local) ? (int32_t)local.tm_gmtoff : 0;
+}
+
+/* Returns the first second after 'before_s', and not after 'after_s', whose
+ * offset is that of 'after_s'. */
+static int64_t
+change_find(int64_t before_s, int64_t after_s)
+{
+    int32_t offset_s = offset_at(after_s);
+
+    while (after_s - before_s > 1) {
+        int64_t middle_s = before_s + (after_s - before_s) / 2;
+
+        if (offset_at(middle_s) == offset_s) {
+            after_s = middle_s;
+        } else {
+            before_s = middle_s;
+        }
+    }
+    return after_s;
+}
+
+void
+mu_zone_here(int64_t wall_ms, struct mu_zone *zone)
+{
+    time_t now = (time_t)(wall_ms / 1000);
+    struct tm date = {0};
+    int64_t at_s;
+
+    *zone = (struct mu_zone){0};
+    tzset(); /* The zone may have been set anew. */
+    (void)gmtime_r(&now, &date);
+    date = (struct tm){.tm_year = date.tm_year - 1, .tm_mday = 1};
+    at_s = (int64_t)timegm(&date);
+    zone->offset_s = offset_at(at_s);
+    for (int i = 0;
+         i < WEEKS_COUNT && zone->changes_count < MU_ZONE_CHANGES_MAX; i++) {
+        int32_t offset_s = offset_at(at_s + WEEK_S);
+
+        if (offset_s != offset_at(at_s)) {
+            zone->changes[zone->changes_count++] = (struct mu_zone_change){
+                .at_s = change_find(at_s, at_s + WEEK_S),
+                .offset_s = offset_s};
+        }
+        at_s += WEEK_S;
+    }
+}

@@ -1,0 +1,981 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/audit.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/panic.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "explain/why.h"
+#include "model/device.h"
+#include "model/params.h"
+#include "sched/sched.h"
+#include "whatif/inject.h"
+
+enum {
+    ROUNDS_MAX = 4,     /* Plans until a cluster is at rest, or never is. */
+    REASONS_MAX = 64,   /* Sentences per outcome; the table shows fewer. */
+    PAIR_NODES_MIN = 3, /* Of two nodes nothing is left. */
+};
+
+static void
+at_rest(struct mu_arena *arena, struct mu_audit *audit)
+{
+    for (unsigned round = 0;; round++) {
+        audit->plan = mu_sched_plan(arena, audit->snapshot, 0);
+        if (round == 0) {
+            audit->first_plan = audit->plan;
+        }
+        if (mu_plan_is_empty(audit->plan) || round == ROUNDS_MAX) {
+            return;
+        }
+        audit->snapshot = mu_inject_plan(arena, audit->snapshot, audit->plan);
+    }
+}
+
+static bool
+is_voter(const struct mu_snapshot *snapshot, uint32_t node)
+{
+    return !snapshot->status->nodes[node].is_remote;
+}
+
+static bool
+is_here(const struct mu_snapshot *snapshot, uint32_t node)
+{
+    return snapshot->status->nodes[node].is_member &&
+           snapshot->status->nodes[node].join == MU_JOIN_MEMBER;
+}
+
+static void
+votes_count(struct mu_audit *audit)
+{
+    for (uint32_t i = 0; i < audit->snapshot->status->nodes_count; i++) {
+        if (is_voter(audit->snapshot, i)) {
+            audit->votes++;
+            audit->members += is_here(audit->snapshot, i);
+        }
+    }
+}
+
+static void
+tally_init(struct mu_arena *arena, const struct mu_config *config,
+           struct mu_audit_tally *tally)
+{
+    tally->running = mu_arena_new(arena, uint32_t, config->resources_count + 1);
+    tally->promoted =
+        mu_arena_new(arena, uint32_t, config->resources_count + 1);
+}
+
+static bool
+is_up(const struct mu_snapshot *snapshot, const struct mu_plan_placement *place)
+{
+    return place->node != MU_PLAN_NONE && place->primitive != MU_CONFIG_NONE &&
+           place->role >= MU_ROLE_STARTED && !place->is_failed &&
+           is_here(snapshot, place->node);
+}
+
+static bool
+is_fence_device(const struct mu_config *config, uint32_t index)
+{
+    return config->resources[index].kind == MU_RESOURCE_PRIMITIVE &&
+           config->resources[index].agent_class == MU_AGENT_FENCE;
+}
+
+static void
+events_make(struct mu_arena *arena, struct mu_audit *audit)
+{
+    const struct mu_snapshot *snapshot = audit->snapshot;
+    uint32_t nodes_count = snapshot->status->nodes_count;
+    MU_VEC(struct mu_audit_event) events = {0};
+
+    for (uint32_t i = 0; i < nodes_count; i++) {
+        if (is_voter(snapshot, i) && is_here(snapshot, i)) {
+            *mu_vec_add(arena, &events) =
+                (struct mu_audit_event){MU_AUDIT_NODE, i, MU_PLAN_NONE};
+            *mu_vec_add(arena, &events) =
+                (struct mu_audit_event){MU_AUDIT_MAINTENANCE, i, MU_PLAN_NONE};
+        }
+        for (uint32_t k = i + 1;
+             audit->members >= PAIR_NODES_MIN && k < nodes_count; k++) {
+            if (is_voter(snapshot, i) && is_here(snapshot, i) &&
+                is_voter(snapshot, k) && is_here(snapshot, k)) {
+                *mu_vec_add(arena, &events) =
+                    (struct mu_audit_event){MU_AUDIT_PAIR, i, k};
+            }
+        }
+    }
+    for (uint32_t i = 0; i < snapshot->config->resources_count; i++) {
+        if (is_fence_device(snapshot->config, i)) {
+            if (snapshot->config->options.fencing_enabled &&
+                mu_device_is_enabled(snapshot->config, i)) {
+                *mu_vec_add(arena, &events) =
+                    (struct mu_audit_event){MU_AUDIT_DEVICE, i, MU_PLAN_NONE};
+            }
+        } else if (audit->tally.running[i] > 0) {
+            *mu_vec_add(arena, &events) =
+                (struct mu_audit_event){MU_AUDIT_RESOURCE, i, MU_PLAN_NONE};
+        }
+    }
+    audit->events = events.items;
+    audit->events_count = (uint32_t)events.count;
+}
+
+const struct mu_audit *
+mu_audit_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    return mu_audit_make_with(arena, snapshot, &(struct mu_audit_facts){0});
+}
+
+/* A cluster that is quorate with fewer votes than assumed has a lower number of
+ * expected votes. */
+static const struct mu_votes *
+votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    struct mu_votes *votes = mu_votes_assume(arena, snapshot->status);
+
+    if (snapshot->is_quorate && !mu_votes_keep_quorum(votes, NULL)) {
+        votes->expected = mu_votes_total(votes, NULL);
+    }
+    return votes;
+}
+
+const struct mu_audit *
+mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                   const struct mu_audit_facts *facts)
+{
+    struct mu_audit *audit = mu_arena_new(arena, struct mu_audit, 1);
+
+    audit->snapshot = snapshot;
+    audit->facts = *facts;
+    at_rest(arena, audit);
+    if (!facts->votes) {
+        audit->facts.votes = votes_assume(arena, audit->snapshot);
+    }
+    votes_count(audit);
+    tally_init(arena, snapshot->config, &audit->tally);
+    for (uint32_t i = 0; i < audit->plan->after_count; i++) {
+        const struct mu_plan_placement *place = &audit->plan->after[i];
+
+        if (is_up(audit->snapshot, place)) {
+            audit->tally.running[place->primitive]++;
+            audit->tally.promoted[place->primitive] +=
+                place->role == MU_ROLE_PROMOTED;
+        }
+    }
+    events_make(arena, audit);
+    return audit;
+}
+
+/* One event on its way to an outcome. */
+struct trial {
+    struct mu_arena *arena;
+    const struct mu_audit *audit;
+    const struct mu_snapshot *snapshot; /* After the event. */
+    const struct mu_plan *plan;
+    bool *is_blocked;     /* By action of the plan: it waits for ever. */
+    uint32_t unfenceable; /* A node that cannot be fenced, or NONE. */
+    const uint32_t *lost; /* The nodes that crash. */
+    uint32_t lost_count;
+    uint32_t votes_left;
+    struct mu_audit_tally tally;
+    struct mu_audit_outcome *outcome;
+    uint32_t reasons_count;
+    MU_VEC(struct mu_audit_loss) losses;
+};
+
+static bool
+level_is_broken(const struct mu_config *config,
+                const struct mu_config_level *level, const bool *broken)
+{
+    for (uint32_t i = 0; broken && i < level->devices_count; i++) {
+        uint32_t device = mu_config_find_resource(config, level->devices[i]);
+
+        if (device != MU_CONFIG_NONE && broken[device]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* With a device, a level of the topology, or its own watchdog. */
+bool
+mu_audit_is_fenceable(struct mu_arena *arena,
+                      const struct mu_snapshot *snapshot, uint32_t node,
+                      const bool *broken)
+{
+    const struct mu_config *config = snapshot->config;
+    const struct mu_params_context context = {
+        .config = config,
+        .node = &snapshot->status->nodes[node],
+        .now_ms = snapshot->now_ms};
+    const char *name = context.node->name;
+    const struct mu_config_level *topology = mu_device_topology_find(&context);
+
+    for (uint32_t i = 0; topology && i < config->levels_count; i++) {
+        const struct mu_config_level *level = &config->levels[i];
+
+        if (mu_device_level_belongs(level, topology) &&
+            !level_is_broken(config, level, broken) &&
+            mu_device_level_works(arena, &context, level, name)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; !topology && i < config->resources_count; i++) {
+        const struct mu_params_context device = {
+            .config = config, .resource = i, .now_ms = snapshot->now_ms};
+
+        if ((!broken || !broken[i]) && mu_device_is_enabled(config, i) &&
+            mu_device_knows(arena, &device, name, NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A device is missed when a node is to be fenced, not before. */
+static void
+device_fail(struct trial *trial, uint32_t device)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    bool *broken =
+        mu_arena_new(trial->arena, bool, snapshot->config->resources_count + 1);
+
+    broken[device] = true;
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const char *name = snapshot->status->nodes[i].name;
+
+        if (!is_voter(snapshot, i) ||
+            !mu_audit_is_fenceable(trial->arena, snapshot, i, NULL) ||
+            mu_audit_is_fenceable(trial->arena, snapshot, i, broken)) {
+            continue;
+        }
+        *mu_vec_add(trial->arena, &trial->losses) = (struct mu_audit_loss){
+            .level = MU_AUDIT_DEGRADED,
+            .service = name,
+            .part = name,
+            .text = "nothing else can fence it: were it lost, its work would "
+                    "stay down"};
+    }
+}
+
+static struct mu_snapshot *
+nodes_lose(struct trial *trial)
+{
+    const struct mu_votes *votes = trial->audit->facts.votes;
+    bool *lost = mu_arena_new(trial->arena, bool, votes->nodes_count + 1);
+    const struct mu_snapshot *before = trial->snapshot;
+    struct mu_snapshot *next = NULL;
+
+    for (uint32_t i = 0; i < trial->lost_count; i++) {
+        uint32_t node = trial->lost[i];
+        uint32_t voter = mu_votes_find(votes, before->status->nodes[node].name);
+
+        if (voter != MU_CONFIG_NONE) {
+            lost[voter] = true;
+        }
+        next = mu_inject_node_lost(trial->arena, next ? next : before, node);
+    }
+    mu_assert(next);
+    trial->votes_left = mu_votes_total(votes, lost);
+    next->is_quorate = before->is_quorate && mu_votes_keep_quorum(votes, lost);
+    return next;
+}
+
+static struct mu_audit_fault
+fault_find(const struct mu_audit *audit, uint32_t node)
+{
+    const char *name = audit->snapshot->status->nodes[node].name;
+
+    for (uint32_t i = 0; i < audit->facts.faults_count; i++) {
+        if (strcmp(audit->facts.faults[i].node, name) == 0) {
+            return audit->facts.faults[i];
+        }
+    }
+    return (struct mu_audit_fault){.node = name};
+}
+
+/* Returns, by resource, the fence devices that no remaining node may run. */
+static const bool *
+devices_stranded(const struct trial *trial)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_config *config = snapshot->config;
+    bool *stranded =
+        mu_arena_new(trial->arena, bool, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        stranded[i] = is_fence_device(config, i);
+        for (uint32_t k = 0; stranded[i] && k < snapshot->status->nodes_count;
+             k++) {
+            stranded[i] = !is_voter(snapshot, k) || !is_here(snapshot, k) ||
+                          mu_device_is_banned(&(struct mu_params_context){
+                              .config = config,
+                              .resource = i,
+                              .node = &snapshot->status->nodes[k],
+                              .now_ms = snapshot->now_ms});
+        }
+    }
+    return stranded;
+}
+
+/* Returns why the remaining nodes cannot fence 'node', or null. */
+static const char *
+fence_fault(const struct trial *trial, uint32_t node)
+{
+    struct mu_audit_fault fault = fault_find(trial->audit, node);
+    const char *why = fault.fencing;
+
+    if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node, NULL)) {
+        why = "no fence device is configured for it";
+    } else if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node,
+                                      devices_stranded(trial))) {
+        why = "no other node may run its fence device";
+    }
+    return why ? mu_text_make(trial->arena, "%s cannot be fenced (%s)",
+                              fault.node, why)
+               : NULL;
+}
+
+/* Returns what stands in the way of any recovery, or null. */
+static const char *
+recovery_fault(const struct trial *trial)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_votes *votes = trial->audit->facts.votes;
+
+    if (trial->lost_count >= trial->audit->members) {
+        return "no other node is online";
+    }
+    if (!snapshot->is_quorate) {
+        return mu_text_make(
+            trial->arena, "quorum is lost without %s (%u of %u votes left)",
+            snapshot->status->nodes[trial->lost[0]].name, trial->votes_left,
+            votes->expected);
+    }
+    for (uint32_t i = 0;
+         snapshot->config->options.fencing_enabled && i < trial->lost_count;
+         i++) {
+        const char *fault = fence_fault(trial, trial->lost[i]);
+
+        if (fault) {
+            return fault;
+        }
+    }
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        struct mu_audit_fault fault = fault_find(trial->audit, i);
+
+        if (fault.disk && is_here(snapshot, i)) {
+            return mu_text_make(trial->arena, "%s cannot write its state (%s)",
+                                fault.node, fault.disk);
+        }
+    }
+    return NULL;
+}
+
+/* Where the primitive runs; of several instances, the promoted one. */
+static const struct mu_plan_placement *
+place_of(const struct mu_audit *audit, uint32_t primitive)
+{
+    const struct mu_plan_placement *found = NULL;
+
+    for (uint32_t i = 0; i < audit->plan->after_count; i++) {
+        const struct mu_plan_placement *place = &audit->plan->after[i];
+
+        if (place->primitive == primitive && is_up(audit->snapshot, place) &&
+            (!found || place->role > found->role)) {
+            found = place;
+        }
+    }
+    return found;
+}
+
+static void
+event_happen(struct trial *trial, struct mu_audit_event event)
+{
+    const struct mu_audit *audit = trial->audit;
+    const struct mu_plan_placement *place;
+    struct mu_snapshot *next =
+        mu_arena_copy(trial->arena, trial->snapshot, sizeof(*next));
+
+    switch (event.kind) {
+    case MU_AUDIT_NODE:
+    case MU_AUDIT_PAIR:
+        next = nodes_lose(trial);
+        break;
+    case MU_AUDIT_RESOURCE:
+        place = place_of(audit, event.first);
+        mu_assert(place);
+        next = mu_inject_resource_failed(trial->arena, trial->snapshot,
+                                         place->node, place->resource, true);
+        break;
+    case MU_AUDIT_MAINTENANCE:
+        next =
+            mu_inject_node_standby(trial->arena, trial->snapshot, event.first);
+        break;
+    case MU_AUDIT_DEVICE:
+        mu_unreachable();
+    }
+    next->had_quorum = true;
+    trial->snapshot = next;
+    trial->outcome->has_quorum = next->is_quorate;
+}
+
+/* What waits for the fencing of a node that no device can switch waits for
+ * ever. The actions of a plan come in an order that it allows. */
+static void
+blocked_find(struct trial *trial)
+{
+    const struct mu_plan *plan = trial->plan;
+
+    trial->is_blocked =
+        mu_arena_new(trial->arena, bool, plan->actions_count + 1);
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (action->kind == MU_ACTION_FENCE &&
+            action->task != MU_TASK_FENCE_ON &&
+            fence_fault(trial, action->node)) {
+            trial->is_blocked[i] = true;
+            trial->unfenceable = action->node;
+        }
+        for (uint32_t k = 0; k < action->after_count; k++) {
+            trial->is_blocked[i] =
+                trial->is_blocked[i] || trial->is_blocked[action->after[k]];
+        }
+    }
+}
+
+static bool
+starts_in_vain(const struct trial *trial, const struct mu_plan_placement *place)
+{
+    const struct mu_plan *plan = trial->plan;
+
+    for (uint32_t i = 0;
+         trial->unfenceable != MU_PLAN_NONE && i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (trial->is_blocked[i] && action->kind == MU_ACTION_RESOURCE &&
+            action->node == place->node &&
+            action->primitive == place->primitive &&
+            (action->task == MU_TASK_START ||
+             (action->task == MU_TASK_PROMOTE &&
+              place->role == MU_ROLE_PROMOTED)) &&
+            strcmp(action->resource, place->resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* It was to move, and its stop waits for ever with its start: it runs on. */
+static bool
+runs_on(const struct trial *trial, const struct mu_plan_placement *place)
+{
+    const struct mu_plan *plan = trial->plan;
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (trial->is_blocked[i] && action->kind == MU_ACTION_RESOURCE &&
+            action->primitive == place->primitive &&
+            (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
+             action->task == MU_TASK_MIGRATE_TO) &&
+            is_here(trial->snapshot, action->node) &&
+            strcmp(action->resource, place->resource) == 0 &&
+            (!place->instance || !action->instance ||
+             strcmp(action->instance, place->instance) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+trial_tally(struct trial *trial)
+{
+    tally_init(trial->arena, trial->snapshot->config, &trial->tally);
+    for (uint32_t i = 0; i < trial->plan->after_count; i++) {
+        const struct mu_plan_placement *place = &trial->plan->after[i];
+
+        if (is_up(trial->snapshot, place) &&
+            (!starts_in_vain(trial, place) || runs_on(trial, place))) {
+            trial->tally.running[place->primitive]++;
+            trial->tally.promoted[place->primitive] +=
+                place->role == MU_ROLE_PROMOTED;
+        }
+    }
+}
+
+static bool
+is_short(const struct trial *trial)
+{
+    const struct mu_audit_tally *old = &trial->audit->tally;
+
+    for (uint32_t i = 0; i < trial->snapshot->config->resources_count; i++) {
+        if (trial->tally.running[i] < old->running[i] ||
+            trial->tally.promoted[i] < old->promoted[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What one plan leaves undone, such as the rest after a probe, the next one may
+ * do. Most events need one. */
+static void
+trial_settle(struct trial *trial)
+{
+    for (unsigned round = 1;; round++) {
+        trial->plan =
+            mu_sched_plan(trial->arena, trial->snapshot, MU_SCHED_REASONS);
+        if (round == 1 && trial->outcome->event.kind == MU_AUDIT_NODE) {
+            trial->outcome->shifts =
+                mu_rebalance_list(trial->arena, trial->snapshot, trial->plan);
+        }
+        blocked_find(trial);
+        trial_tally(trial);
+        if (round == ROUNDS_MAX || trial->unfenceable != MU_PLAN_NONE ||
+            mu_plan_is_empty(trial->plan) || !is_short(trial)) {
+            return;
+        }
+        trial->snapshot =
+            mu_inject_plan(trial->arena, trial->snapshot, trial->plan);
+    }
+}
+
+/* Primitives that run on a node where they did not. */
+static void
+moves_count(struct trial *trial)
+{
+    const struct mu_audit *audit = trial->audit;
+    uint32_t nodes_count = trial->snapshot->status->nodes_count;
+    bool *was_there = mu_arena_new(
+        trial->arena, bool,
+        (size_t)nodes_count * trial->snapshot->config->resources_count + 1);
+
+    for (uint32_t i = 0; i < audit->plan->after_count; i++) {
+        const struct mu_plan_placement *place = &audit->plan->after[i];
+
+        if (is_up(audit->snapshot, place)) {
+            was_there[(size_t)place->primitive * nodes_count + place->node] =
+                true;
+        }
+    }
+    for (uint32_t i = 0; i < trial->plan->after_count; i++) {
+        const struct mu_plan_placement *place = &trial->plan->after[i];
+
+        if (is_up(trial->snapshot, place) && !starts_in_vain(trial, place) &&
+            !is_fence_device(trial->snapshot->config, place->primitive) &&
+            !was_there[(size_t)place->primitive * nodes_count + place->node]) {
+            trial->outcome->moved_count++;
+        }
+    }
+}
+
+static void
+loss_add(struct trial *trial, enum mu_audit_level level, uint32_t primitive,
+         const char *text)
+{
+    const struct mu_config *config = trial->snapshot->config;
+    uint32_t service = mu_config_outermost(config, primitive);
+
+    *mu_vec_add(trial->arena, &trial->losses) =
+        (struct mu_audit_loss){.level = level,
+                               .service = config->resources[service].id,
+                               .part = config->resources[primitive].id,
+                               .text = text};
+}
+
+/* The instance that is to run and does not. */
+static uint32_t
+unplaced_find(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+              uint32_t primitive, const char **ret_reason)
+{
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *place = &plan->after[i];
+
+        if (place->primitive == primitive &&
+            (place->node == MU_PLAN_NONE || place->role <= MU_ROLE_STOPPED ||
+             !snapshot->status->nodes[place->node].is_member)) {
+            *ret_reason = place->reason;
+            return place->index;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
+static bool
+is_blocked(const struct mu_plan *plan, uint32_t primitive)
+{
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        if (plan->after[i].primitive == primitive &&
+            plan->after[i].is_blocked) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum {
+    NODES_NAMED_MAX = 4, /* In the reason for one resource. */
+    NAMES_MAX = 3,       /* In the line about the whole cluster. */
+};
+
+/* For audit.c: says why 'part' does not run after 'plan', made for
+ * 'snapshot'. */
+static const char *
+audit_reason(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan, uint32_t primitive)
+{
+    struct mu_text_buffer text;
+    const char *reason = NULL;
+    struct mu_why why = {arena, snapshot, plan};
+    uint32_t instance = unplaced_find(snapshot, plan, primitive, &reason);
+    uint32_t named = 0;
+
+    if (is_blocked(plan, primitive)) {
+        return "it waits for a person (on-fail=block)";
+    }
+    if (instance < plan->instances_count && mu_why_everywhere(&why, instance)) {
+        return mu_why_everywhere(&why, instance);
+    }
+    mu_text_buffer_init(&text, arena);
+    mu_text_buffer_add(&text, "no node can take it");
+    for (uint32_t i = 0;
+         instance < plan->instances_count && i < plan->nodes_count; i++) {
+        const char *ban =
+            plan->nodes_after[i].is_online && !mu_why_node(&why, i)
+                ? mu_why_not(&why, instance, i)
+                : NULL;
+
+        if (!ban) {
+            continue;
+        }
+        if (++named > NODES_NAMED_MAX) {
+            continue;
+        }
+        mu_text_buffer_add(&text, "%s %s: %s", named == 1 ? ":" : ";",
+                           snapshot->status->nodes[i].name, ban);
+    }
+    if (named > NODES_NAMED_MAX) {
+        mu_text_buffer_add(&text, "; and %u more nodes",
+                           named - NODES_NAMED_MAX);
+    }
+    return named > 0 || !reason ? text.data : reason;
+}
+
+static const char *
+lost_text(struct trial *trial, uint32_t primitive)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+
+    if (!snapshot->is_quorate) {
+        return mu_text_make(
+            trial->arena, "the nodes that are left have no quorum (%u of %u)",
+            trial->votes_left, trial->audit->facts.votes->expected);
+    }
+    if (trial->unfenceable != MU_PLAN_NONE) {
+        return fence_fault(trial, trial->unfenceable);
+    }
+    if (trial->reasons_count++ >= REASONS_MAX) {
+        return "no node can take it";
+    }
+    return audit_reason(trial->arena, snapshot, trial->plan, primitive);
+}
+
+static void
+part_compare(struct trial *trial, uint32_t primitive)
+{
+    const struct mu_audit_tally *old = &trial->audit->tally;
+    uint32_t had = old->running[primitive];
+    uint32_t has = trial->tally.running[primitive];
+
+    if (had > 0 && has == 0) {
+        loss_add(trial, MU_AUDIT_LOST, primitive, lost_text(trial, primitive));
+    } else if (old->promoted[primitive] > 0 &&
+               trial->tally.promoted[primitive] == 0) {
+        loss_add(trial, MU_AUDIT_LOST, primitive, "it is promoted nowhere");
+    } else if (has < had) {
+        loss_add(trial, MU_AUDIT_DEGRADED, primitive,
+                 mu_text_make(trial->arena, "%u of %u run", has, had));
+    }
+}
+
+static void
+services_compare(struct trial *trial)
+{
+    const struct mu_config *config = trial->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+            !is_fence_device(config, i)) {
+            part_compare(trial, i);
+        }
+    }
+}
+
+/* Ids are unique: this is a total order. */
+static int
+loss_cmp(const void *a, const void *b)
+{
+    const struct mu_audit_loss *left = a;
+    const struct mu_audit_loss *right = b;
+    int order;
+
+    if (left->level != right->level) {
+        return left->level > right->level ? -1 : 1;
+    }
+    order = mu_text_natural_cmp(left->service, right->service);
+    if (order == 0) {
+        order = strcmp(left->service, right->service);
+    }
+    return order != 0 ? order : strcmp(left->part, right->part);
+}
+
+static void
+losses_seal(struct trial *trial)
+{
+    struct mu_audit_outcome *outcome = trial->outcome;
+    const char *last = NULL;
+
+    if (trial->losses.count > 1) {
+        qsort(trial->losses.items, trial->losses.count,
+              sizeof(*trial->losses.items), loss_cmp);
+    }
+    for (size_t i = 0; i < trial->losses.count; i++) {
+        const struct mu_audit_loss *loss = &trial->losses.items[i];
+        bool is_new = !last || strcmp(last, loss->service) != 0;
+
+        last = loss->service;
+        if (loss->level > outcome->level) {
+            outcome->level = loss->level;
+        }
+        outcome->lost_count += is_new && loss->level == MU_AUDIT_LOST;
+        outcome->degraded_count += is_new && loss->level == MU_AUDIT_DEGRADED;
+    }
+    outcome->losses = trial->losses.items;
+    outcome->losses_count = (uint32_t)trial->losses.count;
+}
+
+static const struct mu_audit_outcome *
+trial_run(struct mu_arena *arena, const struct mu_audit *audit,
+          struct mu_audit_event event, const uint32_t *lost, uint32_t count)
+{
+    struct mu_audit_outcome *outcome =
+        mu_arena_new(arena, struct mu_audit_outcome, 1);
+    struct trial trial = {.arena = arena,
+                          .audit = audit,
+                          .snapshot = audit->snapshot,
+                          .unfenceable = MU_PLAN_NONE,
+                          .lost = lost,
+                          .lost_count = count,
+                          .outcome = outcome};
+
+    outcome->event = event;
+    outcome->has_quorum = audit->snapshot->is_quorate;
+    if (event.kind == MU_AUDIT_DEVICE) {
+        device_fail(&trial, event.first);
+    } else {
+        event_happen(&trial, event);
+        outcome->cause = count > 0 ? recovery_fault(&trial) : NULL;
+        trial_settle(&trial);
+        moves_count(&trial);
+        services_compare(&trial);
+    }
+    losses_seal(&trial);
+    if (count > 0 && !outcome->cause && outcome->level == MU_AUDIT_LOST) {
+        outcome->cause = mu_text_make(
+            arena, "%s is not recovered if %s fails", outcome->losses[0].part,
+            audit->snapshot->status->nodes[lost[0]].name);
+    }
+    return outcome;
+}
+
+const struct mu_audit_outcome *
+mu_audit_lose(struct mu_arena *arena, const struct mu_audit *audit,
+              const uint32_t *nodes, uint32_t count)
+{
+    const struct mu_audit_event event = {
+        count > 1 ? MU_AUDIT_PAIR : MU_AUDIT_NODE, nodes[0],
+        count > 1 ? nodes[1] : MU_PLAN_NONE};
+
+    return trial_run(arena, audit, event, nodes, count);
+}
+
+const struct mu_audit_outcome *
+mu_audit_run(struct mu_arena *arena, const struct mu_audit *audit,
+             struct mu_audit_event event)
+{
+    const uint32_t nodes[] = {event.first, event.second};
+
+    return trial_run(arena, audit, event, nodes,
+                     event.kind == MU_AUDIT_PAIR ? 2
+                                                 : event.kind == MU_AUDIT_NODE);
+}
+
+int
+mu_audit_cmp(const struct mu_audit_outcome *left,
+             const struct mu_audit_outcome *right)
+{
+    const int64_t keys[][2] = {
+        {right->level, left->level},
+        {left->event.kind == MU_AUDIT_PAIR, right->event.kind == MU_AUDIT_PAIR},
+        {right->lost_count, left->lost_count},
+        {right->degraded_count, left->degraded_count},
+        {right->moved_count, left->moved_count},
+        {left->event.kind, right->event.kind},
+        {left->event.first, right->event.first},
+        {left->event.second, right->event.second},
+    };
+
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        if (keys[i][0] != keys[i][1]) {
+            return keys[i][0] < keys[i][1] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+const char *
+mu_audit_advice(struct mu_arena *arena, const struct mu_audit_outcome *outcome)
+{
+    const struct mu_shifts *shifts = &outcome->shifts;
+
+    return shifts->count == 0
+               ? NULL
+               : mu_text_make(arena,
+                              "%s: moved as well, though well where %s: keep "
+                              "%s there with resource-stickiness=%d",
+                              mu_rebalance_names(arena, shifts),
+                              shifts->services_count == 1 ? "it is"
+                                                          : "they are",
+                              shifts->services_count == 1 ? "it" : "them",
+                              shifts->stickiness);
+}
+
+static const char *
+node_name(const struct mu_audit *audit, uint32_t node)
+{
+    return audit->snapshot->status->nodes[node].name;
+}
+
+const char *
+mu_audit_event_text(struct mu_arena *arena, const struct mu_audit *audit,
+                    struct mu_audit_event event)
+{
+    const struct mu_config *config = audit->snapshot->config;
+
+    switch (event.kind) {
+    case MU_AUDIT_NODE:
+        return mu_text_make(arena, "node %s is lost",
+                            node_name(audit, event.first));
+    case MU_AUDIT_PAIR:
+        return mu_text_make(arena, "nodes %s and %s are lost",
+                            node_name(audit, event.first),
+                            node_name(audit, event.second));
+    case MU_AUDIT_RESOURCE:
+        return mu_text_make(arena, "%s breaks where it runs",
+                            config->resources[event.first].id);
+    case MU_AUDIT_DEVICE:
+        return mu_text_make(arena, "fence device %s does not work",
+                            config->resources[event.first].id);
+    case MU_AUDIT_MAINTENANCE:
+        return mu_text_make(arena, "node %s is in maintenance",
+                            node_name(audit, event.first));
+    }
+    mu_unreachable();
+}
+
+/* What is counted for the line about the whole cluster. */
+struct figure {
+    struct mu_text_buffer names; /* Of those that are not survived. */
+    uint32_t count;              /* How many events. */
+    uint32_t lost;               /* How many are not survived. */
+};
+
+/* "Survives everything" would be a strange word for a cluster that is down. */
+static bool
+is_anything_running(const struct mu_audit *audit)
+{
+    const struct mu_config *config = audit->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+            config->resources[i].agent_class != MU_AGENT_FENCE &&
+            audit->tally.running[i] > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+figure_add(struct figure *figure, const char *name, bool is_lost)
+{
+    figure->count++;
+    if (is_lost && ++figure->lost <= NAMES_MAX) {
+        mu_text_buffer_add(&figure->names, "%s%s", figure->lost > 1 ? ", " : "",
+                           name);
+    }
+}
+
+const char *
+mu_audit_figure(struct mu_arena *arena, const struct mu_audit *audit,
+                const enum mu_audit_level *levels)
+{
+    struct figure nodes = {.count = 0};
+    struct figure pairs = {.count = 0};
+
+    if (!is_anything_running(audit)) {
+        return "nothing runs that could be lost";
+    }
+    mu_text_buffer_init(&nodes.names, arena);
+    mu_text_buffer_init(&pairs.names, arena);
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        struct mu_audit_event event = audit->events[i];
+
+        if (event.kind == MU_AUDIT_NODE) {
+            figure_add(&nodes, node_name(audit, event.first),
+                       levels[i] == MU_AUDIT_LOST);
+        }
+    }
+    for (uint32_t i = 0; nodes.lost == 0 && i < audit->events_count; i++) {
+        struct mu_audit_event event = audit->events[i];
+
+        if (event.kind == MU_AUDIT_PAIR) {
+            figure_add(&pairs,
+                       mu_text_make(arena, "%s+%s",
+                                    node_name(audit, event.first),
+                                    node_name(audit, event.second)),
+                       levels[i] == MU_AUDIT_LOST);
+        }
+    }
+    if (nodes.count == 0) {
+        return "there is no node that could be lost";
+    }
+    if (nodes.lost == nodes.count) {
+        return "survives the loss of no node";
+    }
+    if (nodes.lost > NAMES_MAX) {
+        return mu_text_make(arena,
+                            "does not survive the loss of %u of %u nodes",
+                            nodes.lost, nodes.count);
+    }
+    if (nodes.lost > 0) {
+        return mu_text_make(arena, "does not survive the loss of %s",
+                            nodes.names.data);
+    }
+    if (pairs.lost == 0) {
+        return pairs.count > 0 ? "survives any 2 nodes" : "survives any 1 node";
+    }
+    if (pairs.lost == pairs.count) {
+        return "survives any 1 node, no two";
+    }
+    if (pairs.lost > NAMES_MAX) {
+        return mu_text_make(arena, "survives any 1 node; not %u of %u pairs",
+                            pairs.lost, pairs.count);
+    }
+    return mu_text_make(arena, "survives any 1 node; not %s", pairs.names.data);
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/converge.h"
+
+#include "base/text.h"
+#include "explain/why.h"
+#include "sched/sched.h"
+#include "whatif/inject.h"
+
+static const char *
+disturbed_find(const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && action->in_flight == 0 &&
+            (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
+             action->task == MU_TASK_MIGRATE_TO)) {
+            return action->instance ? action->instance : action->resource;
+        }
+    }
+    return NULL;
+}
+
+enum {
+    ROUNDS_MAX = 8, /* Whatever does come to rest needs fewer plans. */
+    CIRCLE_ROUNDS =
+        3, /* What is still done in the last ones is done for ever. */
+};
+
+static bool
+is_work(const struct mu_action *action)
+{
+    return action->kind != MU_ACTION_PSEUDO && action->task != MU_TASK_NOTIFY &&
+           action->task != MU_TASK_MONITOR && action->task != MU_TASK_CANCEL;
+}
+
+/* Marks the primitives for which 'plan' does something. */
+static void
+work_mark(const struct mu_plan *plan, bool *is_marked)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (is_work(&plan->actions[i]) &&
+            plan->actions[i].primitive != MU_PLAN_NONE) {
+            is_marked[plan->actions[i].primitive] = true;
+        }
+    }
+}
+
+/* Marks the primitives for which something is to be done for ever. */
+static void
+restless_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan, bool *is_restless)
+{
+    for (unsigned round = 1; round < ROUNDS_MAX && !mu_plan_is_empty(plan);
+         round++) {
+        snapshot = mu_inject_plan(arena, snapshot, plan);
+        plan = mu_sched_plan(arena, snapshot, 0);
+        if (round >= ROUNDS_MAX - CIRCLE_ROUNDS) {
+            work_mark(plan, is_restless);
+        }
+    }
+}
+
+static bool
+is_circle(const struct mu_plan *plan, const bool *is_restless)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (is_work(&plan->actions[i]) &&
+            (plan->actions[i].primitive == MU_PLAN_NONE ||
+             !is_restless[plan->actions[i].primitive])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Puts what is into the place of what would be, for all that 'plan' works on.
+ */
+static const struct mu_plan *
+plan_leave(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+           const struct mu_plan *plan)
+{
+    struct mu_plan *rest = mu_arena_new(arena, struct mu_plan, 1);
+    struct mu_plan_placement *after =
+        mu_arena_new(arena, struct mu_plan_placement,
+                     plan->before_count + plan->after_count + 1);
+    struct mu_plan_instance *instances =
+        mu_arena_new(arena, struct mu_plan_instance, plan->instances_count + 1);
+    bool *is_left =
+        mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
+
+    *rest = *plan;
+    rest->actions_count = 0;
+    rest->after = after;
+    rest->after_count = 0;
+    rest->instances = instances;
+    work_mark(plan, is_left);
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        if (plan->after[i].primitive == MU_PLAN_NONE ||
+            !is_left[plan->after[i].primitive]) {
+            after[rest->after_count++] = plan->after[i];
+        }
+    }
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        if (plan->before[i].primitive != MU_PLAN_NONE &&
+            is_left[plan->before[i].primitive]) {
+            after[rest->after_count] = plan->before[i];
+            after[rest->after_count++].reason = MU_WHY_LEFT;
+        }
+    }
+    for (uint32_t i = 0; i < plan->instances_count; i++) {
+        instances[i] = plan->instances[i];
+        if (instances[i].config != MU_PLAN_NONE &&
+            is_left[instances[i].config]) {
+            instances[i].node = instances[i].current;
+            instances[i].role_after = instances[i].role_before;
+            instances[i].choice = MU_CHOICE_LEFT;
+        }
+    }
+    return rest;
+}
+
+const struct mu_plan *
+mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                 const struct mu_plan *plan, const char **ret_disturbed)
+{
+    bool *is_restless =
+        mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
+
+    *ret_disturbed = disturbed_find(plan);
+    if (*ret_disturbed) {
+        restless_mark(arena, snapshot, plan, is_restless);
+        if (is_circle(plan, is_restless)) {
+            return plan_leave(arena, snapshot, plan);
+        }
+    }
+    *ret_disturbed = NULL;
+    return plan;
+}
+
+const char *
+mu_converge_foretell(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                     const struct mu_plan *plan)
+{
+    const char *disturbed = NULL;
+
+    /* The first plan may only begin the circle. */
+    for (unsigned round = 0; round < 2 && !disturbed && !mu_plan_is_empty(plan);
+         round++) {
+        snapshot = mu_inject_plan(arena, snapshot, plan);
+        plan = mu_converge_plan(arena, snapshot, mu_sched_plan(arena, snapshot, 0),
+                                &disturbed);
+    }
+    return disturbed
+               ? mu_text_make(arena,
+                              "%s would then be stopped and started again and "
+                              "again, and is left as it is: its constraints "
+                              "contradict each other",
+                              disturbed)
+               : NULL;
+}

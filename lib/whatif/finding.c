@@ -1,0 +1,905 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/finding.h"
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "model/device.h"
+#include "model/override.h"
+#include "model/pace.h"
+#include "model/params.h"
+#include "whatif/audit.h"
+#include "whatif/rebalance.h"
+
+static const char *
+param_of(const struct mu_params *params, const char *name)
+{
+    for (uint32_t i = 0; i < params->params_count; i++) {
+        if (strcmp(params->params[i].name, name) == 0) {
+            return params->params[i].value;
+        }
+    }
+    return NULL;
+}
+
+/* Of a start, on no node in particular. */
+static const struct mu_params *
+params_of(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+          uint32_t primitive)
+{
+    const struct mu_params_context context = {.config = snapshot->config,
+                                              .resource = primitive,
+                                              .now_ms = snapshot->now_ms};
+    struct mu_params *params = mu_arena_new(arena, struct mu_params, 1);
+
+    mu_params_resolve_values(arena, &context, "start", 0, params);
+    return params;
+}
+
+struct mu_finding_view
+mu_finding_look(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                const struct mu_plan *plan)
+{
+    const struct mu_config *config = snapshot->config;
+    struct mu_finding_view view = {.snapshot = snapshot, .plan = plan};
+    const char **addresses =
+        mu_arena_new(arena, const char *, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->type &&
+            resource->agent_class == MU_AGENT_OCF &&
+            strncmp(resource->type, "IPaddr", strlen("IPaddr")) == 0) {
+            addresses[i] = param_of(params_of(arena, snapshot, i), "ip");
+        }
+    }
+    view.addresses = addresses;
+    return view;
+}
+
+void
+mu_finding_add(struct mu_findings *findings, enum mu_risk risk,
+               const char *what, const char *remedy, const char *format, ...)
+{
+    const char *text;
+    va_list args;
+
+    va_start(args, format);
+    text = mu_text_vmake(findings->arena, format, args);
+    va_end(args);
+    *mu_vec_add(findings->arena, &findings->list) =
+        (struct mu_finding){.risk = risk,
+                            .what = mu_arena_strdup(findings->arena, what),
+                            .text = text,
+                            .remedy = remedy};
+}
+
+static void
+judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const struct mu_status *status = view->snapshot->status;
+    const struct mu_params_context context = {.config = config,
+                                              .now_ms = view->snapshot->now_ms};
+
+    if (!config->options.fencing_enabled) {
+        mu_finding_add(findings, MU_RISK_HIGH, "stonith-enabled",
+                       "define a fence device and set stonith-enabled=true",
+                       "fencing is off: a node that is only cut off goes on "
+                       "writing to shared data");
+        return;
+    }
+    for (uint32_t n = 0; n < status->nodes_count; n++) {
+        const char *node = status->nodes[n].name;
+        enum mu_device_cover cover;
+
+        if (status->nodes[n].is_remote ||
+            mu_audit_is_fenceable(findings->arena, view->snapshot, n, NULL)) {
+            continue;
+        }
+        cover = mu_device_cover(findings->arena, &context, node);
+        mu_finding_add(
+            findings, MU_RISK_HIGH, node,
+            cover == MU_DEVICE_KNOWS ? "see its levels: muster configure edit "
+                                       "fencing_topology"
+            : cover == MU_DEVICE_MISSES
+                ? "name it in pcmk_host_list or pcmk_host_map of a "
+                  "device"
+                : "define a fence device: muster ra list stonith",
+            "%s: when it is lost, nothing that it may have run is "
+            "recovered",
+            cover == MU_DEVICE_KNOWS
+                ? "no level of its fencing topology has only devices "
+                  "that know it"
+                : "no fence device knows it");
+    }
+}
+
+static bool
+has_delay(const struct mu_finding_view *view, struct mu_arena *arena,
+          uint32_t device, const char *node)
+{
+    const struct mu_params_context context = {.config = view->snapshot->config,
+                                              .resource = device,
+                                              .now_ms = view->snapshot->now_ms};
+
+    return mu_device_delay_ms(arena, &context, "pcmk_delay_base", node) > 0 ||
+           mu_device_delay_ms(arena, &context, "pcmk_delay_max", node) > 0;
+}
+
+/* Two nodes that lose contact may both keep quorum and fence each other. */
+static void
+judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const struct mu_status *status = view->snapshot->status;
+    bool is_delayed = config->options.priority_fencing_delay_ms > 0;
+    bool has_device = false;
+    uint32_t count = 0;
+
+    if (view->quorum && !view->quorum->is_two_node &&
+        config->options.quorum_policy != MU_QUORUM_IGNORE) {
+        return; /* At most one side keeps quorum. */
+    }
+    for (uint32_t n = 0; n < status->nodes_count; n++) {
+        if (status->nodes[n].is_remote) {
+            continue;
+        }
+        count++;
+        for (uint32_t i = 0; i < config->resources_count; i++) {
+            if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+                config->resources[i].agent_class == MU_AGENT_FENCE) {
+                has_device = true;
+                is_delayed |=
+                    has_delay(view, findings->arena, i, status->nodes[n].name);
+            }
+        }
+    }
+    if (config->options.fencing_enabled && count == 2 && has_device &&
+        !is_delayed) {
+        mu_finding_add(
+            findings, MU_RISK_MEDIUM, "pcmk_delay_base",
+            "set pcmk_delay_base for one node to more than the device needs "
+            "to power a node off, or use a quorum device",
+            "fence race: if both nodes keep quorum in a split, each fences "
+            "the other; the built-in delay of 5 s for one of them does not "
+            "cover a device that needs longer to power a node off");
+    }
+}
+
+/* Told once, for the node whose loss moves most. */
+static void
+judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
+{
+    const struct mu_audit *audit =
+        mu_audit_make(findings->arena, view->snapshot);
+    const struct mu_audit_outcome *worst = NULL;
+    const struct mu_shifts *shifts;
+
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        const struct mu_audit_outcome *outcome;
+
+        if (audit->events[i].kind != MU_AUDIT_NODE) {
+            continue;
+        }
+        outcome = mu_audit_run(findings->arena, audit, audit->events[i]);
+        if (outcome->shifts.services_count >
+            (worst ? worst->shifts.services_count : 0)) {
+            worst = outcome;
+        }
+    }
+    if (!worst) {
+        return;
+    }
+    shifts = &worst->shifts;
+    mu_finding_add(
+        findings, MU_RISK_MEDIUM, "resource-stickiness",
+        mu_rebalance_remedy(findings->arena, shifts->stickiness),
+        "the loss of node %s would also move %s, which run%s on nodes that "
+        "are well: nothing holds %s there",
+        view->snapshot->status->nodes[worst->event.first].name,
+        mu_rebalance_names(findings->arena, shifts),
+        shifts->services_count == 1 ? "s" : "",
+        shifts->services_count == 1 ? "it" : "them");
+}
+
+/* A move that nobody ends by itself outlives its purpose. */
+static void
+judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const struct mu_overrides overrides =
+        mu_override_list(findings->arena, config);
+
+    for (uint32_t i = 0; i < overrides.count; i++) {
+        const struct mu_override *one = &overrides.items[i];
+        const char *id;
+
+        if (one->kind != MU_OVERRIDE_MOVE || one->role != MU_ROLE_PROMOTED ||
+            one->is_ours || !one->node) {
+            continue;
+        }
+        id = config->resources[one->resource].id;
+        mu_finding_add(
+            findings, MU_RISK_HIGH, id,
+            mu_text_make(findings->arena, "muster resource clear %s", id),
+            "a move holds its promoted role on %s for good: when that node is "
+            "lost and comes back, it takes the role at once, perhaps with old "
+            "data",
+            one->node);
+    }
+}
+
+/* A device is not at fault if quorum or an unclean node delays its start. */
+static void
+judge_device_state(const struct mu_finding_view *view, uint32_t device,
+                   struct mu_findings *findings)
+{
+    const struct mu_plan *plan = view->plan;
+    const struct mu_config *config = view->snapshot->config;
+    const char *id = config->resources[device].id;
+    bool has_failed = false;
+    bool is_placed = false;
+
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        const struct mu_plan_placement *one = &plan->before[i];
+
+        if (one->primitive == device && one->node != MU_PLAN_NONE && !one->is_failed) {
+            return;
+        }
+        has_failed |= one->primitive == device && one->is_failed;
+    }
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        is_placed |= plan->after[i].primitive == device &&
+                     plan->after[i].role > MU_ROLE_STOPPED;
+    }
+    if (!has_failed && view->lacks_quorum &&
+        config->options.quorum_policy != MU_QUORUM_IGNORE) {
+        return;
+    }
+    if (!has_failed && is_placed) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, id,
+                       mu_text_make(findings->arena, "muster why %s", id),
+                       "this fence device runs nowhere yet: its start is pending");
+        return;
+    }
+    mu_finding_add(findings, MU_RISK_HIGH, id,
+                   mu_text_make(findings->arena,
+                                "muster why %s; muster resource cleanup %s", id, id),
+                   "this fence device runs nowhere: it has failed, is disabled, or "
+                   "is allowed on no online node");
+}
+
+static void
+judge_device(const struct mu_finding_view *view, uint32_t device,
+             struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const char *id = config->resources[device].id;
+    const struct mu_params *params =
+        params_of(findings->arena, view->snapshot, device);
+    const char *own = param_of(params, "pcmk_reboot_timeout");
+    int64_t own_ms = 0;
+
+    judge_device_state(view, device, findings);
+    if (own && mu_text_parse_duration(own, &own_ms) == 0 &&
+        own_ms > config->options.fencing_timeout_ms) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, id,
+                       "raise stonith-timeout, or lower pcmk_reboot_timeout",
+                       "it may take %lld s to fence, stonith-timeout allows "
+                       "%lld s",
+                       (long long)(own_ms / 1000),
+                       (long long)(config->options.fencing_timeout_ms / 1000));
+    }
+}
+
+/* Times of a primitive that work against each other. */
+static void
+judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
+                struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+    const struct mu_config_resource *resource = &config->resources[primitive];
+    const struct mu_params_context context = {.config = config,
+                                              .resource = primitive,
+                                              .now_ms = view->snapshot->now_ms};
+    const char *text = mu_params_meta(&context, "failure-timeout", NULL);
+    int64_t expiry_ms = 0;
+    int64_t longest_ms = 0;
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (strcmp(resource->ops[i].name, "monitor") == 0 &&
+            resource->ops[i].interval_ms > longest_ms) {
+            longest_ms = resource->ops[i].interval_ms;
+        }
+    }
+    if (text && mu_text_parse_duration(text, &expiry_ms) == 0 &&
+        expiry_ms > 0 && expiry_ms <= longest_ms) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, resource->id,
+                       "let failure-timeout be several times the longest "
+                       "monitor interval",
+                       "failure-timeout (%lld s) ends before the next monitor "
+                       "(%lld s): failures never add up to "
+                       "migration-threshold",
+                       (long long)(expiry_ms / 1000),
+                       (long long)(longest_ms / 1000));
+    }
+}
+
+void
+mu_finding_judge_config(const struct mu_finding_view *view,
+                        struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+
+    if (view->lacks_quorum) {
+        mu_finding_add(findings, MU_RISK_HIGH, "quorum",
+                       "bring more nodes back; see \"muster status\" and "
+                       "muster-recovery(7)",
+                       "this partition has no quorum: no-quorum-policy decides "
+                       "whether resources and fence devices run");
+    }
+    judge_fencing(view, findings);
+    judge_race(view, findings);
+    judge_shifts(view, findings);
+    judge_moves(view, findings);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (config->resources[i].kind != MU_RESOURCE_PRIMITIVE) {
+            continue;
+        }
+        if (config->resources[i].agent_class == MU_AGENT_FENCE) {
+            judge_device(view, i, findings);
+        } else {
+            judge_primitive(view, i, findings);
+        }
+    }
+    for (uint32_t i = view->plan->known_warnings_count;
+         i < view->plan->warnings_count; i++) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, "configuration",
+                       "muster configure edit", "%s", view->plan->warnings[i]);
+    }
+}
+
+static bool
+is_node(const struct mu_status *status, const char *name)
+{
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (strcmp(status->nodes[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_shared(const struct mu_finding *kept, const struct mu_finding *one)
+{
+    return kept->nodes.count > 0 && kept->risk == one->risk &&
+           strcmp(kept->text, one->text) == 0 &&
+           strcmp(kept->remedy, one->remedy) == 0;
+}
+
+void
+mu_finding_merge(const struct mu_finding_view *view,
+                 struct mu_findings *findings)
+{
+    struct mu_finding *list = findings->list.items;
+    size_t count = 0;
+
+    for (size_t i = 0; i < findings->list.count; i++) {
+        const struct mu_finding one = list[i];
+        bool has_node = is_node(view->snapshot->status, one.what);
+        size_t at = has_node ? 0 : count;
+
+        while (at < count && !is_shared(&list[at], &one)) {
+            at++;
+        }
+        if (at == count) {
+            list[count++] = one;
+        }
+        if (has_node) {
+            *mu_vec_add(findings->arena, &list[at].nodes) = one.what;
+        }
+    }
+    findings->list.count = count;
+}
+
+void
+mu_finding_sort(struct mu_findings *findings)
+{
+    struct mu_finding *list = findings->list.items;
+
+    for (size_t i = 1; i < findings->list.count; i++) {
+        struct mu_finding one = list[i];
+        size_t at = i;
+
+        while (at > 0 && list[at - 1].risk > one.risk) {
+            list[at] = list[at - 1];
+            at--;
+        }
+        list[at] = one;
+    }
+}
+
+static void
+judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
+{
+    if (!machine->is_member) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                       "boot it, and check it again",
+                       "it is not in the cluster: nothing is known of it");
+    } else if (!machine->has_answered) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                       "see its journal: journalctl -u musterd",
+                       "it is in the cluster but did not answer in time");
+    }
+}
+
+/* What plain locations say of a primitive and of what it is in. */
+static bool
+may_run_on(const struct mu_config *config, uint32_t primitive, const char *node)
+{
+    bool is_named = false;
+
+    for (uint32_t at = primitive; at != MU_CONFIG_NONE;
+         at = config->resources[at].parent) {
+        for (uint32_t i = 0; i < config->locations_count; i++) {
+            const struct mu_config_location *location = &config->locations[i];
+
+            if (location->resource != at || !location->node ||
+                mu_text_casecmp(location->node, node) != 0) {
+                continue;
+            }
+            if (location->score <= -MU_SCORE_INFINITY) {
+                return false;
+            }
+            is_named |= location->score >= 0;
+        }
+    }
+    return is_named || config->options.symmetric_cluster;
+}
+
+static void
+judge_agents(const struct mu_config *config, const struct mu_machine *machine,
+             struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < machine->agents_count; i++) {
+        const struct mu_machine_agent *agent = &machine->agents[i];
+        uint32_t primitive = mu_config_find_resource(config, agent->resource);
+
+        if (primitive == MU_CONFIG_NONE ||
+            !may_run_on(config, primitive, machine->node)) {
+            continue;
+        }
+        mu_finding_add(
+            findings, MU_RISK_HIGH, machine->node,
+            mu_text_make(findings->arena,
+                         "install it there, or say that %s is not to run "
+                         "there: muster configure location no-%s-%s %s -inf: "
+                         "%s",
+                         agent->resource, agent->resource, machine->node,
+                         agent->resource, machine->node),
+            "%s may be moved here and cannot run: %s", agent->resource,
+            agent->problem);
+    }
+}
+
+/* Whether 'path' is on a file system that the cluster mounts: it is then
+ * missing on every node but one. */
+static bool
+is_on_managed_mount(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    const char *path)
+{
+    for (uint32_t i = 0; i < snapshot->config->resources_count; i++) {
+        const char *type = snapshot->config->resources[i].type;
+        const char *directory =
+            type && strcmp(type, "Filesystem") == 0
+                ? param_of(params_of(arena, snapshot, i), "directory")
+                : NULL;
+        size_t length = directory ? strlen(directory) : 0;
+
+        if (length > 0 && strncmp(path, directory, length) == 0 &&
+            (path[length] == '/' || directory[length - 1] == '/')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+judge_service(const struct mu_finding_view *view,
+              const struct mu_machine *machine, uint32_t primitive,
+              struct mu_findings *findings)
+{
+    const struct mu_params_context context = {.config = view->snapshot->config,
+                                              .resource = primitive,
+                                              .now_ms = view->snapshot->now_ms};
+    const char *id = context.config->resources[primitive].id;
+    struct mu_machine_service service = {0};
+    const char *remedy = NULL;
+    const char *problem;
+
+    for (uint32_t i = 0; i < machine->services_count; i++) {
+        if (strcmp(machine->services[i].resource, id) == 0) {
+            service = machine->services[i];
+        }
+    }
+    if (service.resource && service.stop_ms == 0) {
+        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                       "run \"muster check\" again",
+                       "the unit of resource \"%s\" was not checked: the query "
+                       "to systemd timed out",
+                       id);
+    }
+    problem = mu_params_check_unit_stop(findings->arena, &context,
+                                        service.stop_ms, &remedy);
+    if (problem) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, remedy, "%s",
+                       problem);
+    }
+    if (service.missing_program &&
+        !is_on_managed_mount(findings->arena, view->snapshot,
+                             service.missing_program)) {
+        mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                       "install the program, or correct ExecStart in the unit",
+                       "resource \"%s\" cannot start: the ExecStart of its "
+                       "unit, %s, is missing or not executable",
+                       id, service.missing_program);
+    }
+}
+
+static void
+judge_services(const struct mu_finding_view *view,
+               const struct mu_machine *machine, struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        enum mu_agent_class class = config->resources[i].agent_class;
+
+        if ((class == MU_AGENT_SYSTEMD || class == MU_AGENT_SERVICE) &&
+            may_run_on(config, i, machine->node)) {
+            judge_service(view, machine, i, findings);
+        }
+    }
+}
+
+static void
+judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
+                    struct mu_findings *findings)
+{
+    const struct mu_machine_quorum *quorum = machine->quorum;
+
+    if (!quorum || !quorum->device) {
+        return;
+    }
+    if (!quorum->has_device_vote) {
+        mu_finding_add(
+            findings, MU_RISK_HIGH, machine->node,
+            quorum->is_two_node
+                ? "remove two_node from corosync.conf: it disables the device"
+                : "run \"corosync-qdevice-tool -s\"; check that "
+                  "corosync-qdevice runs and reaches corosync-qnetd",
+            "the quorum device casts no vote: it does not help to keep quorum "
+            "if a node is lost");
+    }
+    if (strcmp(quorum->device, "ffsplit") == 0 && nodes_count % 2 == 1) {
+        mu_finding_add(
+            findings, MU_RISK_MEDIUM, machine->node,
+            "remove the quorum device, use its algorithm lms, or add a node",
+            "the quorum device uses ffsplit with an odd number of nodes (%u): "
+            "it adds no tolerance, and while it is unreachable the cluster "
+            "survives the loss of one node fewer",
+            nodes_count);
+    }
+}
+
+static void
+judge_alerts(const struct mu_machine *machine, struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < machine->alerts_count; i++) {
+        mu_finding_add(
+            findings, MU_RISK_MEDIUM, machine->node,
+            "put the program there, executable, as on the other nodes",
+            "the alert %s tells nobody of what happens here: %s",
+            machine->alerts[i].resource, machine->alerts[i].problem);
+    }
+}
+
+static const int64_t OFFSET_MEDIUM_MS = 500;
+
+/* Times in rules and failure-timeouts are compared across nodes. */
+static const int64_t OFFSET_HIGH_MS = 5000;
+
+static void
+judge_clock(const struct mu_machine *machine, struct mu_findings *findings)
+{
+    static const char remedy[] = "let chrony or systemd-timesyncd set it";
+    int64_t offset_ms =
+        machine->offset_ms < 0 ? -machine->offset_ms : machine->offset_ms;
+
+    if (offset_ms >= OFFSET_MEDIUM_MS) {
+        mu_finding_add(
+            findings,
+            offset_ms >= OFFSET_HIGH_MS ? MU_RISK_HIGH : MU_RISK_MEDIUM,
+            machine->node, remedy,
+            "its clock is %lld.%lld s %s: rules with dates and "
+            "logs go wrong",
+            (long long)(offset_ms / 1000), (long long)(offset_ms % 1000 / 100),
+            machine->offset_ms > 0 ? "ahead" : "behind");
+    } else if (!machine->is_clock_synchronized) {
+        mu_finding_add(findings, MU_RISK_LOW, machine->node, remedy,
+                       "nothing keeps its clock right");
+    }
+}
+
+static const int64_t FREE_MIB_MIN = 200;
+
+static const int64_t FREE_PERCENT_MIN = 5;
+
+static void
+judge_disks(const struct mu_machine *machine, struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < machine->disks_count; i++) {
+        const struct mu_machine_disk *disk = &machine->disks[i];
+        bool is_short = disk->free_mib < FREE_MIB_MIN &&
+                        disk->free_percent < 100 - FREE_PERCENT_MIN;
+        enum mu_risk risk =
+            disk->free_mib == 0 || disk->free_inodes_percent == 0
+                ? MU_RISK_HIGH
+                : MU_RISK_MEDIUM;
+
+        if (is_short || disk->free_percent < FREE_PERCENT_MIN) {
+            mu_finding_add(findings, risk, machine->node,
+                           "free space there; a configuration that cannot be "
+                           "stored on a majority is refused",
+                           "%s has %lld MiB (%lld %%) left", disk->folder,
+                           (long long)disk->free_mib,
+                           (long long)disk->free_percent);
+        } else if (disk->free_inodes_percent < FREE_PERCENT_MIN) {
+            mu_finding_add(findings, risk, machine->node, "remove files there",
+                           "%s has %lld %% of its "
+                           "inodes left",
+                           disk->folder, (long long)disk->free_inodes_percent);
+        }
+    }
+}
+
+static void
+judge_versions(const struct mu_machine *machines, uint32_t count,
+               struct mu_findings *findings)
+{
+    const struct mu_machine *first = NULL;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_machine *machine = &machines[i];
+
+        if (!machine->version) {
+            continue;
+        }
+        if (first && strcmp(first->version, machine->version) != 0) {
+            mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                           "finish the upgrade",
+                           "it runs musterd %s, %s runs %s", machine->version,
+                           first->node, first->version);
+        }
+        if (first && first->token_ms > 0 && machine->token_ms > 0 &&
+            first->token_ms != machine->token_ms) {
+            mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                           "make corosync.conf the same on all nodes and run "
+                           "corosync-cfgtool -R",
+                           "Corosync's token is %lld ms here and %lld ms on "
+                           "%s",
+                           (long long)machine->token_ms,
+                           (long long)first->token_ms, first->node);
+        }
+        if (!first) {
+            first = machine;
+        }
+    }
+}
+
+/* Whether Corosync's patience is what was chosen, and what the network needs:
+ * once for the cluster, whose nodes have the same. */
+static void
+judge_pace(const struct mu_machine *machines, uint32_t count,
+           struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_machine *machine = &machines[i];
+        uint32_t round_trip_us = machine->round_trip_us < INT32_MAX
+                                     ? (uint32_t)machine->round_trip_us
+                                     : INT32_MAX;
+        int64_t least_ms = mu_pace_least_ms(round_trip_us);
+        struct mu_pace pace;
+        int64_t wanted_ms;
+
+        if (machine->token_ms > 0 && machine->token_ms < least_ms) {
+            mu_finding_add(
+                findings, MU_RISK_HIGH, machine->node,
+                mu_text_make(findings->arena,
+                             "set token: %lld in corosync.conf on all "
+                             "nodes and run corosync-cfgtool -R",
+                             (long long)least_ms),
+                "Corosync's token of %lld ms is short for a network "
+                "with a round trip of %u ms: a node that is only "
+                "slow counts as lost",
+                (long long)machine->token_ms, round_trip_us / 1000);
+            return;
+        }
+        if (machine->token_ms <= 0 || !machine->failover ||
+            !mu_pace_choose(machine->failover, 0, &pace)) {
+            continue;
+        }
+        wanted_ms = mu_pace_token_ms(&pace, count);
+        if (machine->token_ms < wanted_ms ||
+            (machine->token_ms > wanted_ms &&
+             machine->token_ms > 2 * least_ms)) {
+            mu_finding_add(
+                findings, MU_RISK_LOW, machine->node,
+                mu_text_make(findings->arena,
+                             "set token: %u and token_coefficient: %u "
+                             "in corosync.conf on all nodes, or take "
+                             "its line \"# failover\" out",
+                             pace.token_ms, pace.step_ms),
+                "failover %s was chosen, which is a token of %lld ms; "
+                "Corosync's is %lld ms",
+                machine->failover, (long long)wanted_ms,
+                (long long)machine->token_ms);
+            return;
+        }
+    }
+}
+
+static void
+judge_links(const struct mu_machine *machines, uint32_t count,
+            struct mu_findings *findings)
+{
+    const struct mu_machine *first = NULL;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_machine *machine = &machines[i];
+
+        if (machine->links_count == 1) {
+            mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                           "add a second link: ring1_addr in corosync.conf",
+                           "Corosync has one link: a cable or a switch cuts "
+                           "it off");
+        }
+        for (uint32_t k = 0; k < machine->links_count; k++) {
+            const struct mu_machine_link *link = &machine->links[k];
+
+            if (link->interface && !link->is_up) {
+                mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                               "see the cable, and ip link",
+                               "link %lld (%s) is down",
+                               (long long)link->number, link->interface);
+            }
+            if (first && k < first->links_count && link->mtu > 0 &&
+                first->links[k].mtu > 0 && link->mtu != first->links[k].mtu) {
+                mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                               "give all nodes the same MTU",
+                               "link %lld has MTU %lld, that of %s has %lld: "
+                               "large messages may get lost",
+                               (long long)link->number, (long long)link->mtu,
+                               first->node, (long long)first->links[k].mtu);
+            }
+        }
+        if (!first && machine->links_count > 0) {
+            first = machine;
+        }
+    }
+}
+
+static bool
+is_active(const struct mu_finding_view *view, uint32_t primitive,
+          const char *node)
+{
+    const struct mu_plan *plan = view->plan;
+
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        const struct mu_plan_placement *at = &plan->before[i];
+
+        if (at->primitive == primitive && at->node != MU_PLAN_NONE &&
+            strcmp(view->snapshot->status->nodes[at->node].name, node) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An address that the cluster manages and that a machine has although the
+ * resource does not run there. */
+static void
+judge_managed_address(const struct mu_finding_view *view,
+                      const struct mu_machine *machine, const char *address,
+                      struct mu_findings *findings)
+{
+    const struct mu_config *config = view->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+        const char *ip = view->addresses[i];
+
+        if (ip && strcmp(ip, address) == 0 &&
+            !is_active(view, i, machine->node)) {
+            mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                           "take it away there; only the cluster may set it",
+                           "it has the address %s, which %s brings and which "
+                           "does not run there",
+                           address, resource->id);
+        }
+    }
+}
+
+static void
+judge_addresses(const struct mu_finding_view *view,
+                const struct mu_machine *machines, uint32_t count,
+                struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t k = 0; k < machines[i].addresses_count; k++) {
+            const char *address = machines[i].addresses[k];
+
+            judge_managed_address(view, &machines[i], address, findings);
+            for (uint32_t m = 0; m < i; m++) {
+                for (uint32_t n = 0; n < machines[m].addresses_count; n++) {
+                    if (strcmp(machines[m].addresses[n], address) == 0) {
+                        mu_finding_add(findings, MU_RISK_HIGH, machines[i].node,
+                                       "take it away from one of them",
+                                       "it has the address %s, and so has %s",
+                                       address, machines[m].node);
+                    }
+                }
+            }
+        }
+    }
+}
+
+void
+mu_finding_judge_machines(const struct mu_finding_view *view,
+                          const struct mu_machine *machines, uint32_t count,
+                          struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_machine *machine = &machines[i];
+
+        judge_presence(machine, findings);
+        if (!machine->has_answered) {
+            continue;
+        }
+        judge_agents(view->snapshot->config, machine, findings);
+        judge_services(view, machine, findings);
+        judge_quorum_device(machine, count, findings);
+        judge_alerts(machine, findings);
+        judge_clock(machine, findings);
+        judge_disks(machine, findings);
+        if (machine->hostname &&
+            strcmp(machine->hostname, machine->node) != 0) {
+            mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                           "agents that use the host name need it to be the "
+                           "name in corosync.conf; see hostnamectl",
+                           "its host name is %s: agents and people may mix "
+                           "them up",
+                           machine->hostname);
+        }
+        for (uint32_t k = 0; k < machine->units_count; k++) {
+            mu_finding_add(
+                findings, MU_RISK_HIGH, machine->node,
+                mu_text_make(findings->arena, "systemctl disable %s",
+                             machine->units[k]),
+                "systemd starts %s at boot, and so does the cluster: after a "
+                "boot it runs there as well as elsewhere",
+                machine->units[k]);
+        }
+    }
+    judge_versions(machines, count, findings);
+    judge_pace(machines, count, findings);
+    judge_links(machines, count, findings);
+    judge_addresses(view, machines, count, findings);
+}

@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/inject.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/panic.h"
+#include "base/text.h"
+#include "model/failcount.h"
+#include "model/names.h"
+#include "model/params.h"
+#include "model/status_edit.h"
+#include "whatif/inject_private.h"
+#include "whatif/intent.h"
+
+static struct mu_snapshot *
+copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+     struct mu_status_node **ret_node)
+{
+    struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
+    struct mu_status *status =
+        mu_arena_copy(arena, snapshot->status, sizeof(*status));
+
+    mu_assert(node < status->nodes_count);
+    status->nodes = mu_arena_copy(arena, status->nodes,
+                                  status->nodes_count * sizeof(*status->nodes));
+    next->status = status;
+    *ret_node = &status->nodes[node];
+    return next;
+}
+
+struct mu_snapshot *
+mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    uint32_t node)
+{
+    struct mu_status_node *lost;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &lost);
+
+    lost->is_seen = true;
+    lost->is_member = false;
+    lost->is_process_up = false;
+    lost->join = MU_JOIN_DOWN;
+    lost->expected = MU_EXPECTED_MEMBER;
+    if (snapshot->coordinator == node) {
+        next->coordinator = MU_CONFIG_NONE;
+        for (uint32_t i = next->status->nodes_count; i > 0; i--) {
+            if (next->status->nodes[i - 1].join == MU_JOIN_MEMBER) {
+                next->coordinator = i - 1;
+            }
+        }
+    }
+    return next;
+}
+
+struct mu_snapshot *
+mu_inject_node_joined(struct mu_arena *arena,
+                      const struct mu_snapshot *snapshot, uint32_t node)
+{
+    struct mu_status_node *joined;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &joined);
+
+    joined->is_seen = true;
+    joined->is_member = true;
+    joined->is_process_up = true;
+    joined->join = MU_JOIN_MEMBER;
+    joined->expected = MU_EXPECTED_MEMBER;
+    return next;
+}
+
+void
+mu_inject_set_attribute(struct mu_arena *arena, struct mu_status_node *node,
+                        const char *name, const char *value)
+{
+    node->attributes = mu_status_put_attribute(arena, node->attributes,
+                                               &node->attributes_count,
+                                               &(struct mu_pair){name, value});
+}
+
+struct mu_snapshot *
+mu_inject_node_standby(struct mu_arena *arena,
+                       const struct mu_snapshot *snapshot, uint32_t node)
+{
+    struct mu_status_node *idle;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &idle);
+
+    mu_inject_set_attribute(arena, idle, "standby", "on");
+    return next;
+}
+
+/* The recurring monitor noticed; where there is none, the start counts as what
+ * went wrong. Returns that operation, which is the newest now. */
+static const struct mu_status_op *
+failure_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+            struct mu_status_resource *resource)
+{
+    uint32_t count = resource->ops_count;
+    struct mu_status_op *ops =
+        mu_arena_copy(arena, resource->ops, count * sizeof(*ops));
+    uint32_t found = 0;
+    int32_t call_id = 0;
+    struct mu_status_op failed;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (ops[i].interval_ms > 0 ||
+            (ops[i].task == MU_OP_TASK_START && ops[found].interval_ms == 0)) {
+            found = i;
+        }
+        call_id = ops[i].call_id > call_id ? ops[i].call_id : call_id;
+    }
+    failed = ops[found];
+    failed.call_id = call_id + 1;
+    failed.rc = MU_INJECT_RC_BROKEN;
+    failed.status = MU_OP_STATUS_DONE;
+    failed.last_change_ms = snapshot->now_ms;
+    failed.transition_magic = NULL;
+    memmove(&ops[found], &ops[found + 1], (count - found - 1) * sizeof(*ops));
+    ops[count - 1] = failed;
+    resource->ops = ops;
+    return &ops[count - 1];
+}
+
+void
+mu_inject_count_failure(struct mu_arena *arena, struct mu_status_node *node,
+                        const struct mu_failcount_failure *failure,
+                        bool is_for_good)
+{
+    struct mu_pair pairs[2];
+
+    if (mu_failcount_add(arena, node->attributes, node->attributes_count,
+                         failure, pairs)) {
+        mu_inject_set_attribute(arena, node, pairs[0].name,
+                                is_for_good ? "INFINITY" : pairs[0].value);
+        mu_inject_set_attribute(arena, node, pairs[1].name, pairs[1].value);
+    }
+}
+
+struct mu_snapshot *
+mu_inject_resource_failed(struct mu_arena *arena,
+                          const struct mu_snapshot *snapshot, uint32_t node,
+                          const char *resource, bool is_for_good)
+{
+    struct mu_status_node *where;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_status_resource *resources = mu_arena_new(
+        arena, struct mu_status_resource, (size_t)where->resources_count + 1);
+
+    for (uint32_t i = 0; i < where->resources_count; i++) {
+        const struct mu_status_op *op;
+
+        resources[i] = where->resources[i];
+        if (strcmp(resources[i].id, resource) != 0 ||
+            resources[i].ops_count == 0) {
+            continue;
+        }
+        op = failure_add(arena, snapshot, &resources[i]);
+        /* A start that is blamed did work at its time. */
+        mu_inject_count_failure(arena, where,
+                                &(struct mu_failcount_failure){
+                                    .op = {resource, op->name, op->interval_ms},
+                                    .now_ms = snapshot->now_ms},
+                                is_for_good);
+    }
+    where->resources = resources;
+    return next;
+}
+
+struct mu_snapshot *
+mu_inject_attribute(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    uint32_t node, const char *name, const char *value)
+{
+    struct mu_status_node *where;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+
+    mu_inject_set_attribute(arena, where, name, value);
+    return next;
+}
+
+struct mu_snapshot *
+mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    uint32_t node)
+{
+    struct mu_status_node *down;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &down);
+
+    mu_status_end_node(down);
+    down->resources_count = 0;
+    return next;
+}
+
+/* What is to be forgotten. */
+struct about {
+    const struct mu_config *config;
+    uint32_t resource; /* Index, or MU_CONFIG_NONE: everything. */
+};
+
+/* Tells whether a history id is about the resource. */
+static bool
+is_of(const struct about *about, const char *id, size_t length)
+{
+    char name[MU_NAME_SIZE_MAX];
+    uint32_t at;
+
+    if (about->resource == MU_CONFIG_NONE) {
+        return true;
+    }
+    if (!mu_text_format(name, sizeof(name), "%.*s", (int)length, id)) {
+        return false;
+    }
+    at = mu_config_find_resource(about->config, name);
+    if (at == MU_CONFIG_NONE && strrchr(name, ':')) {
+        *strrchr(name, ':') = '\0';
+        at = mu_config_find_resource(about->config, name);
+    }
+    return at != MU_CONFIG_NONE &&
+           mu_intent_is_below(about->config, at, about->resource);
+}
+
+static void
+counts_forget(struct mu_arena *arena, struct mu_status_node *node,
+              const struct about *about)
+{
+    for (uint32_t i = node->attributes_count; i > 0; i--) {
+        const char *name = node->attributes[i - 1].name;
+        struct mu_failcount_key key;
+
+        if (mu_failcount_read(name, &key) && key.op &&
+            is_of(about, key.resource, key.resource_length)) {
+            mu_inject_set_attribute(arena, node, name, NULL);
+        }
+    }
+}
+
+struct mu_snapshot *
+mu_inject_forgotten(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    uint32_t node, uint32_t resource, bool is_all)
+{
+    const struct about about = {snapshot->config, resource};
+    struct mu_status_node *where;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_status_resource *resources = mu_arena_new(
+        arena, struct mu_status_resource, (size_t)where->resources_count + 1);
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < where->resources_count; i++) {
+        const struct mu_status_resource *one = &where->resources[i];
+        bool has_failed = false;
+
+        for (uint32_t k = 0; k < one->ops_count; k++) {
+            has_failed = has_failed || one->ops[k].is_failure ||
+                         one->ops[k].status > MU_OP_STATUS_CANCELLED;
+        }
+        if (!is_of(&about, one->id, strlen(one->id)) ||
+            (!is_all && !has_failed)) {
+            resources[kept++] = *one;
+        }
+    }
+    where->resources = resources;
+    where->resources_count = kept;
+    counts_forget(arena, where, &about);
+    return next;
+}
+
+struct mu_snapshot *
+mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                 const char *id, const char *verb)
+{
+    struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
+    struct mu_status *status =
+        mu_arena_copy(arena, snapshot->status, sizeof(*status));
+
+    next->status = status;
+    return mu_status_treat_ticket(mu_status_get_ticket(arena, &status->tickets,
+                                                       &status->tickets_count,
+                                                       id),
+                                  verb, snapshot->now_ms)
+               ? next
+               : NULL;
+}
+
+/* The newest operation of the resource, and it failed. */
+static void
+op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+          struct mu_status_resource *resource, const char *op,
+          const char *digest)
+{
+    uint32_t count = resource->ops_count;
+    struct mu_status_op *ops =
+        mu_arena_new(arena, struct mu_status_op, (size_t)count + 1);
+    int32_t call_id = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        ops[i] = resource->ops[i];
+        call_id = ops[i].call_id > call_id ? ops[i].call_id : call_id;
+    }
+    ops[count] = (struct mu_status_op){
+        .name = op,
+        .task = mu_names_op_task(op),
+        .call_id = call_id + 1,
+        .rc = MU_INJECT_RC_BROKEN,
+        .status = MU_OP_STATUS_DONE,
+        .last_change_ms = snapshot->now_ms,
+        .last_run_ms = snapshot->now_ms,
+        .transition = -1,
+        .digest_all = digest,
+    };
+    resource->ops = ops;
+    resource->ops_count = count + 1;
+}
+
+struct mu_snapshot *
+mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    uint32_t node, const struct mu_inject_failure *failure)
+{
+    const struct mu_status_resource *agent = &failure->agent;
+    struct mu_status_node *where;
+    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_status_resource *resources = mu_arena_new(
+        arena, struct mu_status_resource, (size_t)where->resources_count + 1);
+    uint32_t at = 0;
+    uint32_t rest;
+
+    while (at < where->resources_count &&
+           strcmp(where->resources[at].id, agent->id) < 0) {
+        resources[at] = where->resources[at];
+        at++;
+    }
+    rest = at;
+    resources[at] = *agent;
+    resources[at].ops = NULL;
+    resources[at].ops_count = 0;
+    if (at < where->resources_count &&
+        strcmp(where->resources[at].id, agent->id) == 0) {
+        resources[at] = where->resources[at];
+        rest++;
+    }
+    op_append(arena, snapshot, &resources[at], failure->op,
+              mu_params_cache_digest(
+                  mu_params_cache_new(arena, snapshot), failure->primitive,
+                  &snapshot->status->nodes[node], failure->op, 0));
+    for (uint32_t i = rest; i < where->resources_count; i++) {
+        resources[at + 1 + i - rest] = where->resources[i];
+    }
+    where->resources_count += rest == at ? 1 : 0;
+    where->resources = resources;
+    mu_inject_count_failure(
+        arena, where,
+        &(struct mu_failcount_failure){
+            .op = {agent->id, failure->op, 0},
+            .is_start_fatal = snapshot->config->options.start_failure_is_fatal,
+            .now_ms = snapshot->now_ms},
+        false);
+    return next;
+}

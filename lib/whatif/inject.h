@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_WHATIF_INJECT_H
+#define MU_WHATIF_INJECT_H
+
+/* Happen: what is known right after something happened?
+ *
+ * For questions that begin with "what if". Each function returns a snapshot on
+ * 'arena' that borrows what did not change; the one given is left alone. What
+ * follows is for the scheduler to say (sched.h): its plan can happen as well.
+ * Quorum is the caller's business: it knows how votes are counted.
+ *
+ * Invariant: the plan for what is known after a plan has no action that is only the
+ * repetition of one that was carried out. */
+
+#include "sched/plan.h"
+
+/* Node 'node' went silent. Another coordinator is found. */
+struct mu_snapshot *mu_inject_node_lost(struct mu_arena *arena,
+                                        const struct mu_snapshot *snapshot,
+                                        uint32_t node);
+
+/* Node 'node' joined and waits for work. */
+struct mu_snapshot *mu_inject_node_joined(struct mu_arena *arena,
+                                          const struct mu_snapshot *snapshot,
+                                          uint32_t node);
+
+/* Node 'node' was put into standby. */
+struct mu_snapshot *mu_inject_node_standby(struct mu_arena *arena,
+                                           const struct mu_snapshot *snapshot,
+                                           uint32_t node);
+
+/* The resource that histories call 'resource' was found broken on 'node', once
+ * more, or 'is_for_good': it need not be tried again there. */
+struct mu_snapshot *
+mu_inject_resource_failed(struct mu_arena *arena,
+                          const struct mu_snapshot *snapshot, uint32_t node,
+                          const char *resource, bool is_for_good);
+
+/* The transient attribute 'name' of a node was set; a null 'value' removes
+ * it. */
+struct mu_snapshot *mu_inject_attribute(struct mu_arena *arena,
+                                        const struct mu_snapshot *snapshot,
+                                        uint32_t node, const char *name,
+                                        const char *value);
+
+/* Node 'node' is known to be down: somebody said so. */
+struct mu_snapshot *mu_inject_node_down(struct mu_arena *arena,
+                                        const struct mu_snapshot *snapshot,
+                                        uint32_t node);
+
+/* The histories with failures (all of them if 'is_all') and the fail counts of
+ * the resource at index 'resource' (MU_CONFIG_NONE: of all) were forgotten on
+ * 'node'. */
+struct mu_snapshot *mu_inject_forgotten(struct mu_arena *arena,
+                                        const struct mu_snapshot *snapshot,
+                                        uint32_t node, uint32_t resource,
+                                        bool is_all);
+
+/* Ticket 'id' was treated as 'verb' says: grant, revoke, standby or activate.
+ * Null for any other word. */
+struct mu_snapshot *mu_inject_ticket(struct mu_arena *arena,
+                                     const struct mu_snapshot *snapshot,
+                                     const char *id, const char *verb);
+
+/* An operation that failed. */
+struct mu_inject_failure {
+    struct mu_status_resource agent; /* Id in histories and agent. */
+    uint32_t primitive;              /* In the configuration. */
+    const char *op;                  /* start, stop, promote, demote. */
+};
+
+/* An operation failed on 'node', whether the resource runs there or not. */
+struct mu_snapshot *
+mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    uint32_t node, const struct mu_inject_failure *failure);
+
+/* 'plan' was carried out: every action has succeeded, in an order that the plan
+ * allows, and nothing is in flight. What runs beside it (monitors that fail, nodes
+ * that come) is not looked at. */
+struct mu_snapshot *mu_inject_plan(struct mu_arena *arena,
+                                   const struct mu_snapshot *snapshot,
+                                   const struct mu_plan *plan);
+
+/* Likewise, but the action at index 'failed' has failed, with an error of its agent
+ * or without any effect if it has none, and what waits for it was not done. */
+struct mu_snapshot *mu_inject_plan_but(struct mu_arena *arena,
+                                       const struct mu_snapshot *snapshot,
+                                       const struct mu_plan *plan, uint32_t failed);
+
+#endif /* MU_WHATIF_INJECT_H */

@@ -1,0 +1,433 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A whole plan happens: what each of its actions leaves in the histories. */
+#include "whatif/inject.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/failcount.h"
+#include "model/names.h"
+#include "model/params.h"
+#include "model/status_edit.h"
+#include "whatif/inject_private.h"
+
+/* The histories of a node while they change. */
+struct rows {
+    MU_VEC(struct mu_status_resource) items;
+};
+
+struct course {
+    struct mu_arena *arena;
+    const struct mu_snapshot *snapshot;
+    const struct mu_plan *plan;
+    struct mu_status *status;
+    struct rows *nodes;
+    struct mu_params_cache *params;
+    int32_t next_call_id;
+};
+
+/* Numbers that are given out follow all that were. */
+static void
+calls_count(struct course *course, const struct mu_status_resource *row)
+{
+    for (uint32_t i = 0; i < row->ops_count; i++) {
+        if (row->ops[i].call_id >= course->next_call_id) {
+            course->next_call_id = row->ops[i].call_id + 1;
+        }
+    }
+}
+
+static void
+rows_read(struct course *course)
+{
+    const struct mu_status *old = course->snapshot->status;
+    struct mu_status *status = mu_arena_new(course->arena, struct mu_status, 1);
+
+    *status = *old;
+    status->flights = NULL;
+    status->flights_count = 0;
+    status->notices = NULL;
+    status->notices_count = 0;
+    status->nodes = mu_arena_new(course->arena, struct mu_status_node,
+                                 old->nodes_count + 1);
+    course->nodes =
+        mu_arena_new(course->arena, struct rows, old->nodes_count + 1);
+    for (uint32_t i = 0; i < old->nodes_count; i++) {
+        const struct mu_status_node *node = &old->nodes[i];
+
+        status->nodes[i] = *node;
+        for (uint32_t k = 0; k < node->resources_count; k++) {
+            const struct mu_status_resource *row = &node->resources[k];
+
+            *mu_vec_add(course->arena, &course->nodes[i].items) = *row;
+            calls_count(course, row);
+        }
+    }
+    course->status = status;
+}
+
+static bool
+is_active(const struct mu_status_resource *row)
+{
+    const struct mu_status_op *last =
+        row->ops_count > 0 ? &row->ops[row->ops_count - 1] : NULL;
+
+    /* What is not running although it was to be has failed, and counts. */
+    return last && (last->task != MU_OP_TASK_STOP || last->rc != MU_RC_OK) &&
+           (last->rc != MU_RC_NOT_RUNNING ||
+            last->expected_rc != MU_RC_NOT_RUNNING);
+}
+
+/* Old histories number the instances of anonymous clones, in their own way:
+ * what is active is meant, once there is any. */
+static struct mu_status_resource *
+row_find(const struct rows *rows, const struct mu_action *action)
+{
+    size_t length = strlen(action->resource);
+    struct mu_status_resource *found = NULL;
+    unsigned found_rank = 0;
+
+    for (size_t i = 0; i < rows->items.count; i++) {
+        struct mu_status_resource *row = &rows->items.items[i];
+        const char *id = row->id;
+        unsigned rank;
+
+        if (strncmp(id, action->resource, length) != 0) {
+            continue;
+        }
+        if (id[length] == '\0') {
+            return row;
+        }
+        rank = is_active(row) ? 3 : 1;
+        rank += action->instance && strcmp(id, action->instance) == 0;
+        if (action->instance && id[length] == ':' && rank > found_rank) {
+            found = row;
+            found_rank = rank;
+        }
+    }
+    return found;
+}
+
+/* The history of the action's resource on its node; a new one goes where the
+ * order of ids wants it. */
+static struct mu_status_resource *
+row_get(struct course *course, const struct mu_action *action)
+{
+    struct rows *rows = &course->nodes[action->node];
+    struct mu_status_resource *row = row_find(rows, action);
+    size_t at = 0;
+
+    if (row) {
+        return row;
+    }
+    while (at < rows->items.count &&
+           strcmp(rows->items.items[at].id, action->resource) < 0) {
+        at++;
+    }
+    (void)mu_vec_add(course->arena, &rows->items);
+    memmove(&rows->items.items[at + 1], &rows->items.items[at],
+            (rows->items.count - 1 - at) * sizeof(rows->items.items[0]));
+    rows->items.items[at] = (struct mu_status_resource){.id = action->resource};
+    return &rows->items.items[at];
+}
+
+/* What is no longer configured is run with what is remembered. */
+static const char *
+digest_of(struct course *course, const struct mu_action *action,
+          const char *name, int64_t interval_ms)
+{
+    return action->primitive == MU_PLAN_NONE
+               ? NULL
+               : mu_params_cache_digest(
+                     course->params, action->primitive,
+                     &course->snapshot->status->nodes[action->node], name,
+                     interval_ms);
+}
+
+static const char *
+meta_of(const struct mu_action *action, const char *name)
+{
+    return mu_pair_find(action->meta, action->meta_count, name);
+}
+
+static void
+row_clear(struct mu_status_resource *row)
+{
+    row->ops_count = 0;
+    row->shutdown_lock_ms = 0;
+}
+
+/* What made it active did so with the parameters of today, so to say. */
+static void
+reloaded_note(struct course *course, struct mu_status_resource *row,
+              const struct mu_action *action)
+{
+    struct mu_status_op *ops = mu_arena_copy(course->arena, row->ops,
+                                             row->ops_count * sizeof(*ops));
+
+    for (uint32_t i = 0; i < row->ops_count; i++) {
+        if (ops[i].interval_ms == 0 && !ops[i].is_failure) {
+            ops[i].digest_all = digest_of(course, action, "start", 0);
+        }
+    }
+    row->ops = ops;
+}
+
+static void
+failure_put(struct course *course, const struct mu_action *action,
+            const struct mu_status_op *op)
+{
+    const struct mu_failcount_failure failure = {
+        .op = {action->resource, op->name, op->interval_ms},
+        .is_start_fatal = action->is_failure_fatal,
+        .now_ms = course->snapshot->now_ms};
+
+    mu_inject_count_failure(course->arena, &course->status->nodes[action->node],
+                            &failure, false);
+}
+
+/* The agent has answered 'rc': what the cluster would write down. A failure needs no
+ * entry besides, since the newest one tells of it. */
+static void
+result_put(struct course *course, struct mu_status_resource *row,
+           const struct mu_action *action, int32_t rc)
+{
+    const char *name = action->op_name;
+    struct mu_status_op op = {
+        .name = name,
+        .interval_ms = action->interval_ms,
+        .task = mu_names_op_task(name),
+        .rc = rc,
+        .expected_rc = action->expected_rc,
+        .status = MU_OP_STATUS_DONE,
+        .last_change_ms = course->snapshot->now_ms,
+        .last_run_ms = course->snapshot->now_ms,
+        .migrate_source = meta_of(action, "migrate_source"),
+        .migrate_target = meta_of(action, "migrate_target"),
+        .on_node = course->status->nodes[action->node].name,
+        .transition = -1,
+    };
+    const struct mu_status_mark mark = mu_status_mark(&op);
+
+    if (mark.is_reload) {
+        reloaded_note(course, row, action);
+    }
+    if (!mark.is_newest) {
+        return;
+    }
+    if (!mark.may_stay_locked) {
+        row->shutdown_lock_ms = mark.is_expected ? action->lock_ms : 0;
+    }
+    row->class_name = action->class_name;
+    row->provider = action->provider;
+    row->type = action->type;
+    op.call_id = course->next_call_id++;
+    op.digest_all = digest_of(course, action, name, action->interval_ms);
+    mu_status_put_op(course->arena, row, &op);
+    if (mark.is_failure) {
+        failure_put(course, action, &op);
+    }
+}
+
+/* What is not true any more. */
+static void
+history_cut(struct course *course, struct mu_status_resource *row,
+            const struct mu_action *action)
+{
+    const bool is_cancel = action->task == MU_TASK_CANCEL;
+    const struct mu_status_op recurring = {
+        .name = is_cancel ? action->op_name : NULL,
+        .interval_ms = is_cancel ? action->interval_ms : 1};
+
+    if (action->task == MU_TASK_DELETE) {
+        row_clear(row);
+    } else if (is_cancel || action->task == MU_TASK_STOP ||
+               action->task == MU_TASK_MIGRATE_TO) {
+        mu_status_forget_ops(course->arena, row, &recurring);
+    }
+}
+
+/* What could not be stopped is left in the role that its monitors have told. */
+static void
+act_on_resource(struct course *course, const struct mu_action *action, bool is_ok)
+{
+    struct mu_status_resource *row = row_get(course, action);
+
+    if (is_ok) {
+        history_cut(course, row, action);
+    }
+    if (action->task != MU_TASK_CANCEL && action->task != MU_TASK_DELETE) {
+        result_put(course, row, action,
+                   is_ok ? action->expected_rc : MU_INJECT_RC_BROKEN);
+    }
+}
+
+/* A node that was fenced, or left in order, runs nothing. */
+static void
+node_end(struct course *course, uint32_t node)
+{
+    mu_status_end_node(&course->status->nodes[node]);
+    for (size_t i = 0; i < course->nodes[node].items.count; i++) {
+        /* What is locked to it stays so. */
+        course->nodes[node].items.items[i].ops_count = 0;
+    }
+}
+
+/* Fail counts, and the failures that they count. */
+static void
+failures_forget(struct course *course, const struct mu_action *action)
+{
+    const struct mu_failcount_op any = {action->resource, NULL, -1};
+    const struct mu_status_op failures = {.is_failure = true};
+    struct mu_status_node *status = &course->status->nodes[action->node];
+
+    for (uint32_t i = status->attributes_count; i > 0; i--) {
+        const char *name = status->attributes[i - 1].name;
+        struct mu_failcount_key key;
+
+        if (mu_failcount_read(name, &key) && mu_failcount_is_of(&key, &any)) {
+            mu_inject_set_attribute(course->arena, status, name, NULL);
+        }
+    }
+    mu_status_forget_ops(course->arena, row_get(course, action), &failures);
+}
+
+/* Changes of what is known, without any agent. */
+static void
+act_on_node(struct course *course, const struct mu_action *action)
+{
+    if (action->task == MU_TASK_SHUTDOWN) {
+        node_end(course, action->node);
+    } else if (action->task == MU_TASK_CLEAR_FAILCOUNT) {
+        failures_forget(course, action);
+    } else if (action->task == MU_TASK_DELETE ||
+               action->task == MU_TASK_LRM_DELETE) {
+        row_clear(row_get(course, action));
+    }
+}
+
+static void
+act(struct course *course, const struct mu_action *action)
+{
+    switch (action->kind) {
+    case MU_ACTION_RESOURCE:
+        act_on_resource(course, action, true);
+        return;
+    case MU_ACTION_FENCE:
+        if (action->task == MU_TASK_FENCE_ON) {
+            mu_inject_set_attribute(
+                course->arena, &course->status->nodes[action->node],
+                "#node-unfenced",
+                mu_text_make(course->arena, "%lld",
+                             (long long)(course->snapshot->now_ms / 1000)));
+        } else {
+            course->nodes[action->node].items.count = 0;
+            node_end(course, action->node);
+        }
+        return;
+    case MU_ACTION_NODE:
+        act_on_node(course, action);
+        return;
+    case MU_ACTION_PSEUDO:
+        return;
+    }
+}
+
+/* What was under way before the plan, and was not done again, has succeeded.
+ * Recurring operations are always under way. */
+static void
+pending_end(struct course *course, struct mu_status_resource *row)
+{
+    struct mu_status_op *ops = mu_arena_copy(course->arena, row->ops,
+                                             row->ops_count * sizeof(*ops));
+
+    for (uint32_t i = 0; i < row->ops_count; i++) {
+        struct mu_status_op op = ops[i];
+        uint32_t at = i;
+
+        if (op.status != MU_OP_STATUS_PENDING || op.interval_ms > 0) {
+            continue;
+        }
+        op.status = MU_OP_STATUS_DONE;
+        op.rc = op.expected_rc < 0 ? MU_RC_OK : op.expected_rc;
+        if (op.call_id < 0) {
+            op.call_id = course->next_call_id++;
+        }
+        for (; at > 0 && ops[at - 1].call_id > op.call_id; at--) {
+            ops[at] = ops[at - 1];
+        }
+        ops[at] = op;
+    }
+    row->ops = ops;
+}
+
+static void
+rows_write(struct course *course)
+{
+    for (uint32_t i = 0; i < course->status->nodes_count; i++) {
+        const struct rows *rows = &course->nodes[i];
+        struct mu_status_resource *resources = mu_arena_new(
+            course->arena, struct mu_status_resource, rows->items.count + 1);
+        uint32_t count = 0;
+
+        for (size_t k = 0; k < rows->items.count; k++) {
+            struct mu_status_resource *row = &rows->items.items[k];
+
+            pending_end(course, row);
+            if (row->ops_count > 0 || row->shutdown_lock_ms != 0) {
+                resources[count++] = *row;
+            }
+        }
+        course->status->nodes[i].resources = resources;
+        course->status->nodes[i].resources_count = count;
+    }
+}
+
+struct mu_snapshot *
+mu_inject_plan_but(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                   const struct mu_plan *plan, uint32_t failed)
+{
+    struct course course = {.arena = arena,
+                            .snapshot = snapshot,
+                            .plan = plan,
+                            .params = mu_params_cache_new(arena, snapshot),
+                            .next_call_id = 1};
+    bool *is_done = mu_arena_new(arena, bool, plan->actions_count + 1);
+    struct mu_snapshot *after = mu_arena_new(arena, struct mu_snapshot, 1);
+    bool is_moving = true;
+
+    rows_read(&course);
+    /* The plan has no cycle, so each pass does at least one action. */
+    while (is_moving) {
+        is_moving = false;
+        for (uint32_t i = 0; i < plan->actions_count; i++) {
+            const struct mu_action *one = &plan->actions[i];
+            bool is_ready = !is_done[i] && i != failed;
+
+            for (uint32_t k = 0; k < one->after_count && is_ready; k++) {
+                is_ready = is_done[one->after[k]];
+            }
+            if (is_ready) {
+                act(&course, one);
+                is_done[i] = true;
+                is_moving = true;
+            }
+        }
+    }
+    if (failed != MU_PLAN_NONE && !plan->actions[failed].in_flight &&
+        plan->actions[failed].kind == MU_ACTION_RESOURCE) {
+        act_on_resource(&course, &plan->actions[failed], false);
+    }
+    rows_write(&course);
+    *after = *snapshot;
+    after->status = course.status;
+    return after;
+}
+
+struct mu_snapshot *
+mu_inject_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+               const struct mu_plan *plan)
+{
+    return mu_inject_plan_but(arena, snapshot, plan, MU_PLAN_NONE);
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/start_delay.h"
+
+#include <string.h>
+
+/* Tells whether the plan does something to the resource of 'action' first. */
+static bool
+is_unsettled(const struct mu_plan *plan, const struct mu_action *action)
+{
+    for (uint32_t i = 0; i < action->after_count; i++) {
+        const struct mu_action *before = &plan->actions[action->after[i]];
+
+        if (before->kind == MU_ACTION_RESOURCE &&
+            before->node == action->node && before->task != MU_TASK_CANCEL &&
+            strcmp(before->resource, action->resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns when something was last done to 'resource', or 0. */
+static int64_t
+touched_ms(const struct mu_status_resource *resource)
+{
+    int64_t newest_ms = 0;
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        const struct mu_status_op *op = &resource->ops[i];
+
+        if (op->interval_ms == 0 && !op->is_failure &&
+            op->last_change_ms > newest_ms) {
+            newest_ms = op->last_change_ms;
+        }
+    }
+    return newest_ms;
+}
+
+/* Returns when the resource of 'action' was started, promoted or found on its
+ * node, or 0. */
+static int64_t
+settled_ms(const struct mu_snapshot *snapshot, const struct mu_action *action)
+{
+    const struct mu_status_node *node = &snapshot->status->nodes[action->node];
+
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        if (strcmp(node->resources[i].id, action->resource) == 0) {
+            return touched_ms(&node->resources[i]);
+        }
+    }
+    return 0;
+}
+
+/* Returns when 'action' may run: 0: at once; INT64_MAX: a time after what the
+ * plan does first, and after that a plan is made anyway. */
+static int64_t
+due_ms(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+       const struct mu_action *action)
+{
+    if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_MONITOR ||
+        action->interval_ms == 0 || action->start_delay_ms == 0 ||
+        action->in_flight != 0) {
+        return 0;
+    }
+    return is_unsettled(plan, action)
+               ? INT64_MAX
+               : settled_ms(snapshot, action) + action->start_delay_ms;
+}
+
+/* Copies an action, with the new indexes of those before it. */
+static void
+action_copy(struct mu_arena *arena, const struct mu_action *from,
+            const uint32_t *indexes, struct mu_action *to)
+{
+    uint32_t *after = mu_arena_new(arena, uint32_t, from->after_count + 1);
+
+    *to = *from;
+    to->after = after;
+    to->after_count = 0;
+    to->after_by = NULL; /* A plan that is carried out needs no reasons. */
+    to->because = MU_PLAN_NONE;
+    for (uint32_t i = 0; i < from->after_count; i++) {
+        if (indexes[from->after[i]] != MU_PLAN_NONE) {
+            after[to->after_count++] = indexes[from->after[i]];
+        }
+    }
+}
+
+/* Gives the actions of 'plan' their new indexes; NONE are left out. */
+static void
+renumber(struct mu_arena *arena, struct mu_plan *plan, const uint32_t *indexes)
+{
+    struct mu_action *actions =
+        mu_arena_new(arena, struct mu_action, plan->actions_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (indexes[i] != MU_PLAN_NONE) {
+            action_copy(arena, &plan->actions[i], indexes, &actions[count++]);
+        }
+    }
+    plan->actions = actions;
+    plan->actions_count = count;
+}
+
+const struct mu_plan *
+mu_start_delay_apply(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                     const struct mu_plan *plan)
+{
+    uint32_t *indexes = mu_arena_new(arena, uint32_t, plan->actions_count + 1);
+    struct mu_plan *shorter = mu_arena_new(arena, struct mu_plan, 1);
+    uint32_t count = 0;
+
+    *shorter = *plan;
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        int64_t at_ms = due_ms(snapshot, plan, &plan->actions[i]);
+
+        if (at_ms <= snapshot->now_ms) {
+            indexes[i] = count++;
+            continue;
+        }
+        indexes[i] = MU_PLAN_NONE;
+        if (at_ms < shorter->next_change_ms) {
+            shorter->next_change_ms = at_ms;
+        }
+    }
+    if (count == plan->actions_count) {
+        return plan;
+    }
+    renumber(arena, shorter, indexes);
+    return shorter;
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/verdict.h"
+
+#include "base/text.h"
+#include "whatif/wanted.h"
+
+enum { SETS_MAX = 130 }; /* Of one size above 2: enough for 9 nodes. */
+static const size_t scratch_size_max = (size_t)1 << 32;
+
+const char *
+mu_verdict_present_fault(struct mu_arena *arena,
+                         const struct mu_snapshot *snapshot,
+                         const struct mu_plan *plan)
+{
+    if (!snapshot->is_quorate) {
+        return "the cluster has no quorum";
+    }
+    for (uint32_t i = 0; i < plan->nodes_count; i++) {
+        if (plan->nodes_before[i].is_unclean) {
+            return mu_text_make(arena, "%s is unclean",
+                                snapshot->status->nodes[i].name);
+        }
+    }
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        const struct mu_plan_placement *one = &plan->before[i];
+
+        if (i > 0 && one->index == one[-1].index && !one->is_pending) {
+            return mu_text_make(arena, "%s is active on several nodes",
+                                one->resource);
+        }
+        if (one->is_blocked && one->is_failed) {
+            return mu_text_make(arena, "%s is blocked", one->resource);
+        }
+    }
+    return NULL;
+}
+
+static const char *
+service_fault(struct mu_arena *arena, const struct mu_audit *audit)
+{
+    const struct mu_config *config = audit->snapshot->config;
+    const enum mu_role *roles =
+        mu_wanted_roles(arena, audit->snapshot, audit->plan);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[i] == 0) {
+            return mu_text_make(arena, "%s is already down",
+                                config->resources[i].id);
+        }
+        if (roles[i] == MU_ROLE_PROMOTED && audit->tally.promoted[i] == 0) {
+            return mu_text_make(arena, "%s has no promoted instance",
+                                config->resources[i].id);
+        }
+    }
+    return NULL;
+}
+
+struct search {
+    const struct mu_audit *audit;
+    const bool *known;
+    struct mu_arena scratch;
+    uint32_t *online; /* Indexes into status->nodes. */
+    uint32_t online_count;
+};
+
+/* The result is valid until the next call. */
+static const char *
+event_cause(struct search *search, uint32_t event)
+{
+    if (search->known && search->known[event]) {
+        return NULL;
+    }
+    mu_arena_reset(&search->scratch);
+    return mu_audit_run(&search->scratch, search->audit,
+                        search->audit->events[event])
+        ->cause;
+}
+
+static bool
+tolerates_pairs(struct search *search)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < search->audit->events_count; i++) {
+        if (search->audit->events[i].kind == MU_AUDIT_PAIR) {
+            if (event_cause(search, i)) {
+                return false;
+            }
+            count++;
+        }
+    }
+    return count > 0;
+}
+
+/* Advances 'picks', ascending numbers below 'end', to the next set. */
+static bool
+set_advance(uint32_t *picks, uint32_t size, uint32_t end)
+{
+    for (uint32_t i = size; i-- > 0;) {
+        if (picks[i] + size - i < end) {
+            picks[i]++;
+            for (uint32_t k = i + 1; k < size; k++) {
+                picks[k] = picks[k - 1] + 1;
+            }
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+tolerates_sets(struct mu_arena *arena, struct search *search, uint32_t size)
+{
+    uint32_t *picks = mu_arena_new(arena, uint32_t, size);
+    uint32_t *nodes = mu_arena_new(arena, uint32_t, size);
+    uint64_t sets = 1;
+
+    if (size >= search->online_count) {
+        return false;
+    }
+    for (uint32_t i = 0; i < size; i++) {
+        picks[i] = i;
+        sets = sets * (search->online_count - i) / (i + 1);
+    }
+    if (sets > SETS_MAX) {
+        return false;
+    }
+    do {
+        for (uint32_t i = 0; i < size; i++) {
+            nodes[i] = search->online[picks[i]];
+        }
+        mu_arena_reset(&search->scratch);
+        if (mu_audit_lose(&search->scratch, search->audit, nodes, size)
+                ->cause) {
+            return false;
+        }
+    } while (set_advance(picks, size, search->online_count));
+    return true;
+}
+
+/* Fills 'causes', and returns the first one. */
+static const char *
+nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
+{
+    const struct mu_audit *audit = search->audit;
+    const char *fault =
+        mu_verdict_present_fault(arena, audit->snapshot, audit->first_plan);
+    const char *first;
+
+    fault = fault ? fault : service_fault(arena, audit);
+    first = fault;
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        uint32_t node = audit->events[i].first;
+        const char *cause;
+
+        if (audit->events[i].kind != MU_AUDIT_NODE) {
+            continue;
+        }
+        search->online[search->online_count++] = node;
+        cause = fault ? fault : event_cause(search, i);
+        causes[node] = cause ? mu_arena_strdup(arena, cause) : NULL;
+        first = first ? first : causes[node];
+    }
+    return first || search->online_count > 0 ? first : "no node is online";
+}
+
+const char *
+mu_verdict_text_none(struct mu_arena *arena, const char *cause)
+{
+    return mu_text_make(arena, "cannot tolerate a node failure: %s", cause);
+}
+
+const struct mu_verdict *
+mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
+                const bool *known)
+{
+    size_t count = (size_t)audit->snapshot->status->nodes_count + 1;
+    struct mu_verdict *verdict = mu_arena_new(arena, struct mu_verdict, 1);
+    const char **causes = mu_arena_new(arena, const char *, count);
+    struct search search = {.audit = audit,
+                            .known = known,
+                            .online = mu_arena_new(arena, uint32_t, count)};
+    const char *cause;
+
+    mu_arena_init(&search.scratch, scratch_size_max);
+    cause = nodes_try(arena, &search, causes);
+    verdict->causes = causes;
+    verdict->tolerates = cause ? 0 : tolerates_pairs(&search) ? 2 : 1;
+    while (verdict->tolerates >= 2 &&
+           tolerates_sets(arena, &search, verdict->tolerates + 1)) {
+        verdict->tolerates++;
+    }
+    mu_arena_done(&search.scratch);
+    verdict->text =
+        cause ? mu_verdict_text_none(arena, cause)
+              : mu_text_make(arena, "tolerates %u node failure%s%s",
+                             verdict->tolerates,
+                             verdict->tolerates == 1 ? "" : "s",
+                             audit->snapshot->config->options.fencing_enabled
+                                 ? ""
+                                 : ", but no network split");
+    return verdict;
+}
+
+struct mu_verdict_summary
+mu_verdict_summarize(struct mu_arena *arena, const struct mu_audit *audit,
+                     const bool *known)
+{
+    struct mu_verdict_summary summary = {
+        .verdict = mu_verdict_make(arena, audit, known)};
+    enum mu_audit_level *levels = mu_arena_new(arena, enum mu_audit_level,
+                                               (size_t)audit->events_count + 1);
+
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        struct mu_audit_event event = audit->events[i];
+
+        if (event.kind == MU_AUDIT_NODE &&
+            summary.verdict->causes[event.first]) {
+            levels[i] = MU_AUDIT_LOST;
+            summary.lost_nodes++;
+        } else if (event.kind == MU_AUDIT_PAIR && !known[i]) {
+            levels[i] = MU_AUDIT_LOST;
+            summary.lost_pairs++;
+        }
+    }
+    summary.figure = mu_audit_figure(arena, audit, levels);
+    return summary;
+}

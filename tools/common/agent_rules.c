@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/agent_rules.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/text.h"
+#include "base/vec.h"
+#include "doc/doc.h"
+#include "model/names.h"
+#include "tools/common/agents.h"
+
+struct mu_agent_rules_answer {
+    struct mu_agent_rules_answer *next;
+    const char *name;                    /* CLASS:PROVIDER:TYPE */
+    const struct mu_verify_agent *agent; /* Null: there is none. */
+};
+
+static bool
+is_true(const struct mu_doc_element *element, const char *name)
+{
+    const char *text = mu_doc_get(element, name);
+    bool value = false;
+
+    return text && mu_text_parse_bool(text, &value) == 0 && value;
+}
+
+/* Tells whether the cluster itself says this to a fence agent. */
+static bool
+is_supplied(const char *name)
+{
+    return strcmp(name, "plug") == 0 || strcmp(name, "port") == 0 ||
+           strcmp(name, "nodename") == 0 || strcmp(name, "action") == 0;
+}
+
+static void
+parameters_read(struct mu_arena *arena, const struct mu_doc_element *root,
+                bool is_fence, struct mu_verify_agent *agent)
+{
+    const struct mu_doc_element *list = mu_doc_first_named(root, "parameters");
+    const struct mu_doc_element *item =
+        list ? mu_doc_first_named(list, "parameter") : NULL;
+    MU_VEC(struct mu_verify_parameter) parameters = {0};
+
+    for (; item; item = mu_doc_next_named(item, "parameter")) {
+        const struct mu_doc_element *content =
+            mu_doc_first_named(item, "content");
+        const char *name = mu_doc_get(item, "name");
+        const char *value = content ? mu_doc_get(content, "default") : NULL;
+        const char *old_name = mu_doc_get(item, "obsoletes");
+
+        if (name) {
+            *mu_vec_add(arena, &parameters) = (struct mu_verify_parameter){
+                .name = mu_arena_strdup(arena, name),
+                .old_name = old_name ? mu_arena_strdup(arena, old_name) : NULL,
+                /* What has a default need not be given, nor a name of old. */
+                .is_required = is_true(item, "required") &&
+                               !is_true(item, "deprecated") &&
+                               (!value || !*value) &&
+                               !(is_fence && is_supplied(name)),
+                .is_unique =
+                    is_true(item, "unique") || mu_doc_get(item, "unique-group"),
+            };
+        }
+    }
+    agent->parameters = parameters.items;
+    agent->parameters_count = parameters.count;
+}
+
+static void
+actions_read(struct mu_arena *arena, const struct mu_doc_element *root,
+             struct mu_verify_agent *agent)
+{
+    const struct mu_doc_element *list = mu_doc_first_named(root, "actions");
+    const struct mu_doc_element *item =
+        list ? mu_doc_first_named(list, "action") : NULL;
+    MU_VEC(struct mu_verify_action) actions = {0};
+
+    for (; item; item = mu_doc_next_named(item, "action")) {
+        const char *name = mu_doc_get(item, "name");
+
+        agent->is_automatic |= is_true(item, "automatic");
+        if (name) {
+            *mu_vec_add(arena, &actions) = (struct mu_verify_action){
+                .name = mu_arena_strdup(arena, name),
+                .timeout = mu_arena_strdup(arena, mu_doc_get(item, "timeout")),
+            };
+        }
+    }
+    agent->actions = actions.items;
+    agent->actions_count = actions.count;
+}
+
+/* Tells whether dlm_controld asks this cluster for fencing: by what it calls if
+ * nothing is said, or by what its file says. */
+static bool
+has_dlm_fencing(void)
+{
+    static const char folder[] = MU_HELPERS_FOLDER "/";
+    FILE *file = fopen("/etc/dlm/dlm.conf", "re");
+    char command[256] = "/usr/sbin/dlm_stonith";
+    char *target;
+    bool is_ours;
+    char line[512];
+
+    while (file && fgets(line, sizeof(line), file)) {
+        (void)sscanf(line, " fence_all %255s", command);
+    }
+    if (file) {
+        (void)fclose(file);
+    }
+    target = realpath(command, NULL);
+    is_ours = strncmp(target ? target : command, folder, sizeof(folder) - 1) == 0;
+    free(target);
+    return is_ours;
+}
+
+/* Returns what this machine lacks for an agent of shared storage: those that
+ * need the locks of DLM. Null: nothing. */
+static const char *
+lack_find(const char *type)
+{
+    bool needs_dlm =
+        strcmp(type, "controld") == 0 || strcmp(type, "lvmlockd") == 0;
+
+    return needs_dlm && !has_dlm_fencing()
+               ? "when a node is lost, DLM, and with it GFS2, OCFS2 and "
+                 "lvmlockd, waits for ever; install muster-pacemaker-compat, or "
+                 "write \"fence_all " MU_HELPERS_FOLDER
+                 "/dlm_stonith\" into /etc/dlm/dlm.conf on each node"
+               : NULL;
+}
+
+static const struct mu_verify_agent *
+agent_ask(struct mu_arena *arena, const struct mu_agents_name *name)
+{
+    static const struct mu_verify_agent service = {0};
+    struct mu_verify_agent *agent;
+    struct mu_doc *doc = NULL;
+    size_t size = 0;
+    char *xml = NULL;
+
+    if (mu_names_is_among(name->class_name, "systemd lsb service")) {
+        return mu_agents_is_service_here(name->class_name, name->type)
+                   ? &service
+                   : NULL;
+    }
+    if (mu_agents_metadata(arena, name, &xml, &size, NULL) < 0 ||
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, size}, &doc,
+                     NULL) < 0) {
+        return NULL;
+    }
+    agent = mu_arena_new(arena, struct mu_verify_agent, 1);
+    parameters_read(arena, mu_doc_root(doc),
+                    strcmp(name->class_name, "stonith") == 0, agent);
+    actions_read(arena, mu_doc_root(doc), agent);
+    agent->lack = lack_find(name->type);
+    mu_doc_free(doc);
+    return agent;
+}
+
+const struct mu_verify_agent *
+mu_agent_rules_find(void *context, const char *class_name, const char *provider,
+                    const char *type)
+{
+    struct mu_agent_rules *rules = context;
+    struct mu_agents_name name = {
+        .class_name = class_name, .provider = provider, .type = type};
+    const char *text = mu_text_make(rules->arena, "%s:%s:%s", class_name,
+                                    provider ? provider : "", type);
+    struct mu_agent_rules_answer *answer = rules->answers;
+
+    while (answer && strcmp(answer->name, text) != 0) {
+        answer = answer->next;
+    }
+    if (!answer) {
+        answer = mu_arena_new(rules->arena, struct mu_agent_rules_answer, 1);
+        *answer = (struct mu_agent_rules_answer){
+            .next = rules->answers,
+            .name = text,
+            .agent = agent_ask(rules->arena, &name),
+        };
+        rules->answers = answer;
+    }
+    return answer->agent;
+}
+
+const char *
+mu_agent_rules_program(struct mu_arena *arena, const char *path)
+{
+    struct stat status;
+
+    if (path[0] != '/') {
+        return mu_text_make(arena, "%s is no full path", path);
+    }
+    if (stat(path, &status) < 0) {
+        return mu_text_make(arena, "%s: %s", path, strerror(errno));
+    }
+    /* Whoever runs it is not whoever asks. */
+    return S_ISREG(status.st_mode) &&
+                   (status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0
+               ? NULL
+               : mu_text_make(arena, "%s is not executable", path);
+}

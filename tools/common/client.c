@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/client.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/muster_ask.h"
+#include "model/ringconf.h"
+#include "tools/common/field.h"
+
+enum {
+    TIMEOUT_MS = 30000,
+    SETTLE_MS = 300000,
+};
+
+/* Notes whether it was the user who was refused: the daemon is there then,
+ * which status has to tell from an outage. */
+static int
+connection_failed(struct mu_tool *tool, int error, const struct mu_errbuf *err)
+{
+    tool->is_refused = error == -EACCES || error == -EPERM;
+    (void)mu_tool_fail(tool, "%s", err->text);
+    return mu_client_exit(error);
+}
+
+int
+mu_client_exit(int error)
+{
+    return error == -EACCES || error == -EPERM || error == -ETIMEDOUT ||
+                   error == -E2BIG
+               ? MU_TOOL_FAILED
+               : MU_TOOL_NO_DAEMON;
+}
+
+/* Corosync's packages bring an example of one node, which nobody else can join.
+ */
+static bool
+is_alone(struct mu_tool *tool)
+{
+    struct mu_ringconf conf;
+    char *text = NULL;
+    size_t size;
+
+    if (getenv("MUSTER_SOCKET") ||
+        mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
+        return false;
+    }
+    mu_ringconf_read(&tool->arena, text, &conf);
+    return mu_ringconf_is_example(&conf);
+}
+
+int
+mu_client_open(struct mu_tool *tool, struct mu_muster_ipc **ret_ipc)
+{
+    struct mu_errbuf err = {0};
+    int error = mu_muster_ipc_open(NULL, TIMEOUT_MS, ret_ipc, &err);
+
+    if ((error == -ENOENT || error == -ECONNREFUSED) && is_alone(tool)) {
+        mu_errbuf_set(&err, "musterd does not run, and corosync.conf names no "
+                            "other machine: begin a cluster with \"muster "
+                            "cluster init\", join one with \"muster cluster "
+                            "join\", or go on alone with \"systemctl start "
+                            "musterd\"");
+    }
+    return error ? connection_failed(tool, error, &err) : MU_TOOL_OK;
+}
+
+int
+mu_client_ask(struct mu_tool *tool, json_t *request, json_t **ret_result)
+{
+    struct mu_client_answer answer = {0};
+    struct mu_muster_ipc *ipc;
+    int code = mu_client_open(tool, &ipc);
+
+    if (code) {
+        json_decref(request);
+        return code;
+    }
+    code = mu_client_ask_on(tool, ipc, request,
+                            tool->timeout_ms >= 0 ? tool->timeout_ms
+                                                  : (int64_t)TIMEOUT_MS,
+                            &answer);
+    mu_muster_ipc_close(ipc);
+    if (!code) {
+        *ret_result = answer.result;
+    }
+    return code;
+}
+
+/* Reads what the daemon said, and takes the reference. Returns an exit code. */
+static int
+read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
+{
+    const json_t *error = json_object_get(json, "error");
+
+    if (error) {
+        const char *said = mu_field_text(error, "text");
+
+        answer->error = (int)json_integer_value(json_object_get(error, "code"));
+        tool->is_refused = answer->error == -EACCES || answer->error == -EPERM;
+        answer->text = mu_arena_strdup(&tool->arena, said ? said : "refused");
+        json_decref(json);
+        return answer->takes_refusal ? MU_TOOL_FAILED
+                                     : mu_tool_fail(tool, "%s", answer->text);
+    }
+    answer->result = json_incref(json_object_get(json, "result"));
+    json_decref(json);
+    if (!answer->result) {
+        return mu_tool_fail(tool, "musterd gave no answer that this version "
+                                  "of the tool understands; see: muster "
+                                  "version");
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_client_ask_on(struct mu_tool *tool, struct mu_muster_ipc *ipc,
+                 json_t *request, int64_t timeout_ms,
+                 struct mu_client_answer *answer)
+{
+    struct mu_errbuf err = {0};
+    json_t *received = NULL;
+    int error = mu_muster_ask(ipc, request, timeout_ms, &received, &err);
+
+    json_decref(request);
+    if (error == -ETIMEDOUT && answer->takes_refusal) {
+        answer->error = error;
+        answer->text = mu_arena_strdup(&tool->arena, err.text);
+        return MU_TOOL_FAILED;
+    }
+    if (error == -EINVAL || error == -EPROTO) {
+        return mu_tool_fail(tool, "%s", err.text);
+    }
+    if (error) {
+        return connection_failed(tool, error, &err);
+    }
+    return read_answer(tool, received, answer);
+}
+
+void
+mu_client_sign(const struct mu_tool *tool, json_t *request)
+{
+    const char *message = tool->message ? tool->message : tool->line;
+
+    (void)json_object_set_new(request, "program", json_string(tool->program));
+    if (message) {
+        (void)json_object_set_new(request, "message", json_string(message));
+    }
+}
+
+int
+mu_client_settle(struct mu_tool *tool)
+{
+    bool is_idle = false;
+    int code;
+
+    if (!tool->is_waiting || tool->is_dry_run || tool->file) {
+        return MU_TOOL_OK;
+    }
+    code = mu_client_wait_idle(tool, &is_idle);
+    if (!code && !is_idle) {
+        return mu_tool_fail(tool, "the cluster is still busy; see what it "
+                                  "does with: muster plan");
+    }
+    return code;
+}
+
+int
+mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
+{
+    struct mu_client_answer answer = {.takes_refusal = true};
+    struct mu_muster_ipc *ipc;
+    int code = mu_client_open(tool, &ipc);
+
+    if (code) {
+        return code;
+    }
+    code = mu_client_ask_on(
+        tool, ipc, json_pack("{s:s}", "request", "wait"),
+        tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)SETTLE_MS, &answer);
+    mu_muster_ipc_close(ipc);
+    json_decref(answer.result);
+    *ret_is_idle = code == MU_TOOL_OK;
+    return code == MU_TOOL_FAILED ? MU_TOOL_OK : code;
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/diagnostic.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "tools/common/output.h"
+
+/* Shows the line with a caret under the word. */
+static void
+tell_place(const char *text, const struct mu_report_message *message)
+{
+    unsigned line = 1;
+    char shown[512];
+
+    while (*text && line < message->line) {
+        line += *text == '\n' ? 1 : 0;
+        text++;
+    }
+    (void)mu_text_format(shown, sizeof(shown), "  %.*s",
+                         (int)strcspn(text, "\n"), text);
+    mu_output_write(stderr, shown);
+    (void)fputs("\n  ", stderr);
+    for (unsigned i = 1; i < message->column; i++) {
+        (void)fputc(' ', stderr);
+    }
+    for (unsigned i = 0; i < (message->width > 0 ? message->width : 1); i++) {
+        (void)fputc('^', stderr);
+    }
+    (void)fputc('\n', stderr);
+}
+
+void
+mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
+                     const struct mu_report *report, bool is_failed)
+{
+    size_t errors = 0;
+
+    for (size_t i = 0; i < report->count; i++) {
+        const struct mu_report_message *one = &report->items[i];
+        char place[320] = "";
+
+        if (one->severity == MU_REPORT_ERROR && ++errors > MU_REPORT_TOLD_MAX) {
+            continue;
+        }
+        if (thing && one->line > 0) {
+            mu_text_format(place, sizeof(place),
+                           "%s: line %u, column %u: ", thing, one->line,
+                           one->column);
+        } else if (thing) {
+            mu_text_format(place, sizeof(place), "%s: ", thing);
+        }
+        switch (one->severity) {
+        case MU_REPORT_INFO:
+            mu_tool_say(tool, "%s%s", place, one->text);
+            break;
+        case MU_REPORT_WARNING:
+            mu_tool_warn(tool, "%s%s%s%s%s", place, one->text,
+                         one->nearest ? "; did you mean " : "",
+                         one->nearest ? one->nearest : "",
+                         one->nearest ? "?" : "");
+            break;
+        case MU_REPORT_ERROR:
+            (void)mu_tool_fail(tool, "%s%s%s%s%s", place, one->text,
+                               one->nearest ? "; did you mean " : "",
+                               one->nearest ? one->nearest : "",
+                               one->nearest ? "?" : "; nothing has changed");
+            break;
+        }
+        if (one->line > 0 && isatty(STDERR_FILENO) &&
+            one->severity == MU_REPORT_ERROR) {
+            tell_place(text, one);
+        }
+    }
+    if (errors > MU_REPORT_TOLD_MAX) {
+        (void)mu_tool_fail(tool, "%zu errors more; mend these first",
+                           errors - MU_REPORT_TOLD_MAX);
+    }
+    if (is_failed && report->errors_count == 0) {
+        (void)mu_tool_fail(tool, "refused; nothing has changed");
+    }
+}

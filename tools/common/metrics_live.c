@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/metrics_live.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/time.h"
+#include "tools/common/field.h"
+#include "tools/common/muster_status.h"
+
+void
+mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value)
+{
+    for (; value && *value; value++) {
+        if (*value == '\n') {
+            mu_text_buffer_add(text, "\\n");
+        } else {
+            mu_text_buffer_add(text, "%s%c",
+                               *value == '"' || *value == '\\' ? "\\" : "", *value);
+        }
+    }
+}
+
+static void
+add_head(struct mu_text_buffer *text, const char *name, const char *type,
+         const char *help)
+{
+    mu_text_buffer_add(text, "# TYPE %s %s\n# HELP %s %s\n", name, type, name, help);
+}
+
+static void
+add_gauge(struct mu_text_buffer *text, const char *name, const char *help,
+          int64_t value)
+{
+    add_head(text, name, "gauge", help);
+    mu_text_buffer_add(text, "%s %" PRId64 "\n", name, value);
+}
+
+/* ---- As things stand ------------------------------------------------------------- */
+
+/* What an operator would call the state of a resource: one that is on its way is not
+ * broken. */
+static const char *
+state_of(const json_t *resource)
+{
+    if (mu_field_is(resource, "state", "unknown")) {
+        return "unknown";
+    }
+    if (mu_field_text(resource, "pending")) {
+        return "moving";
+    }
+    if (mu_field_is_true(resource, "failed") || mu_field_is_true(resource, "blocked")) {
+        return "broken";
+    }
+    return json_array_size(json_object_get(resource, "nodes")) > 0 ? "running"
+                                                                   : "stopped";
+}
+
+static void
+add_resources(const json_t *status, struct mu_text_buffer *text)
+{
+    static const char *const states[] = {"running", "stopped", "moving", "broken",
+                                         "unknown"};
+    const json_t *resource;
+    size_t i;
+
+    add_head(text, "muster_resources", "gauge",
+             "Resources by what an operator would call their state");
+    for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
+        unsigned count = 0;
+
+        json_array_foreach(json_object_get(status, "resources"), i, resource)
+        {
+            const char *kind = mu_field_text(resource, "kind");
+
+            count += kind && strcmp(kind, "primitive") == 0 &&
+                             strcmp(state_of(resource), states[j]) == 0
+                         ? 1
+                         : 0;
+        }
+        mu_text_buffer_add(text, "muster_resources{state=\"%s\"} %u\n", states[j],
+                           count);
+    }
+}
+
+static void
+add_down(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *id;
+    size_t i;
+
+    add_head(text, "muster_resource_down", "gauge",
+             "Resources that should run and are down, with no recovery under way");
+    json_array_foreach(json_object_get(status, "down"), i, id)
+    {
+        mu_text_buffer_add(text, "muster_resource_down{resource=\"");
+        mu_metrics_live_add_value(text, json_string_value(id));
+        mu_text_buffer_add(text, "\"} 1\n");
+    }
+}
+
+static void
+add_overrides(const json_t *status, struct mu_text_buffer *text)
+{
+    const char *now = mu_field_text(status, "now");
+    const json_t *one;
+    int64_t now_ms;
+    size_t i;
+
+    if (!now || mu_time_parse(now, &now_ms) < 0) {
+        return;
+    }
+    add_head(text, "muster_override_age_seconds", "gauge",
+             "For how long people have held something back or in its place");
+    json_array_foreach(json_object_get(status, "overrides"), i, one)
+    {
+        static const char *const labels[] = {"id", "kind", "resource", "node"};
+        const char *since = mu_field_text(one, "since");
+        int64_t since_ms;
+
+        if (!since || mu_time_parse(since, &since_ms) < 0) {
+            continue;
+        }
+        mu_text_buffer_add(text, "muster_override_age_seconds");
+        for (size_t j = 0; j < sizeof(labels) / sizeof(labels[0]); j++) {
+            mu_text_buffer_add(text, "%s%s=\"", j == 0 ? "{" : ",", labels[j]);
+            mu_metrics_live_add_value(text, mu_field_text(one, labels[j]));
+            mu_text_buffer_add(text, "\"");
+        }
+        mu_text_buffer_add(text, "} %" PRId64 "\n", (now_ms - since_ms) / 1000);
+    }
+}
+
+void
+mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *device = json_object_get(cluster, "quorum_device");
+    const char *revision = mu_field_text(cluster, "revision");
+
+    add_gauge(text, "muster_health", "0 healthy, 1 degraded, 2 outage",
+              mu_muster_status_exit(status));
+    if (json_is_integer(json_object_get(cluster, "tolerates"))) {
+        add_gauge(text, "muster_tolerated_node_failures",
+                  "Node failures that the cluster tolerates",
+                  mu_field_number(cluster, "tolerates"));
+    }
+    if (json_is_object(device)) {
+        add_gauge(text, "muster_quorum_device_voting",
+                  "Whether the quorum device votes for all members",
+                  mu_field_is_true(device, "voting"));
+    }
+    add_resources(status, text);
+    add_down(status, text);
+    add_overrides(status, text);
+    add_head(text, "muster_revision_info", "gauge", "Revision of the configuration");
+    mu_text_buffer_add(text, "muster_revision_info{revision=\"");
+    mu_metrics_live_add_value(text, revision);
+    mu_text_buffer_add(text, "\"} 1\n");
+}
+
+/* ---- What has been counted ------------------------------------------------------- */
+
+static int64_t
+number(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+/* One histogram: a row of counts and the limits of its steps. */
+static void
+add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
+              struct mu_text_buffer *text)
+{
+    const char *task = mu_field_text(row, "task");
+    struct mu_text_buffer labels;
+    const json_t *step_ms;
+    int64_t sum_ms = number(row, "sum_ms");
+    size_t i;
+
+    mu_text_buffer_init(&labels, text->arena);
+    if (task && *task) {
+        mu_text_buffer_add(&labels, "task=\"");
+        mu_metrics_live_add_value(&labels, task);
+        mu_text_buffer_add(&labels, "\",result=\"");
+        mu_metrics_live_add_value(&labels, mu_field_text(row, "result"));
+        mu_text_buffer_add(&labels, "\"");
+    }
+    json_array_foreach(steps_ms, i, step_ms)
+    {
+        int64_t ms = json_integer_value(step_ms);
+
+        mu_text_buffer_add(
+            text, "%s_bucket{%s%sle=\"%" PRId64 ".%03" PRId64 "\"} %" PRId64 "\n", name,
+            labels.data ? labels.data : "", labels.data ? "," : "", ms / 1000, ms % 1000,
+            (int64_t)json_integer_value(
+                json_array_get(json_object_get(row, "steps"), i)));
+    }
+    mu_text_buffer_add(text, "%s_bucket{%s%sle=\"+Inf\"} %" PRId64 "\n", name,
+                       labels.data ? labels.data : "", labels.data ? "," : "",
+                       number(row, "count"));
+    for (unsigned j = 0; j < 2; j++) {
+        mu_text_buffer_add(text, "%s_%s%s%s%s ", name, j ? "sum" : "count",
+                           labels.data ? "{" : "", labels.data ? labels.data : "",
+                           labels.data ? "}" : "");
+        if (j) {
+            mu_text_buffer_add(text, "%" PRId64 ".%03" PRId64 "\n", sum_ms / 1000,
+                               sum_ms % 1000);
+        } else {
+            mu_text_buffer_add(text, "%" PRId64 "\n", number(row, "count"));
+        }
+    }
+}
+
+static bool
+has_row(const json_t *counts, const char *kind, const char *task, const char *result)
+{
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(json_object_get(counts, "rows"), i, row)
+    {
+        if (mu_field_is(row, "kind", kind) &&
+            (!*task || (mu_field_is(row, "task", task) && mu_field_is(row, "result", result)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* increase() misses the first event of a series unless it has seen a zero before. */
+static void
+add_zeros(const char *name, const char *kind, const json_t *counts,
+          struct mu_text_buffer *text)
+{
+    static const char *const common[][3] = {
+        {"failover", "", ""},           {"fencing", "reboot", "ok"},
+        {"fencing", "reboot", "failed"}, {"operation", "start", "ok"},
+        {"operation", "start", "failed"}, {"operation", "stop", "ok"},
+        {"operation", "stop", "failed"},  {"operation", "monitor", "failed"},
+    };
+
+    for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
+        const char *task = common[i][1];
+        const char *result = common[i][2];
+
+        if (strcmp(common[i][0], kind) == 0 && !has_row(counts, kind, task, result)) {
+            json_t *row = json_pack("{s:s, s:s}", "task", task, "result", result);
+
+            add_histogram(name, row, json_object_get(counts, "steps_ms"), text);
+            json_decref(row);
+        }
+    }
+}
+
+void
+mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
+{
+    static const struct {
+        const char *kind;
+        const char *name;
+        const char *help;
+    } families[] = {
+        {"operation", "muster_operation_seconds", "How long operations of agents took"},
+        {"fencing", "muster_fencing_seconds", "How long fencing took"},
+        {"failover", "muster_failover_seconds",
+         "From a loss to the moment when all was settled"},
+        {"plan", "muster_plan_seconds", "How long this node took to plan for the status"},
+    };
+    const json_t *outlook = json_object_get(counts, "outlook");
+    const json_t *row;
+    size_t i;
+
+    for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
+        add_head(text, families[j].name, "histogram", families[j].help);
+        json_array_foreach(json_object_get(counts, "rows"), i, row)
+        {
+            const char *kind = mu_field_text(row, "kind");
+
+            if (kind && strcmp(kind, families[j].kind) == 0) {
+                add_histogram(families[j].name, row,
+                              json_object_get(counts, "steps_ms"), text);
+            }
+        }
+        add_zeros(families[j].name, families[j].kind, counts, text);
+    }
+    if (outlook) {
+        add_gauge(text, "muster_nodes_needed", "Nodes whose loss would cost a service",
+                  number(outlook, "lost_nodes"));
+        add_gauge(text, "muster_node_pairs_needed",
+                  "Pairs of nodes whose loss would cost a service",
+                  number(outlook, "lost_pairs"));
+    }
+}
+
+/* ---- What Corosync says ----------------------------------------------------------- */
+
+/* The name of the node with this id; null: it is not known. */
+static const char *
+name_of(const json_t *status, int64_t id)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        if (number(node, "id") == id) {
+            return mu_field_text(node, "name");
+        }
+    }
+    return NULL;
+}
+
+static void
+add_links(const json_t *ring, struct mu_text_buffer *text)
+{
+    const json_t *link;
+    unsigned faulty_count = 0;
+    size_t i;
+
+    add_head(text, "ha_cluster_corosync_rings", "gauge",
+             "Links that reach all members (1) and others (0)");
+    json_array_foreach(json_object_get(ring, "links"), i, link)
+    {
+        bool is_faulty = mu_field_is_true(link, "is_faulty");
+
+        faulty_count += is_faulty;
+        mu_text_buffer_add(text,
+                           "ha_cluster_corosync_rings{ring_id=\"%s\",node_id=\"%" PRId64
+                           "\",number=\"%" PRId64 "\",address=\"",
+                           mu_field_text(ring, "ring"), number(ring, "node_id"),
+                           number(link, "link"));
+        mu_metrics_live_add_value(text, mu_field_text(link, "address"));
+        mu_text_buffer_add(text, "\"} %d\n", !is_faulty);
+    }
+    add_gauge(text, "ha_cluster_corosync_ring_errors",
+              "Links by which a member is not reached", faulty_count);
+}
+
+void
+mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
+                         struct mu_text_buffer *text)
+{
+    static const char *const types[] = {"expected_votes", "highest_expected",
+                                        "total_votes", "quorum"};
+    const json_t *votes = json_object_get(ring, "votes");
+    const json_t *member;
+    size_t i;
+
+    if (!json_is_object(votes)) {
+        return;
+    }
+    add_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
+             "Votes that are expected, there and needed");
+    for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        mu_text_buffer_add(text,
+                           "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",
+                           types[i], number(votes, types[i]));
+    }
+    add_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
+    json_array_foreach(json_object_get(ring, "members"), i, member)
+    {
+        int64_t id = number(member, "id");
+
+        mu_text_buffer_add(
+            text, "ha_cluster_corosync_member_votes{node_id=\"%" PRId64 "\",node=\"", id);
+        mu_metrics_live_add_value(text, name_of(status, id));
+        mu_text_buffer_add(text, "\",local=\"%s\"} %" PRId64 "\n",
+                           id == number(ring, "node_id") ? "true" : "false",
+                           number(member, "votes"));
+    }
+    add_links(ring, text);
+}

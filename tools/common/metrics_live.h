@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_METRICS_LIVE_H
+#define MU_TOOLS_COMMON_METRICS_LIVE_H
+
+/* Metrics live: what a running cluster tells monitoring beyond the names of old.
+ *
+ * Takes the daemon's answers, gives text in the format OpenMetrics. What cannot be read
+ * is left out. */
+
+#include <jansson.h>
+
+#include "base/text.h"
+
+/* Appends health, what moves and what is broken, overrides and the revision, from the
+ * answer to "status". */
+void mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text);
+
+/* Appends histograms and what the cluster survives, from the answer to "counts". */
+void mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text);
+
+/* Appends votes, members and links, from what the answer to "counts" has of Corosync;
+ * 'status' knows the names of nodes. */
+void mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
+                              struct mu_text_buffer *text);
+
+/* Appends the value of a label, with what must be escaped there. */
+void mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value);
+
+#endif /* MU_TOOLS_COMMON_METRICS_LIVE_H */

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_OUTPUT_H
+#define MU_TOOLS_COMMON_OUTPUT_H
+
+/* Outlet: the one way by which text of a command reaches people.
+ *
+ * Names, values and messages were written by other people and by agents: what
+ * would steer the terminal is shown instead, as mu_text_clean() tells it. Only
+ * the colours of tables get through. */
+
+#include <stdio.h>
+
+#include "base/attr.h"
+
+/* In front of a digit, a colour of a table: no UTF-8 holds this byte, so no
+ * text from outside can. */
+#define MU_OUTPUT_COLOR '\xff'
+
+/* Prints 'text', or nothing for null, on standard output. */
+void mu_output_print(const char *text);
+
+/* Likewise, and a newline. */
+void mu_output_line(const char *text);
+
+/* Prints XML on standard output, which has its own way to tell what cannot be
+ * shown: nothing of it is lost. */
+void mu_output_xml(const char *text);
+
+/* Prints formatted text on standard output. */
+MU_PRINTF(1, 2)
+void mu_output_format(const char *format, ...);
+
+/* Prints 'text' on 'file'. */
+void mu_output_write(FILE *file, const char *text);
+
+#endif /* MU_TOOLS_COMMON_OUTPUT_H */

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/request_preview.h"
+
+#include <string.h>
+
+#include "api/request.h"
+#include "base/text.h"
+#include "model/failcount.h"
+#include "replica/state_dump.h"
+#include "sched/sched.h"
+#include "tools/common/output.h"
+#include "tools/common/preview.h"
+#include "tools/common/snapshot.h"
+
+/* Both are sorted by name. */
+static void
+tell_attributes(const struct mu_status_node *before,
+                const struct mu_status_node *after, struct mu_text_buffer *text)
+{
+    uint32_t old = 0;
+    uint32_t new = 0;
+    bool has_forgotten = false;
+
+    while (old < before->attributes_count || new < after->attributes_count) {
+        const struct mu_pair *was = &before->attributes[old];
+        const struct mu_pair *is = &after->attributes[new];
+        struct mu_failcount_key key;
+        int order = old == before->attributes_count  ? 1
+                    : new == after->attributes_count ? -1
+                                                     : strcmp(was->name, is->name);
+
+        if (order < 0 && mu_failcount_read(was->name, &key)) {
+            has_forgotten = true;
+        } else if (order < 0) {
+            mu_text_buffer_add(text, "- node %s: %s\n", after->name, was->name);
+        } else if (order > 0 || strcmp(was->value, is->value) != 0) {
+            mu_text_buffer_add(text, "+ node %s: %s=%s\n", after->name,
+                               is->name, is->value);
+        }
+        old += order <= 0;
+        new += order >= 0;
+    }
+    if (has_forgotten) {
+        mu_text_buffer_add(text, "- fail counts on %s\n", after->name);
+    }
+}
+
+/* By call id; 0: none is known. */
+static int32_t
+newest_failure(const struct mu_status_resource *resource)
+{
+    int32_t newest = 0;
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (resource->ops[i].is_failure && resource->ops[i].call_id > newest) {
+            newest = resource->ops[i].call_id;
+        }
+    }
+    return newest;
+}
+
+/* Both are sorted by id. */
+static void
+tell_histories(const struct mu_status_node *before,
+               const struct mu_status_node *after, struct mu_text_buffer *text)
+{
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; i < before->resources_count; i++) {
+        const struct mu_status_resource *was = &before->resources[i];
+        int32_t change;
+
+        if (at == after->resources_count ||
+            strcmp(after->resources[at].id, was->id) != 0) {
+            mu_text_buffer_add(text, "- history of %s on %s\n", was->id,
+                               after->name);
+            continue;
+        }
+        change = newest_failure(&after->resources[at]) - newest_failure(was);
+        if (change != 0) {
+            mu_text_buffer_add(text,
+                               change > 0 ? "+ %s on %s: failed\n"
+                                          : "- failures of %s on %s\n",
+                               was->id, after->name);
+        }
+        at++;
+    }
+}
+
+static void
+tell_tickets(const struct mu_status *before, const struct mu_status *after,
+             struct mu_text_buffer *text)
+{
+    for (uint32_t i = 0; i < after->tickets_count; i++) {
+        const struct mu_status_ticket *is = &after->tickets[i];
+        const struct mu_status_ticket *was = NULL;
+
+        for (uint32_t k = 0; k < before->tickets_count; k++) {
+            if (strcmp(before->tickets[k].id, is->id) == 0) {
+                was = &before->tickets[k];
+            }
+        }
+        if (!was || was->is_granted != is->is_granted ||
+            was->is_standby != is->is_standby) {
+            mu_text_buffer_add(text, "+ ticket %s: %s, %s\n", is->id,
+                               is->is_granted ? "granted" : "not granted",
+                               is->is_standby ? "in standby" : "active");
+        }
+    }
+}
+
+/* What is known now and was not, line by line. The nodes are the same. */
+static void
+tell(const struct mu_status *before, const struct mu_status *after,
+     struct mu_text_buffer *text)
+{
+    for (uint32_t i = 0; i < after->nodes_count; i++) {
+        if (after->nodes[i].expected == MU_EXPECTED_DOWN &&
+            before->nodes[i].expected != MU_EXPECTED_DOWN) {
+            mu_text_buffer_add(text, "+ node %s: known to be down\n",
+                               after->nodes[i].name);
+            continue;
+        }
+        tell_histories(&before->nodes[i], &after->nodes[i], text);
+        tell_attributes(&before->nodes[i], &after->nodes[i], text);
+    }
+    tell_tickets(before, after, text);
+}
+
+static void
+show(struct mu_tool *tool, const struct mu_snapshot *snapshot,
+     struct mu_text_buffer *text)
+{
+    const struct mu_plan *plan =
+        mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
+
+    if (mu_tool_answer(
+            tool,
+            json_pack("{s:s, s:s, s:o}", "difference", "", "state",
+                      text->data ? text->data : "", "plan",
+                      mu_preview_plan_json(&tool->arena, snapshot, plan)))) {
+        return;
+    }
+    if (!text->data) {
+        mu_text_buffer_add(text, "nothing changes\n");
+    }
+    mu_preview_plan(tool, snapshot, plan, text);
+    mu_output_print(text->data);
+}
+
+int
+mu_request_preview_try(struct mu_tool *tool, const json_t *request,
+                       struct mu_state *state, const char **ret_refusal)
+{
+    struct mu_event_request event = {0};
+    struct mu_errbuf err = {.text = ""};
+    int r = mu_request_read(request, NULL, &event, &tool->arena, &err);
+
+    if (r < 0) {
+        *ret_refusal = mu_arena_strdup(&tool->arena, err.text);
+        return r;
+    }
+    return mu_state_dump_change(state, &event, mu_tool_now_ms(), &tool->arena,
+                                ret_refusal);
+}
+
+int
+mu_request_preview_show(struct mu_tool *tool, const json_t *request)
+{
+    struct mu_arena *arena = &tool->arena;
+    const struct mu_snapshot *before;
+    const struct mu_snapshot *after;
+    struct mu_state *state;
+    struct mu_text_buffer text;
+    const char *refusal = NULL;
+    uint32_t coordinator;
+    int code = mu_snapshot_get_state(tool, &state, &coordinator);
+
+    if (code) {
+        return code;
+    }
+    before = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
+    if (mu_request_preview_try(tool, request, state, &refusal) < 0) {
+        return mu_tool_fail(tool, "%s", refusal);
+    }
+    after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
+    mu_text_buffer_init(&text, arena);
+    tell(before->status, after->status, &text);
+    show(tool, after, &text);
+    return MU_TOOL_OK;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_SNAPSHOT_H
+#define MU_TOOLS_COMMON_SNAPSHOT_H
+
+/* Snapshot: what the scheduler would see, for commands that only look.
+ *
+ * Of the cluster, of a file (--file, CIB_file), or of a draft with the
+ * cluster's status. */
+
+#include "base/attr.h"
+#include "base/span.h"
+#include "model/snapshot.h"
+#include "tools/common/tool.h"
+
+struct mu_doc;
+struct mu_plan;
+struct mu_state;
+
+/* Gets it onto the tool's arena. Returns an exit code, and says itself what is
+ * wrong. */
+MU_NODISCARD int mu_snapshot_get(struct mu_tool *tool,
+                                 const struct mu_snapshot **ret_snapshot);
+
+/* Gets the state that the cluster has now, to try something out on it, and the id
+ * of the node that coordinates. */
+MU_NODISCARD int mu_snapshot_get_state(struct mu_tool *tool,
+                                       struct mu_state **ret_state,
+                                       uint32_t *ret_coordinator);
+
+/* The same at once and without a word: null when the daemon does not show its
+ * state within 'timeout_ms'. Returns the snapshot of '*ret_state'. */
+const struct mu_snapshot *mu_snapshot_try(struct mu_tool *tool,
+                                          int64_t timeout_ms,
+                                          struct mu_state **ret_state,
+                                          uint32_t *ret_coordinator);
+
+/* As mu_snapshot_get(), and plans for it, with reasons. When parameters were changed,
+ * earlier configurations are looked at, where these are known. */
+MU_NODISCARD int mu_snapshot_plan(struct mu_tool *tool,
+                                  const struct mu_snapshot **ret_snapshot,
+                                  const struct mu_plan **ret_plan);
+
+/* Gets what the scheduler would see if the configuration of 'cib' were in force: the
+ * cluster's own state, to which this change is made; else what 'cib' says. Returns an
+ * exit code. */
+MU_NODISCARD int mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
+                                      struct mu_snapshot **ret_snapshot);
+
+/* Plans for 'snapshot', with reasons; 'before' is the <cib> that was in force
+ * before. It is read only when parameters were changed. */
+const struct mu_plan *mu_snapshot_plan_change(struct mu_tool *tool,
+                                              struct mu_snapshot *snapshot,
+                                              struct mu_span before);
+
+#endif /* MU_TOOLS_COMMON_SNAPSHOT_H */

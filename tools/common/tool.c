@@ -1,0 +1,534 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#define _GNU_SOURCE /* strcasestr */
+#include "tools/common/tool.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/encoding.h"
+#include "base/limits.h"
+#include "base/text.h"
+#include "tools/common/capture.h"
+#include "tools/common/output.h"
+
+enum {
+    SENTENCE_SIZE = 2048,
+    WIDTH_DEFAULT = 100,
+    WIDTH_MIN = 40,
+    WIDTH_MAX = 400,
+    WORD_LENGTH_MAX = 64,
+    WARNINGS_COUNT_MAX = 20,
+    DECOMPRESS_MS = 60000,
+};
+
+static void
+complain(const struct mu_tool *tool, const char *sentence, const char *more)
+{
+    if (tool->is_json) {
+        json_t *answer = json_pack("{s:s}", "error", sentence);
+
+        if (answer) {
+            mu_tool_print_json(answer);
+            json_decref(answer);
+        }
+    }
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "%s%s%s: ", tool->program, tool->command ? " " : "",
+                  tool->command ? tool->command : "");
+    mu_output_write(stderr, tool->place ? tool->place : "");
+    (void)fputs(tool->place ? ": " : "", stderr);
+    mu_output_write(stderr, sentence);
+    (void)fprintf(stderr, "%s\n", more);
+}
+
+int
+mu_tool_fail(const struct mu_tool *tool, const char *format, ...)
+{
+    char sentence[SENTENCE_SIZE];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(sentence, sizeof(sentence), format, args);
+    va_end(args);
+    complain(tool, sentence, "");
+    return MU_TOOL_FAILED;
+}
+
+int
+mu_tool_usage(const struct mu_tool *tool, const char *format, ...)
+{
+    char sentence[SENTENCE_SIZE];
+    char more[256];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(sentence, sizeof(sentence), format, args);
+    va_end(args);
+    mu_text_format(more, sizeof(more), "; see: %s%s%s --help", tool->program,
+                   tool->command ? " " : "",
+                   tool->command ? tool->command : "");
+    complain(tool, sentence, more);
+    return MU_TOOL_USAGE;
+}
+
+int
+mu_tool_fail_errbuf(const struct mu_tool *tool, const char *thing,
+                    const struct mu_errbuf *err)
+{
+    if (err->line > 0 && err->column > 0) {
+        return mu_tool_fail(tool, "%s: line %u, column %u: %s", thing,
+                            err->line, err->column, err->text);
+    }
+    if (err->line > 0) {
+        return mu_tool_fail(tool, "%s: line %u: %s", thing, err->line,
+                            err->text);
+    }
+    return mu_tool_fail(tool, "%s: %s", thing, err->text);
+}
+
+MU_PRINTF(1, 0)
+static void
+say(const char *format, va_list args)
+{
+    char *text = NULL;
+
+    if (vasprintf(&text, format, args) < 0) {
+        return;
+    }
+    mu_output_write(stderr, text);
+    (void)fputc('\n', stderr);
+    free(text);
+}
+
+void
+mu_tool_say(const struct mu_tool *tool, const char *format, ...)
+{
+    va_list args;
+
+    if (tool->is_quiet || tool->is_json) {
+        return;
+    }
+    va_start(args, format);
+    say(format, args);
+    va_end(args);
+}
+
+void
+mu_tool_warn(const struct mu_tool *tool, const char *format, ...)
+{
+    va_list args;
+
+    (void)fprintf(stderr, "%s: warning: ", tool->program);
+    va_start(args, format);
+    say(format, args);
+    va_end(args);
+}
+
+void
+mu_tool_warn_all(const struct mu_tool *tool, const char *thing,
+                 const char *const *warnings, size_t count)
+{
+    for (size_t i = 0; i < count && i < WARNINGS_COUNT_MAX; i++) {
+        mu_tool_warn(tool, "%s: %s", thing, warnings[i]);
+    }
+    if (count > WARNINGS_COUNT_MAX) {
+        mu_tool_warn(tool, "%s: and %zu more such faults", thing,
+                     count - WARNINGS_COUNT_MAX);
+    }
+}
+
+void
+mu_tool_print_json(const json_t *answer)
+{
+    char *text = json_dumps(answer, JSON_INDENT(2) | JSON_ENCODE_ANY);
+
+    mu_output_line(text); /* What is escaped there is as right in JSON. */
+    free(text);
+}
+
+bool
+mu_tool_answer(const struct mu_tool *tool, json_t *answer)
+{
+    if (tool->is_json) {
+        mu_tool_print_json(answer);
+    }
+    json_decref(answer);
+    return tool->is_json;
+}
+
+struct mu_tool_voice
+mu_tool_hush(struct mu_tool *tool)
+{
+    struct mu_tool_voice voice = {tool->is_json, tool->is_quiet, tool->is_waiting};
+
+    tool->is_json = false;
+    tool->is_quiet = true;
+    tool->is_waiting = false;
+    return voice;
+}
+
+void
+mu_tool_speak(struct mu_tool *tool, struct mu_tool_voice voice)
+{
+    tool->is_json = voice.is_json;
+    tool->is_quiet = voice.is_quiet;
+    tool->is_waiting = voice.is_waiting;
+}
+
+bool
+mu_tool_ask(const struct mu_tool *tool, const char *question)
+{
+    char line[16];
+
+    if (tool->is_yes) {
+        return true;
+    }
+    if (!isatty(STDIN_FILENO)) {
+        return false;
+    }
+    (void)fprintf(stderr, "%s (y/n)? ", question);
+    return fgets(line, sizeof(line), stdin) &&
+           (line[0] == 'y' || line[0] == 'Y');
+}
+
+/* Levenshtein distance without regard to case. */
+static unsigned
+distance(const char *a, const char *b)
+{
+    unsigned row[WORD_LENGTH_MAX + 1];
+    size_t length_a = strlen(a);
+    size_t length_b = strlen(b);
+
+    if (length_a > WORD_LENGTH_MAX || length_b > WORD_LENGTH_MAX) {
+        return WORD_LENGTH_MAX;
+    }
+    for (unsigned j = 0; j <= length_b; j++) {
+        row[j] = j;
+    }
+    for (unsigned i = 1; i <= length_a; i++) {
+        unsigned diagonal = row[0];
+
+        row[0] = i;
+        for (unsigned j = 1; j <= length_b; j++) {
+            unsigned above = row[j];
+            unsigned cost = strncasecmp(&a[i - 1], &b[j - 1], 1) ? 1 : 0;
+            unsigned best = diagonal + cost;
+
+            best = above + 1 < best ? above + 1 : best;
+            best = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
+            row[j] = best;
+            diagonal = above;
+        }
+    }
+    return row[length_b];
+}
+
+const char *
+mu_tool_nearest(const char *word, const char *const *words)
+{
+    const char *nearest = NULL;
+    unsigned best = (unsigned)strlen(word) / 3 + 1;
+
+    for (; *words; words++) {
+        unsigned far = distance(word, *words);
+
+        if (far <= best && (!nearest || far < best)) {
+            best = far;
+            nearest = *words;
+        }
+    }
+    return nearest;
+}
+
+bool
+mu_tool_take_option(int *argc, char **argv, const char *name,
+                    const char **ret_value)
+{
+    size_t length = strlen(name);
+
+    for (int i = 0; i < *argc; i++) {
+        bool has_equals =
+            strncmp(argv[i], name, length) == 0 && argv[i][length] == '=';
+        int taken = 1;
+
+        if (strcmp(argv[i], name) != 0 && !(has_equals && ret_value)) {
+            continue;
+        }
+        if (ret_value && has_equals) {
+            *ret_value = argv[i] + length + 1;
+        } else if (ret_value) {
+            *ret_value = i + 1 < *argc ? argv[i + 1] : "";
+            taken = i + 1 < *argc ? 2 : 1;
+        }
+        for (int k = i; k + taken <= *argc; k++) {
+            argv[k] = argv[k + taken]; /* The null at the end as well. */
+        }
+        *argc -= taken;
+        return true;
+    }
+    return false;
+}
+
+int
+mu_tool_read_file(struct mu_tool *tool, const char *path, char **ret_text,
+                  size_t *ret_size)
+{
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    char *text = NULL;
+    size_t size = 0;
+    size_t capacity = 0;
+    int error = 0;
+
+    if (!file) {
+        return -errno;
+    }
+    do {
+        if (size + 1 >= capacity) {
+            char *grown;
+
+            capacity = capacity ? capacity * 2 : 1 << 16;
+            grown = realloc(text, capacity);
+            if (!grown) {
+                error = -ENOMEM;
+                break;
+            }
+            text = grown;
+        }
+        size += fread(text + size, 1, capacity - size - 1, file);
+        if (ferror(file)) {
+            error = errno ? -errno : -EIO;
+        } else if (size > MU_DOCUMENT_SIZE_MAX) {
+            error = -EFBIG; /* A pipe may never end. */
+        }
+    } while (!error && !feof(file));
+    if (file != stdin) {
+        (void)fclose(file);
+    }
+    if (!error) {
+        *ret_text = mu_arena_alloc(&tool->arena, size + 1, 1, 1);
+        memcpy(*ret_text, text, size);
+        *ret_size = size;
+    }
+    free(text);
+    return error;
+}
+
+/* Scheduler inputs are stored compressed. If bzip2 fails, the bytes stay as they
+ * are, and the caller says that they are compressed. */
+static void
+decompress(struct mu_tool *tool, const char *path, char **bytes, size_t *size)
+{
+    struct mu_capture capture = {.timeout_ms = DECOMPRESS_MS,
+                                 .size_max = MU_DOCUMENT_SIZE_MAX};
+    size_t text_size;
+    char *text;
+
+    if (strncmp(*bytes, "BZh", 3) == 0 && strcmp(path, "-") != 0 &&
+        mu_capture_run(&tool->arena, &capture,
+                       (const char *[]){"bzip2", "-dcq", "--", path, NULL}, &text,
+                       &text_size) == 0) {
+        *bytes = text;
+        *size = text_size;
+    }
+}
+
+int
+mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
+                  size_t *ret_size)
+{
+    const char *thing = strcmp(path, "-") == 0 ? "standard input" : path;
+    struct mu_errbuf err = {0};
+    struct mu_span text;
+    char *bytes;
+    int error = mu_tool_read_file(tool, path, &bytes, ret_size);
+
+    if (error == -EFBIG) {
+        return mu_tool_fail(tool,
+                            "%s: is longer than %d MiB, which no text for "
+                            "a cluster is; check the name",
+                            thing, MU_DOCUMENT_SIZE_MAX >> 20);
+    }
+    if (error) {
+        return mu_tool_fail(tool, "%s: cannot be read: %s; check the name",
+                            thing, strerror(-error));
+    }
+    decompress(tool, path, &bytes, ret_size);
+    text = (struct mu_span){(const unsigned char *)bytes, *ret_size};
+    if (mu_encoding_decode(&tool->arena, text, &text, &err) ||
+        mu_encoding_check(text, &err)) {
+        return mu_tool_fail_errbuf(tool, thing, &err);
+    }
+    *ret_text = (char *)(uintptr_t)text.data;
+    *ret_size = text.size;
+    return MU_TOOL_OK;
+}
+
+static int
+write_all(int fd, const char *text, size_t size)
+{
+    size_t written = 0;
+
+    while (written < size) {
+        ssize_t part = write(fd, text + written, size - written);
+
+        if (part >= 0) {
+            written += (size_t)part;
+        } else if (errno != EINTR) {
+            return -errno;
+        }
+    }
+    return fsync(fd) ? -errno : 0;
+}
+
+/* Writes over a file that belongs to somebody else, who must go on reading it.
+ * Room is made first, so that a full disk leaves the file as it was. */
+static int
+write_over(const char *path, const char *text, size_t size)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    struct stat before;
+    int error = fd < 0 || fstat(fd, &before) ? -errno : 0;
+
+    if (!error && (off_t)size > before.st_size) {
+        error = -posix_fallocate(fd, 0, (off_t)size);
+    }
+    if (!error) {
+        error = write_all(fd, text, size);
+    }
+    if (!error && ftruncate(fd, (off_t)size)) {
+        error = -errno;
+    }
+    if (fd >= 0 && close(fd) && !error) {
+        error = -errno;
+    }
+    return error;
+}
+
+/* Puts 'text' into 'target' by way of a new file of the name pattern 'aside'.
+ * 'before' is what is there now, or null. */
+static int
+replace(char *aside, const char *target, const struct stat *before,
+        const char *text, size_t size)
+{
+    int fd = mkstemp(aside);
+    bool is_mine = true;
+    int error;
+
+    if (fd < 0) {
+        return -errno;
+    }
+    error = write_all(fd, text, size);
+    if (!error && before) {
+        is_mine = fchown(fd, before->st_uid, before->st_gid) == 0;
+    }
+    if (!error && fchmod(fd, before ? before->st_mode & 0777 : 0640)) {
+        error = -errno;
+    }
+    if (close(fd) && !error) {
+        error = -errno;
+    }
+    if (!error && is_mine && rename(aside, target) == 0) {
+        return 0;
+    }
+    if (!error) {
+        error = is_mine ? -errno : write_over(target, text, size);
+    }
+    (void)unlink(aside); /* Best effort: the error is already known. */
+    return error;
+}
+
+int
+mu_tool_write_file(const char *path, const char *text, size_t size)
+{
+    char aside[1024];
+    char *target = realpath(path, NULL); /* What a link leads to. */
+    struct stat before;
+    bool is_there = target && stat(target, &before) == 0;
+    int error = -ENAMETOOLONG;
+
+    if (mu_text_format(aside, sizeof(aside), "%s.XXXXXX",
+                       is_there ? target : path)) {
+        error = replace(aside, is_there ? target : path,
+                        is_there ? &before : NULL, text, size);
+    }
+    free(target);
+    return error;
+}
+
+int
+mu_tool_write_over(const char *path, const char *text, size_t size)
+{
+    int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    size_t done = 0;
+    int error = 0;
+
+    if (file < 0) {
+        return -errno;
+    }
+    error = size > 0 ? posix_fallocate(file, 0, (off_t)size) : 0;
+    /* Some file systems, and what is no file, cannot keep room. */
+    error = error == ENOSPC || error == EFBIG ? -error : 0;
+    while (!error && done < size) {
+        ssize_t count = write(file, text + done, size - done);
+
+        if (count < 0 && errno != EINTR) {
+            error = -errno;
+        }
+        done += count > 0 ? (size_t)count : 0;
+    }
+    if (!error && ftruncate(file, (off_t)size) && errno != EINVAL) {
+        error = -errno;
+    }
+    return close(file) && !error ? -errno : error;
+}
+
+void
+mu_tool_look(struct mu_tool *tool)
+{
+    const char *names[] = {"LC_ALL", "LC_CTYPE", "LANG"};
+    const char *locale = NULL;
+    const char *term = getenv("TERM");
+    const char *columns = getenv("COLUMNS");
+    struct winsize size;
+    int64_t width = 0;
+
+    for (unsigned i = 0; i < 3 && (!locale || !*locale); i++) {
+        locale = getenv(names[i]);
+    }
+    /* Without any locale (cron, ssh of a script) assume a modern terminal: the
+     * symbols are only ornament. */
+    tool->is_ascii = locale && *locale && !strcasestr(locale, "utf-8") &&
+                     !strcasestr(locale, "utf8");
+    tool->is_color = isatty(STDOUT_FILENO) && !getenv("NO_COLOR") && term &&
+                     strcmp(term, "dumb") != 0;
+    if (isatty(STDOUT_FILENO) && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0) {
+        width = size.ws_col;
+    } else if (columns && mu_text_parse_int64(columns, &width)) {
+        width = 0;
+    }
+    if (width <= 0) {
+        width = WIDTH_DEFAULT;
+    }
+    tool->width = (unsigned)(width < WIDTH_MIN   ? WIDTH_MIN
+                             : width > WIDTH_MAX ? WIDTH_MAX
+                                                 : width);
+}
+
+int64_t
+mu_tool_now_ms(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}

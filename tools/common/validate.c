@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/validate.h"
+
+#include <string.h>
+
+#include "base/index.h"
+#include "crm/verify.h"
+#include "tools/common/agents.h"
+
+enum { WARNINGS_COUNT_MAX = 20 };
+
+int
+mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
+            const struct mu_validate_options *options, struct mu_report *report)
+{
+    struct mu_verify_options verify = {
+        .agent = mu_agent_rules_find,
+        .context = rules,
+        .program = mu_agent_rules_program,
+        .unit_stop = options->skips_unit_stops ? NULL : mu_agents_unit_stop_ms,
+        .names = options->name ? &options->name : NULL,
+        .names_count = options->name ? 1 : 0,
+        .may_lack_agents = options->may_lack_agents,
+        .now_ms = mu_tool_now_ms(),
+    };
+
+    mu_report_init(report, rules->arena);
+    return mu_verify_config(doc, &verify, report);
+}
+
+static void
+warn_more(struct mu_tool *tool, size_t count)
+{
+    if (count > WARNINGS_COUNT_MAX) {
+        mu_tool_warn(tool, "and %zu more; see them with: %s verify",
+                     count - WARNINGS_COUNT_MAX, tool->program);
+    }
+}
+
+void
+mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
+                 const struct mu_config *config)
+{
+    struct mu_agent_rules rules = {.arena = &tool->arena};
+    struct mu_validate_options options = {.may_lack_agents = true};
+    struct mu_report report;
+    struct mu_index said;
+    size_t count = 0;
+
+    mu_index_init(&said, &tool->arena);
+    mu_tool_warn_all(tool, thing, config->warnings, config->warnings_count);
+    for (uint32_t i = 0; i < config->warnings_count; i++) {
+        const char *colon = strchr(config->warnings[i], ':'); /* "line 5: " */
+
+        (void)mu_index_add(&said, colon ? colon + 2 : "", 0);
+    }
+    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is told. */
+    for (size_t i = 0; i < report.count; i++) {
+        if (mu_index_add(&said, report.items[i].text, 0) &&
+            ++count <= WARNINGS_COUNT_MAX) {
+            mu_tool_warn(tool, "%s: %s", thing, report.items[i].text);
+        }
+    }
+    warn_more(tool, count);
+}
+
+void
+mu_validate_warn_new(struct mu_tool *tool, const char *name,
+                     const struct mu_doc *before, const struct mu_doc *after)
+{
+    struct mu_agent_rules rules = {.arena = &tool->arena};
+    struct mu_validate_options options = {.name = name, .may_lack_agents = true};
+    struct mu_report old = {0};
+    struct mu_report new;
+    struct mu_index known;
+    size_t count = 0;
+
+    if (before) {
+        (void)(mu_validate(&rules, before, &options, &old) != 0);
+    }
+    (void)(mu_validate(&rules, after, &options, &new) != 0); /* It is told. */
+    mu_index_init(&known, &tool->arena);
+    for (size_t i = 0; i < old.count; i++) {
+        (void)mu_index_add(&known, old.items[i].text, 0);
+    }
+    for (size_t i = 0; i < new.count; i++) {
+        if (mu_index_add(&known, new.items[i].text, 0) &&
+            ++count <= WARNINGS_COUNT_MAX) {
+            mu_tool_warn(tool, "%s", new.items[i].text);
+        }
+    }
+    warn_more(tool, count);
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_VALIDATE_H
+#define MU_TOOLS_COMMON_VALIDATE_H
+
+/* Judge: what is to be said about a configuration that can be read?
+ *
+ * Every command that takes one or looks at one asks here, so that all say the
+ * same. */
+
+#include "base/attr.h"
+#include "crm/report.h"
+#include "doc/doc.h"
+#include "model/config.h"
+#include "tools/common/agent_rules.h"
+#include "tools/common/tool.h"
+
+struct mu_validate_options {
+    const char *name;     /* The only object to look at; null: all. */
+    bool may_lack_agents; /* Those of other nodes need not be on this one. */
+    bool skips_unit_stops; /* The caller checks them for each node. */
+};
+
+/* Fills 'report' with what there is to say about 'doc'; 'rules' keeps what
+ * agents have answered from one call to the next. 0, or -EBADMSG when something
+ * cannot work. */
+MU_NODISCARD int mu_validate(struct mu_agent_rules *rules,
+                             const struct mu_doc *doc,
+                             const struct mu_validate_options *options,
+                             struct mu_report *report);
+
+/* Says all that there is to say about the text 'thing', which 'doc' holds:
+ * first what was noticed when 'config' was made of it. */
+void mu_validate_warn(struct mu_tool *tool, const char *thing,
+                      const struct mu_doc *doc, const struct mu_config *config);
+
+/* Says what there is to say about the object 'name' (null: all) in 'after' and
+ * was not in 'before', which may be null. */
+void mu_validate_warn_new(struct mu_tool *tool, const char *name,
+                          const struct mu_doc *before,
+                          const struct mu_doc *after);
+
+#endif /* MU_TOOLS_COMMON_VALIDATE_H */

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/muster/command_table.h"
+
+#include <limits.h>
+
+#include "tools/muster/commands.h"
+
+/* For rows: how many words may follow. */
+#define NONE .words_max = 0
+#define ANY .words_max = MANY
+#define WORDS(least, most, text)                                               \
+    .words_min = (least), .words_max = (most), .needs = (text)
+#define MANY INT_MAX
+
+#define COMMAND(name, aliases, function, words, usage, summary, ...)           \
+    {name, aliases, function, usage, summary, __VA_ARGS__, words},
+#define ALSO(word, aliases, usage, summary, details)                           \
+    COMMAND("configure " word, aliases, mu_muster_configure_run, ANY, usage,   \
+            summary, details, .has_own_words = true)
+#define STATEMENT(word, usage, summary, details)                               \
+    ALSO(word, NULL, usage, summary, details)
+
+const struct mu_tool_command mu_command_table_items[] = {
+#include "tools/muster/command.def"
+};
+
+const size_t mu_command_table_count =
+    sizeof(mu_command_table_items) / sizeof(mu_command_table_items[0]);
+
+const struct mu_command_level mu_command_table_levels[] = {
+    {"configure", "the configuration, in the crm language"},
+    {"resource", "start, stop, move and look at resources"},
+    {"node", "standby, maintenance, fencing, attributes of nodes"},
+    {"fence", "fence devices, before they are needed"},
+    {"alert", "programs that tell people of events"},
+    {"job", "work that ends: once, and again elsewhere when its node dies"},
+    {"cluster", "the cluster as a whole"},
+    {"maintenance", "leave services alone while people work on them"},
+    {"site", "tickets of clusters at several sites"},
+    {"assist", "help with common tasks"},
+    {"cib", "shadow copies of the configuration"},
+    {"cibstatus", "a situation put together, and what would happen in it"},
+    {"options", "how the commands behave for you"},
+    {"ra", "resource agents and their parameters"},
+};
+
+const size_t mu_command_table_levels_count =
+    sizeof(mu_command_table_levels) / sizeof(mu_command_table_levels[0]);

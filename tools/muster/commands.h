@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_COMMANDS_H
+#define MU_TOOLS_MUSTER_COMMANDS_H
+
+/* Commands: the functions behind the rows of command.def, and what commands
+ * have of each other. */
+
+#include "crm/crm.h"
+#include "tools/common/cib_edit.h"
+#include "tools/common/tool.h"
+
+/* All have one form; a row that allows no words leaves nothing to look at. */
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+/* Some stand in several rows. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wredundant-decls"
+#define COMMAND(name, aliases, function, ...) mu_tool_function function;
+#define ALSO(...)
+#define STATEMENT(...)
+#include "tools/muster/command.def"
+#pragma GCC diagnostic pop
+
+/* The language's statements, and simulate for a file of its own. */
+mu_tool_function mu_muster_configure_run;
+mu_tool_function mu_muster_simulate_run;
+
+/* Says that the configuration is not at revision 'since' any more, and who
+ * changed what. Returns MU_TOOL_MOVED. */
+int mu_muster_revisions_moved(struct mu_tool *tool, const char *since);
+
+/* Puts 'text', in XML or the crm language, into the document. 'mode' is
+ * replace, update, push, or apply, which is push and leaves all nodes; 'thing'
+ * names the text in errors. */
+MU_NODISCARD int mu_muster_configure_put(struct mu_cib_edit *edit,
+                                         const char *thing, const char *text,
+                                         size_t size, const char *mode);
+
+/* Applies 'text' of the crm language, called 'thing' in errors, and says what
+ * is to be said. Returns an exit code. */
+MU_NODISCARD int
+mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
+                          const char *text, size_t size,
+                          const struct mu_crm_options *options);
+
+/* Says what may not work, or not do what was meant, since the change that
+ * 'edit' holds. */
+void mu_muster_configure_warn(const struct mu_cib_edit *edit);
+
+/* The same of the object 'name' alone, which a command has changed. */
+void mu_muster_configure_warn_of(const struct mu_cib_edit *edit,
+                                 const char *name);
+
+/* Appends the selected objects to 'text'. Returns an exit code. */
+MU_NODISCARD int
+mu_muster_configure_print(struct mu_tool *tool, const struct mu_doc *doc,
+                          bool is_xml, const struct mu_crm_selection *selection,
+                          struct mu_text_buffer *text);
+
+/* Puts the names of the objects that the draft changed in the place of the word
+ * "changed". Returns an exit code. */
+MU_NODISCARD int mu_muster_draft_expand(struct mu_tool *tool,
+                                        const char *const **words,
+                                        size_t *count);
+
+/* Merges the draft in 'folder' into what 'tool' works on and commits it; the
+ * draft stays. Returns an exit code. */
+MU_NODISCARD int mu_muster_draft_merge(struct mu_tool *tool, const char *folder,
+                                       bool is_forced);
+
+/* Lets the options of the session, or of the person, take effect. */
+void mu_muster_options_take(struct mu_tool *tool);
+
+/* Runs the statement "delete ..." or "rename ..." when what it
+ * names does not run, or was stopped with --force. */
+int mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
+                         mu_tool_function *statement);
+
+/* Judges a change that replaces much at once. One that leaves no service in the
+ * configuration while some run comes from an empty or damaged file: it is
+ * refused without --force. Of fewer that go while they run, it warns. Returns
+ * an exit code. */
+MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
+
+/* The refusal of a command that cannot act on a file. */
+#define MU_MUSTER_LIVE_ONLY \
+    "this command acts on the live cluster; leave out --file, --shadow, " \
+    "CIB_file and CIB_shadow"
+
+/* Runs muster-setup with the command in 'tool->datum'. */
+mu_tool_function mu_muster_setup_program;
+
+/* Runs a command that acts on this machine and only prints messages, and
+ * implements --format json and --message for it. Returns its exit code. */
+int mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
+                         char **argv);
+
+#endif /* MU_TOOLS_MUSTER_COMMANDS_H */

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Events: what happened, why, and how long each step of a recovery took. */
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/muster/commands.h"
+
+enum { HISTORY_LINES = 40, ALL_LINES = 2000, DEPTH_MAX = 6 };
+
+/* An effect stands further in than its cause, and names it. */
+static void
+write_chained(const struct mu_tool *tool, const json_t *note)
+{
+    json_int_t depth = json_integer_value(json_object_get(note, "depth"));
+    const char *at = mu_field_text(note, "at");
+    const char *id = mu_field_text(note, "id");
+    const char *cause = mu_field_text(note, "cause");
+    const char *text = mu_field_text(note, "text");
+    const char *arrow = tool->is_ascii ? "<-" : "←";
+
+    if (tool->is_json) {
+        char *line = json_dumps(note, JSON_COMPACT);
+
+        mu_output_line(line ? line : "{}");
+        free(line);
+        return;
+    }
+    depth = depth > DEPTH_MAX ? DEPTH_MAX : depth;
+    mu_output_format("%-24s  %*s%s%s   [%s%s%s%s%s]\n", at ? at : "",
+                     (int)depth * 2, "",
+                     depth == 0       ? ""
+                     : tool->is_ascii ? "`- "
+                                      : "└ ",
+                     text ? text : "", id ? id : "", cause ? " " : "",
+                     cause ? arrow : "", cause ? " " : "", cause ? cause : "");
+}
+
+static void
+write_note(const struct mu_tool *tool, const json_t *note)
+{
+    const char *at = mu_field_text(note, "at");
+    const char *kind = mu_field_text(note, "kind");
+    const char *text = mu_field_text(note, "text");
+
+    (void)tool;
+    mu_output_format("%-24s  %-13s %s\n", at ? at : "", kind ? kind : "",
+                     text ? text : "");
+}
+
+static void
+write_fence_cause(const json_t *timeline)
+{
+    const char *cause = mu_field_text(timeline, "fence_cause");
+
+    if (cause) {
+        mu_output_format("    cause of the fencing: %s\n", cause);
+    }
+    if (mu_field_is_true(timeline, "split_brain")) {
+        mu_output_line("    split brain: the node kept running; see SPLIT BRAIN in "
+                       "muster-recovery(7)");
+    }
+}
+
+static void
+write_timelines(const struct mu_tool *tool, const json_t *list)
+{
+    static const struct {
+        const char *name;
+        const char *words;
+    } steps[] = {
+        {"fence_asked_after_ms", "fencing asked"},
+        {"fence_done_after_ms", "fencing done"},
+        {"first_start_after_ms", "first start"},
+        {"settled_after_ms", "settled"},
+    };
+    const json_t *one;
+    size_t i;
+
+    mu_output_format("FAILOVERS (time after the loss was known; steps: muster "
+                     "timeline ID)\n");
+    json_array_foreach(list, i, one)
+    {
+        const char *id = mu_field_text(one, "id");
+        const char *node = mu_field_text(one, "node");
+        const char *lost = mu_field_text(one, "lost");
+        const char *resource = mu_field_text(one, "resource");
+
+        mu_output_format("  %-10s %s%s%s %s at %s", id ? id : "?",
+                         resource ? resource : "", resource ? " on " : "",
+                         node ? node : "?", resource ? "failed" : "lost",
+                         lost ? lost : "?");
+        for (size_t j = 0; j < sizeof(steps) / sizeof(steps[0]); j++) {
+            const json_t *ms = json_object_get(one, steps[j].name);
+
+            if (json_is_integer(ms)) {
+                mu_output_format("%s %s %lld ms", tool->is_ascii ? " ->" : " →",
+                                 steps[j].words,
+                                 (long long)json_integer_value(ms));
+            }
+        }
+        (void)putchar('\n');
+        write_fence_cause(one);
+    }
+}
+
+static int
+show_notes(struct mu_tool *tool, bool has_chains)
+{
+    json_t *history = NULL;
+    const json_t *note;
+    size_t i;
+    int code = mu_client_ask(
+        tool,
+        json_pack("{s:s, s:i}", "request", "history", "limit",
+                  tool->is_full || has_chains ? ALL_LINES : HISTORY_LINES),
+        &history);
+
+    if (code) {
+        return code;
+    }
+    if (tool->is_json && has_chains) {
+        json_array_foreach(json_object_get(history, "notes"), i, note)
+        {
+            write_chained(tool, note);
+        }
+    } else if (!mu_tool_answer(tool, json_incref(history))) {
+        json_array_foreach(json_object_get(history, "notes"), i, note)
+        {
+            const char *kind = mu_field_text(note, "kind");
+
+            if (has_chains) {
+                write_chained(tool, note);
+            } else if (tool->is_full || !kind || strcmp(kind, "begin") != 0) {
+                write_note(tool, note);
+            }
+        }
+        if (!has_chains &&
+            json_array_size(json_object_get(history, "failovers")) > 0) {
+            (void)putchar('\n');
+            write_timelines(tool, json_object_get(history, "failovers"));
+        }
+    }
+    json_decref(history);
+    return MU_TOOL_OK;
+}
+
+int
+mu_muster_events_history(struct mu_tool *tool, int argc, char **argv)
+{
+    return show_notes(tool, false);
+}
+
+static int
+follow(struct mu_tool *tool)
+{
+    struct mu_muster_ipc *ipc;
+    struct mu_errbuf err = {0};
+    struct mu_client_answer answer = {0};
+    char *text;
+    int error = 0;
+    int code = mu_client_open(tool, &ipc);
+
+    if (code) {
+        return code;
+    }
+    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "events"),
+                            -1, &answer);
+    json_decref(answer.result);
+    while (!code && !error) {
+        error = mu_muster_ipc_next_event(ipc, tool->timeout_ms, &text, &err);
+        if (!error) {
+            json_t *note = json_loads(text, 0, NULL);
+
+            write_chained(tool, note);
+            (void)fflush(stdout);
+            json_decref(note);
+            free(text);
+        }
+    }
+    mu_muster_ipc_close(ipc);
+    if (!code && error && error != -ETIMEDOUT) {
+        (void)mu_tool_fail(tool, "%s", err.text);
+        return mu_client_exit(error);
+    }
+    return code;
+}
+
+int
+mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
+{
+    return tool->is_following ? follow(tool) : show_notes(tool, true);
+}
+
+/* Each step, with the milliseconds since the loss was known. */
+static void
+write_timeline(const struct mu_tool *tool, const json_t *one)
+{
+    const json_t *settled = json_object_get(one, "settled_after_ms");
+    const char *resource = mu_field_text(one, "resource");
+    const char *node = mu_field_text(one, "node");
+    const json_t *step;
+    size_t i;
+
+    (void)tool;
+    mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"),
+                     resource ? resource : "", resource ? " on " : "",
+                     node ? node : "?", resource ? "failed" : "lost",
+                     mu_field_text(one, "lost"));
+    write_fence_cause(one);
+    json_array_foreach(json_object_get(one, "steps"), i, step)
+    {
+        mu_output_format("  %8lld ms  %-10s %s\n",
+                         (long long)mu_field_number(step, "after_ms"),
+                         mu_field_text(step, "kind"),
+                         mu_field_text(step, "text"));
+    }
+    if (json_is_integer(settled)) {
+        mu_output_format("  %8lld ms  settled\n",
+                         (long long)json_integer_value(settled));
+    } else {
+        mu_output_line("  not settled yet");
+    }
+}
+
+int
+mu_muster_events_timeline(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *request = json_pack("{s:s}", "request", "timeline");
+    json_t *answer = NULL;
+    json_t *list;
+    int code;
+
+    if (argc > 1) {
+        json_decref(request);
+        return mu_tool_usage(tool, "%s: give one id", argv[1]);
+    }
+    if (argc == 0) {
+        (void)json_object_set_new(request, "request", json_string("history"));
+        (void)json_object_set_new(request, "limit", json_integer(1));
+    } else if (strcmp(argv[0], "last") != 0) {
+        (void)json_object_set_new(request, "id", json_string(argv[0]));
+    }
+    code = mu_client_ask(tool, request, &answer);
+    if (code) {
+        return code;
+    }
+    list = argc == 0 ? json_object_get(answer, "failovers") : NULL;
+    if (mu_tool_answer(tool, json_incref(argc == 0 ? list : answer))) {
+        ; /* All is said. */
+    } else if (argc > 0) {
+        write_timeline(tool, answer);
+    } else if (json_array_size(list) == 0) {
+        mu_output_line("No failover is known on this node.");
+    } else {
+        write_timelines(tool, list);
+    }
+    json_decref(answer);
+    return MU_TOOL_OK;
+}

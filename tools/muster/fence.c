@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fence: could each node be fenced right now? A device that has rotted is found
+ * when it is needed, unless somebody asks before. The nodes ask; what their
+ * answers mean is judged in daemon/fence_answers. Also lists past fencing. */
+
+#include <jansson.h>
+
+#include "api/fence_answers.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/machines.h"
+#include "tools/common/muster_status.h"
+#include "tools/common/output.h"
+#include "tools/muster/commands.h"
+
+static void
+print_node(const json_t *node)
+{
+    const json_t *way;
+    const json_t *ways = json_object_get(node, "devices");
+    size_t i;
+
+    mu_output_format("%s: %s\n", mu_field_text(node, "node"),
+                     mu_field_is_true(node, "can_be_fenced")
+                         ? "can be fenced"
+                         : "CANNOT be fenced now");
+    json_array_foreach(ways, i, way)
+    {
+        const char *text = mu_field_text(way, "text");
+
+        mu_output_format("  %s (asked by %s): %s\n",
+                         mu_field_text(way, "device"), mu_field_text(way, "by"),
+                         text ? text : "good");
+    }
+    if (json_array_size(ways) == 0) {
+        mu_output_format(
+            "  no fence device knows it: name it in pcmk_host_list or "
+            "pcmk_host_map of one\n");
+    }
+    if (mu_field_text(node, "hint")) {
+        mu_output_format("  %s\n", mu_field_text(node, "hint"));
+    }
+}
+
+/* Asks all devices; '*ret_nodes' is what mu_fence_answers_judge() returns. */
+static int
+devices_ask(struct mu_tool *tool, json_t **ret_nodes)
+{
+    json_t *machines = NULL;
+    struct mu_muster_ipc *ipc;
+    int code;
+
+    if (tool->file) {
+        return mu_tool_fail(tool, "a file has no fence devices to ask: leave "
+                                  "--file out");
+    }
+    code = mu_client_open(tool, &ipc);
+    if (code) {
+        return code;
+    }
+    code = mu_machines_ask(tool, ipc, "fencing", &machines);
+    mu_muster_ipc_close(ipc);
+    if (!code) {
+        *ret_nodes = mu_fence_answers_judge(machines);
+        json_decref(machines);
+    }
+    return code;
+}
+
+/* Leaves only the nodes that were asked for. */
+static int
+nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
+{
+    json_t *picked = json_array();
+    int code = MU_TOOL_OK;
+
+    for (int i = 0; i < argc && !code; i++) {
+        const json_t *node = mu_field_find(*nodes, "node", argv[i]);
+
+        code = node ? MU_TOOL_OK
+                    : mu_tool_fail(tool,
+                                   "%s: there is no such node; see: muster "
+                                   "node show",
+                                   argv[i]);
+        (void)json_array_append_new(picked, json_deep_copy(node));
+    }
+    json_decref(*nodes);
+    *nodes = picked;
+    return code;
+}
+
+static bool
+is_good(const json_t *node)
+{
+    const json_t *way;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "devices"), i, way)
+    {
+        if (!mu_field_is_true(way, "good")) {
+            return false;
+        }
+    }
+    return mu_field_is_true(node, "can_be_fenced");
+}
+
+int
+mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *nodes = NULL;
+    const json_t *node;
+    size_t i;
+    int code = devices_ask(tool, &nodes);
+
+    if (!code && argc > 0) {
+        code = nodes_pick(tool, argc, argv, &nodes);
+    }
+    if (code) {
+        json_decref(nodes);
+        return code;
+    }
+    json_array_foreach(nodes, i, node)
+    {
+        code = is_good(node) ? code : MU_TOOL_WARNED;
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
+        json_array_foreach(nodes, i, node)
+        {
+            print_node(node);
+        }
+    }
+    json_decref(nodes);
+    return code;
+}
+
+static void
+print_part(const json_t *row, const char *field, const char *before,
+           const char *after)
+{
+    const char *text = mu_field_text(row, field);
+
+    if (text) {
+        mu_output_format("%s%s%s", before, text, after);
+    }
+}
+
+static void
+print_fencing(const json_t *row)
+{
+    const char *target = mu_field_text(row, "target");
+
+    print_part(row, "asked", "", "  ");
+    mu_output_format("%s of %s: %s", mu_field_text(row, "action"),
+                     target ? target : "a removed node",
+                     mu_field_text(row, "state"));
+    print_part(row, "device",
+               mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
+               "");
+    print_part(row, "by", ", executed by ", "");
+    if (mu_field_number(row, "attempt") > 1) {
+        mu_output_format(", attempt %lld",
+                         (long long)mu_field_number(row, "attempt"));
+    }
+    print_part(row, "ended", ", finished ", "");
+    mu_output_line("");
+    print_part(row, "cause", "  cause: ", "\n");
+    if (!mu_text_equal_or_null(mu_field_text(row, "reason"),
+                               mu_field_text(row, "cause"))) {
+        print_part(row, "reason", "  reason: ", "\n");
+    }
+}
+
+int
+mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *status = NULL;
+    json_t *rows;
+    json_t *row;
+    size_t i;
+    int code = tool->file ? mu_tool_fail(tool, "a file has no fencing history; "
+                                               "leave out --file")
+                          : mu_live_status(tool, &status);
+
+    if (!code && argc > 0 && !mu_live_node(status, argv[0])) {
+        code = mu_tool_fail(
+            tool, "node \"%s\" not found; run \"muster node show\"", argv[0]);
+    }
+    if (code) {
+        json_decref(status);
+        return code;
+    }
+    rows = json_array();
+    json_array_foreach(json_object_get(status, "fencing"), i, row)
+    {
+        if (argc == 0 || mu_field_is(row, "target", argv[0])) {
+            (void)json_array_append(rows, row);
+        }
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:O}", "fencing", rows))) {
+        json_array_foreach(rows, i, row)
+        {
+            print_fencing(row);
+        }
+        if (json_array_size(rows) == 0) {
+            mu_output_line("No fencing is recorded.");
+        }
+    }
+    json_decref(rows);
+    json_decref(status);
+    return MU_TOOL_OK;
+}

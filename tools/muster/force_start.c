@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* muster cluster force-start: run the cluster without the nodes that are
+ * missing. */
+
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
+#include "tools/muster/commands.h"
+
+static bool
+is_in_ring(const json_t *members, const json_t *node)
+{
+    const json_t *member;
+    size_t i;
+
+    json_array_foreach(members, i, member)
+    {
+        if (mu_field_number(member, "id") == mu_field_number(node, "id")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the names of the nodes outside Corosync's membership, or "". A node
+ * that is still joining is not online, but not missing either. */
+static const char *
+missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
+{
+    const json_t *members =
+        json_object_get(json_object_get(counts, "corosync"), "members");
+    const char *awaited =
+        mu_field_text(json_object_get(status, "cluster"), "waiting_for");
+    struct mu_text_buffer text;
+    const json_t *node;
+    size_t i;
+
+    if (awaited) {
+        return mu_arena_strdup(&tool->arena, awaited);
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_text_buffer_add(&text, "%s", "");
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        if (members ? !is_in_ring(members, node)
+                    : !mu_field_is_true(node, "online")) {
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
+                               mu_field_text(node, "name"));
+        }
+    }
+    return text.data;
+}
+
+/* Only the daemon can report which nodes it has confirmed. */
+static int
+request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
+{
+    json_t *request =
+        json_pack("{s:s, s:s}", "request", "force-start", "value", missing);
+    json_t *result = NULL;
+    int code;
+
+    mu_client_sign(tool, request);
+    code = mu_client_ask(tool, request, &result);
+    if (code) {
+        return code;
+    }
+    if (!mu_tool_answer(tool, json_incref(result))) {
+        mu_output_line(mu_field_text(result, "text"));
+    }
+    json_decref(result);
+    if (takes_device_votes) {
+        mu_tool_warn(
+            tool,
+            "the quorum device does not vote, and is disabled on this node "
+            "until all nodes are back; if \"muster status\" does not show "
+            "it as voting then, run \"corosync-cfgtool -R\" and "
+            "\"systemctl restart corosync-qdevice\" here");
+    }
+    return mu_client_settle(tool);
+}
+
+int
+mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *status = NULL;
+    json_t *counts = NULL;
+    const json_t *cluster;
+    const char *missing;
+    const char *effect;
+    bool takes_device_votes;
+    int code = tool->file ? mu_tool_fail(tool, MU_MUSTER_LIVE_ONLY)
+                          : mu_live_status(tool, &status);
+
+    (void)argc;
+    (void)argv;
+    if (!code) {
+        code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"),
+                             &counts);
+    }
+    missing = missing_list(tool, status, counts);
+    cluster = json_object_get(status, "cluster");
+    takes_device_votes =
+        !mu_field_is_true(cluster, "quorate") &&
+        json_is_false(json_object_get(json_object_get(cluster, "quorum_device"),
+                                      "voting"));
+    json_decref(counts);
+    json_decref(status);
+    if (code) {
+        return code;
+    }
+    effect = mu_text_make(
+        &tool->arena,
+        "the cluster would run with the configuration that is here%s%s%s",
+        *missing ? ", and treat " : "", missing,
+        *missing ? " as powered off" : "");
+    if (tool->is_dry_run) {
+        if (!mu_tool_answer(tool, json_pack("{s:s}", "text", effect))) {
+            mu_output_format("%s\n", effect);
+        }
+        return MU_TOOL_OK;
+    }
+    if (!tool->is_forced &&
+        !mu_tool_ask(
+            tool,
+            mu_text_make(&tool->arena,
+                         "%s. If a missing node is running, resources will "
+                         "run twice. Continue?",
+                         effect))) {
+        return mu_tool_fail(
+            tool,
+            "confirmation required: %s; make sure of that, then use "
+            "--yes",
+            effect);
+    }
+    return request_send(tool, missing, takes_device_votes);
+}

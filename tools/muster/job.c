@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Job: hands work to the cluster, and says what is to become of it. */
+
+#include <errno.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "job/calendar.h"
+#include "job/job.h"
+#include "sys/zone.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/muster/commands.h"
+#include "tools/muster/job_look.h"
+#include "tools/muster/job_preview.h"
+
+/* A submission while its options are read; 'code' is that of the first that makes no
+ * sense. */
+struct form {
+    struct mu_tool *tool;
+    int argc;
+    char **argv; /* What is left of the options. */
+    json_t *job;
+    int code;
+};
+
+static void
+put(struct form *form, const char *name, json_t *value)
+{
+    (void)json_object_set_new(form->job, name, value);
+}
+
+/* Returns the value of an option that may be given once, or null. */
+static const char *
+take(struct form *form, const char *name)
+{
+    const char *value = NULL;
+
+    if (!mu_tool_take_option(&form->argc, form->argv, name, &value)) {
+        return NULL;
+    }
+    if (!value[0] && !form->code) {
+        form->code = mu_tool_usage(form->tool, "%s: needs a value", name);
+    }
+    return value;
+}
+
+static void
+take_text(struct form *form, const char *option, const char *name)
+{
+    const char *value = take(form, option);
+
+    if (value) {
+        put(form, name, json_string(value));
+    }
+}
+
+static void
+take_number(struct form *form, const char *option, const char *name)
+{
+    const char *value = take(form, option);
+    int64_t number;
+
+    if (!value || form->code) {
+        return;
+    }
+    if (mu_text_parse_int64(value, &number) < 0) {
+        form->code = mu_tool_usage(form->tool, "%s %s: is no number", option, value);
+        return;
+    }
+    put(form, name, json_integer(number));
+}
+
+/* Reads "2h" from now, "2026-11-21T21:00:00Z", or when clocks here show "22:00",
+ * "Mon 02:00" or "2026-11-21 22:00" next. 0 or -EBADMSG. */
+static int
+moment_read(const char *text, int64_t *ret_wall_ms)
+{
+    int64_t now_ms = mu_tool_now_ms();
+    struct mu_calendar calendar;
+    struct mu_errbuf err;
+    struct mu_zone zone;
+    size_t length = strlen(text);
+    char local[64];
+    int64_t next_s;
+
+    if (mu_text_parse_user_duration(text[0] == '+' ? text + 1 : text, ret_wall_ms) == 0) {
+        *ret_wall_ms += now_ms;
+        return 0;
+    }
+    if (length > 0 && text[length - 1] == 'Z') {
+        return mu_time_parse(text, ret_wall_ms);
+    }
+    if (!mu_text_format(local, sizeof(local), "%s", text)) {
+        return -EBADMSG;
+    }
+    if (length > 10 && local[10] == 'T') {
+        local[10] = ' '; /* As ISO 8601 has it. */
+    }
+    if (mu_calendar_read(local, &calendar, &err) < 0) {
+        return -EBADMSG;
+    }
+    mu_zone_here(now_ms, &zone);
+    next_s = mu_calendar_next_s(&calendar, &zone, now_ms / 1000);
+    *ret_wall_ms = next_s == MU_CALENDAR_NEVER ? now_ms : next_s * 1000;
+    return 0;
+}
+
+/* What comes again and again is no moment: "0 2 * * *", "@daily", "weekly",
+ * "Mon..Fri 02:30". */
+static bool
+is_repeated(const char *text)
+{
+    return strpbrk(text, "*@/,") || strstr(text, "..") ||
+           (strlen(text) > 4 && strcmp(text + strlen(text) - 2, "ly") == 0);
+}
+
+static void
+take_moment(struct form *form, const char *option, const char *name)
+{
+    const char *value = take(form, option);
+    int64_t wall_ms;
+
+    if (!value || form->code) {
+        return;
+    }
+    if (is_repeated(value)) {
+        form->code = mu_tool_usage(form->tool,
+                                   "%s %s: a job runs once; what is due again and again "
+                                   "is a schedule: muster configure primitive NAME "
+                                   "ocf:muster:schedule params when=\"%s\" command=...",
+                                   option, value, value);
+    } else if (moment_read(value, &wall_ms) < 0) {
+        form->code = mu_tool_usage(form->tool,
+                                   "%s %s: is no time such as 2h (from now), 22:00 or "
+                                   "\"2027-01-31 22:00\"",
+                                   option, value);
+    } else if (wall_ms <= mu_tool_now_ms()) {
+        form->code = mu_tool_usage(form->tool, "%s %s: is in the past", option, value);
+    } else {
+        put(form, name, json_integer(wall_ms));
+    }
+}
+
+static void
+take_flag(struct form *form, const char *option, const char *name)
+{
+    if (mu_tool_take_option(&form->argc, form->argv, option, NULL)) {
+        put(form, name, json_true());
+    }
+}
+
+/* --array 500, 1-500 or 1-500%20: parts, and how many of them at once. */
+static void
+take_array(struct form *form)
+{
+    const char *value = take(form, "--array");
+    const char *parts;
+    const char *percent;
+    int64_t count = 0;
+    int64_t at_once = 0;
+
+    if (!value || form->code) {
+        return;
+    }
+    parts = strncmp(value, "1-", 2) == 0 ? value + 2 : value;
+    percent = strchr(parts, '%');
+    if (mu_text_parse_int64(percent ? mu_arena_strndup(&form->tool->arena, parts,
+                                                       (size_t)(percent - parts))
+                                    : parts,
+                            &count) < 0 ||
+        count < 1 || count > MU_JOB_PARTS_MAX ||
+        (percent && (mu_text_parse_int64(percent + 1, &at_once) < 0 || at_once < 1))) {
+        form->code = mu_tool_usage(form->tool,
+                                   "--array %s: parts are numbered from 1 to at most %d, "
+                                   "as in 1-500, or 1-500%%20 for 20 at once",
+                                   value, MU_JOB_PARTS_MAX);
+        return;
+    }
+    put(form, "parts", json_integer(count));
+    put(form, "at_once", json_integer(at_once));
+}
+
+static void
+take_needs(struct form *form)
+{
+    json_t *needs = json_object();
+    const char *value = NULL;
+
+    while (!form->code && (value = take(form, "--need"))) {
+        const char *equals = strchr(value, '=');
+        int64_t amount;
+
+        if (!equals || equals == value || mu_text_parse_int64(equals + 1, &amount) < 0) {
+            form->code = mu_tool_usage(form->tool, "--need %s: is not like cpu=2 or "
+                                                   "memory=4096",
+                                       value);
+            break;
+        }
+        (void)json_object_set_new(needs,
+                                  mu_arena_strndup(&form->tool->arena, value,
+                                                   (size_t)(equals - value)),
+                                  json_integer(amount));
+    }
+    put(form, "needs", needs);
+}
+
+static void
+take_after(struct form *form)
+{
+    json_t *after = json_array();
+    const char *value = NULL;
+
+    while (!form->code && (value = take(form, "--after"))) {
+        uint64_t id;
+
+        if (!mu_job_look_id(value, &id, NULL)) {
+            form->code = mu_tool_usage(form->tool, "--after %s: is no number of a job",
+                                       value);
+            break;
+        }
+        (void)json_array_append_new(after, json_integer((json_int_t)id));
+    }
+    put(form, "after", after);
+}
+
+/* --env NAME takes it from here, and keeps it out of the list of processes. */
+static void
+take_environment(struct form *form)
+{
+    json_t *environment = json_object();
+    const char *value = NULL;
+
+    while (!form->code && (value = take(form, "--env"))) {
+        const char *equals = strchr(value, '=');
+        const char *name = equals ? mu_arena_strndup(&form->tool->arena, value,
+                                                     (size_t)(equals - value))
+                                  : value;
+        const char *text = equals ? equals + 1 : getenv(name);
+
+        if (!text) {
+            form->code = mu_tool_usage(form->tool, "--env %s: is not set here; say "
+                                                   "--env %s=VALUE",
+                                       name, name);
+            break;
+        }
+        (void)json_object_set_new(environment, name, json_string(text));
+    }
+    put(form, "environment", environment);
+}
+
+static void
+take_user(struct form *form)
+{
+    const char *name = take(form, "--user");
+    const struct passwd *user;
+
+    if (!name || form->code) {
+        return;
+    }
+    user = getpwnam(name);
+    if (!user) {
+        form->code = mu_tool_fail(form->tool, "%s: there is no such user on this node",
+                                  name);
+        return;
+    }
+    put(form, "user", json_string(name));
+    put(form, "uid", json_integer(user->pw_uid));
+}
+
+static void
+take_limit(struct form *form)
+{
+    const char *value = take(form, "--limit");
+    int64_t limit_ms;
+
+    if (!value || form->code) {
+        return;
+    }
+    if (mu_text_parse_user_duration(value, &limit_ms) < 0 || limit_ms < 1) {
+        form->code = mu_tool_usage(form->tool, "--limit %s: is no span of time such as "
+                                               "90 or 2h",
+                                   value);
+        return;
+    }
+    put(form, "limit_ms", json_integer(limit_ms));
+}
+
+/* What is left is no option; those of at, cron and Slurm are told their name here. */
+static int
+refuse_rest(const struct form *form)
+{
+    static const char *const others[][2] = {
+        {"--cpus", "--need cpu=N"},       {"--cpus-per-task", "--need cpu=N"},
+        {"--mem", "--need memory=MIB"},
+        {"--time", "--limit"},            {"-t", "--limit"},
+        {"--dependency", "--after JOB"},  {"-d", "--after JOB"},
+        {"--job-name", "--name"},         {"-J", "--name"},
+        {"--partition", "--queue"},       {"-p", "--queue"},
+        {"--nodelist", "--node"},         {"--chdir", "--folder"},
+        {"--begin", "--at"},              {"--deadline", "--begin-by"},
+        {"--export", "--env"},            {"--uid", "--user"},
+        {"-o", "--output"},               {"-a", "--array"},
+        {"--no-requeue", "--once"},       {"--wrap", "-- COMMAND"},
+    };
+    const char *word = form->argv[0];
+    size_t length = strcspn(word, "=");
+
+    if (word[0] != '-') {
+        return mu_tool_usage(form->tool, "%s: what is to run comes after --, as in: muster "
+                                         "job submit -- %s ...",
+                             word, word);
+    }
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (strlen(others[i][0]) == length && strncmp(word, others[i][0], length) == 0) {
+            return mu_tool_usage(form->tool, "%s: is called %s here", others[i][0],
+                                 others[i][1]);
+        }
+    }
+    return mu_tool_usage(form->tool, "%s: is no option; what is to run comes after --",
+                         word);
+}
+
+static void
+take_all(struct form *form)
+{
+    take_text(form, "-n", "name");
+    take_text(form, "--name", "name");
+    take_text(form, "--queue", "queue");
+    take_text(form, "--node", "node");
+    take_text(form, "--with", "resource");
+    take_text(form, "--folder", "folder");
+    take_text(form, "--output", "output");
+    take_number(form, "--priority", "priority");
+    take_number(form, "--retries", "retries");
+    take_moment(form, "--at", "not_before_ms");
+    take_moment(form, "--begin-by", "begin_by_ms");
+    take_flag(form, "--once", "once");
+    take_flag(form, "--hold", "held");
+    take_array(form);
+    take_needs(form);
+    take_after(form);
+    take_environment(form);
+    take_user(form);
+    take_limit(form);
+    if (!form->code && form->argc > 0) {
+        form->code = refuse_rest(form);
+    }
+}
+
+/* Returns an exit code. */
+static int
+submit(struct mu_tool *tool, json_t *request, uint64_t *ret_id)
+{
+    json_t *answer = NULL;
+    int code = mu_client_ask(tool, json_incref(request), &answer);
+
+    if (!code) {
+        *ret_id = (uint64_t)mu_field_number(answer, "job");
+    }
+    json_decref(answer);
+    return code;
+}
+
+int
+mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
+{
+    int own_count = argc - 1 - tool->rest_count;
+    struct form form = {.tool = tool, .argc = own_count, .job = json_object()};
+    json_t *words = json_array();
+    json_t *requests;
+    uint64_t id = 0;
+
+    form.argv = mu_arena_new(&tool->arena, char *, (size_t)argc + 1);
+    for (int i = 0; i < own_count; i++) {
+        form.argv[i] = argv[1 + i]; /* Behind the name of the command. */
+    }
+    for (int i = 1 + own_count; i < argc; i++) {
+        (void)json_array_append_new(words, json_string(argv[i]));
+    }
+    put(&form, "command", words);
+    take_all(&form);
+    if (!form.code && tool->rest_count == 0) {
+        form.code = mu_tool_usage(tool, "say after -- what is to run: muster job submit "
+                                        "[OPTION...] -- COMMAND");
+    }
+    if (!form.code && tool->file) {
+        form.code = mu_tool_fail(tool, "a job is submitted to the cluster, or not at all: "
+                                       "leave --file out");
+    }
+    if (form.code) {
+        json_decref(form.job);
+        return form.code;
+    }
+    requests = json_pack("[{s:s, s:o}]", "request", "job-submit", "job", form.job);
+    form.code = tool->is_dry_run ? mu_job_preview_show(tool, requests)
+                                 : submit(tool, json_array_get(requests, 0), &id);
+    json_decref(requests);
+    if (form.code || tool->is_dry_run) {
+        return form.code;
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:I}", "id", (json_int_t)id))) {
+        mu_output_format("%llu\n", (unsigned long long)id);
+    }
+    return tool->is_waiting ? mu_job_look_wait(tool, &id, 1) : MU_TOOL_OK;
+}
+
+int
+mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *requests = json_array();
+    int worst = MU_TOOL_OK;
+    json_t *request;
+    size_t i;
+
+    if (tool->file) {
+        worst = mu_tool_fail(tool, "jobs are no part of a configuration: leave --file "
+                                   "out");
+    }
+    for (int k = 0; k < argc && !worst; k++) {
+        uint64_t id;
+
+        if (mu_job_look_id(argv[k], &id, NULL)) {
+            (void)json_array_append_new(
+                requests, json_pack("{s:s, s:I, s:s}", "request", "job-word", "id",
+                                    (json_int_t)id, "word", tool->datum));
+        } else {
+            worst = mu_tool_usage(tool, "%s: is no number of a job", argv[k]);
+        }
+    }
+    if (worst || tool->is_dry_run) {
+        worst = worst ? worst : mu_job_preview_show(tool, requests);
+        json_decref(requests);
+        return worst;
+    }
+    json_array_foreach(requests, i, request)
+    {
+        json_t *answer = NULL;
+        int code = mu_client_ask(tool, json_incref(request), &answer);
+
+        json_decref(answer);
+        worst = code ? code : worst;
+    }
+    json_decref(requests);
+    return worst;
+}

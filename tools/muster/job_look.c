@@ -1,0 +1,692 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/muster/job_look.h"
+
+#include <stdlib.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "tools/common/client.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/common/table.h"
+#include "tools/muster/commands.h"
+
+enum {
+    CODE_LATE = 124,
+    CODE_NO_OUTCOME = 125,
+    CODE_SIGNAL = 128,
+    RUNNING_MS = 10000,
+    LOOK_FIRST_MS = 20, /* Then less and less often, */
+    LOOK_LAST_MS = 1000,
+    ENDS_SHOWN_MAX = 20, /* Without --full. */
+};
+
+bool
+mu_job_look_id(const char *text, uint64_t *ret_id, uint32_t *ret_part)
+{
+    char *end = NULL;
+    unsigned long long id = text[0] >= '1' && text[0] <= '9' ? strtoull(text, &end, 10) : 0;
+    unsigned long part = 0;
+
+    if (id == 0 || id > INT64_MAX) {
+        return false;
+    }
+    if (*end == '.' && ret_part && end[1] >= '1' && end[1] <= '9') {
+        part = strtoul(end + 1, &end, 10);
+    }
+    if (*end || part > UINT32_MAX) {
+        return false;
+    }
+    *ret_id = id;
+    if (ret_part) {
+        *ret_part = (uint32_t)part;
+    }
+    return true;
+}
+
+/* Asks for all jobs, or with an id for all about one. */
+static int
+ask(struct mu_tool *tool, uint64_t id, bool is_all, json_t **ret_answer)
+{
+    json_t *request = json_pack("{s:s, s:b}", "request", "jobs", "all", is_all);
+
+    if (id > 0) {
+        (void)json_object_set_new(request, "id", json_integer((json_int_t)id));
+    }
+    return mu_client_ask(tool, request, ret_answer);
+}
+
+static int
+refuse_file(const struct mu_tool *tool)
+{
+    return tool->file ? mu_tool_fail(tool, "a file has no jobs: leave --file out")
+                      : MU_TOOL_OK;
+}
+
+json_t *
+mu_job_look_running(struct mu_tool *tool)
+{
+    struct mu_client_answer answer = {.takes_refusal = true};
+    struct mu_muster_ipc *ipc = NULL;
+    json_t *jobs;
+
+    if (tool->file || mu_client_open(tool, &ipc) != MU_TOOL_OK) {
+        return NULL;
+    }
+    if (mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "jobs"),
+                         RUNNING_MS, &answer) != MU_TOOL_OK) {
+        answer.result = NULL; /* Of a version that knows no jobs. */
+    }
+    mu_muster_ipc_close(ipc);
+    jobs = json_incref(json_object_get(answer.result, "jobs"));
+    json_decref(answer.result);
+    return jobs;
+}
+
+/* ---- All ------------------------------------------------------------------------------ */
+
+/* "ended" says little. */
+static const char *
+state_of(const json_t *job, enum mu_table_color *ret_color)
+{
+    const json_t *parts = json_object_get(job, "parts");
+
+    *ret_color = MU_TABLE_PLAIN;
+    if (!mu_field_is(job, "state", "ended")) {
+        const char *state = mu_field_text(job, "state");
+
+        return mu_field_is_true(job, "held") && mu_field_is(job, "state", "waiting")
+                   ? "held"
+                   : state;
+    }
+    *ret_color = MU_TABLE_RED;
+    if (mu_field_number(parts, "failed") > 0) {
+        return "failed";
+    }
+    if (mu_field_number(parts, "lost") > 0) {
+        return "lost";
+    }
+    *ret_color = MU_TABLE_DIM;
+    return mu_field_number(parts, "cancelled") > 0 ? "cancelled" : "done";
+}
+
+/* "99 ok, 1 failed of 500". */
+static const char *
+progress_of(struct mu_tool *tool, const json_t *job)
+{
+    static const char *const names[] = {"running", "waiting", "ok",
+                                        "failed",  "lost",    "cancelled"};
+    const json_t *parts = json_object_get(job, "parts");
+    struct mu_text_buffer text;
+    const char *between = "";
+
+    if (mu_field_number(parts, "all") == 1) {
+        return "";
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        int64_t count = mu_field_number(parts, names[i]);
+
+        if (count > 0) {
+            mu_text_buffer_add(&text, "%s%lld %s", between, (long long)count, names[i]);
+            between = ", ";
+        }
+    }
+    return text.data;
+}
+
+/* "on n1 (3), n2", with how many parts are there if these are several. */
+static void
+write_nodes(const json_t *runs, struct mu_text_buffer *text)
+{
+    json_t *counts = json_object();
+    const char *between = "on ";
+    const json_t *run;
+    const char *node;
+    json_t *count;
+    size_t i;
+
+    json_array_foreach(runs, i, run)
+    {
+        node = mu_field_text(run, "node");
+        if (node) {
+            (void)json_object_set_new(counts, node,
+                                      json_integer(mu_field_number(counts, node) + 1));
+        }
+    }
+    json_object_foreach(counts, node, count)
+    {
+        mu_text_buffer_add(text, "%s%s", between, node);
+        if (json_integer_value(count) > 1) {
+            mu_text_buffer_add(text, " (%lld)", (long long)json_integer_value(count));
+        }
+        between = ", ";
+    }
+    json_decref(counts);
+}
+
+/* Where it runs, and why what waits does. */
+static const char *
+place_of(struct mu_tool *tool, const json_t *job)
+{
+    const char *reason = mu_field_text(job, "reason");
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    write_nodes(json_object_get(job, "runs"), &text);
+    if (reason) {
+        mu_text_buffer_add(&text, "%s%s", text.data ? "; " : "", reason);
+    }
+    return text.data;
+}
+
+static void
+write_table(const struct mu_table *table)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, table->arena);
+    mu_table_write(table, &text);
+    mu_output_print(text.data);
+}
+
+void
+mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
+{
+    struct mu_table table = {.arena = &tool->arena,
+                             .columns_count = 6,
+                             .dispensable = 2,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+    const json_t *job;
+    size_t i;
+
+    *mu_table_add(&table) = (struct mu_table_row){
+        .is_heading = true,
+        .cells = {{.text = "Job"}, {.text = "Name"}, {.text = "User"}, {.text = heading},
+                  {.text = "Parts"}, {.text = "Where, or why it waits"}}};
+    json_array_foreach(jobs, i, job)
+    {
+        enum mu_table_color color;
+        const char *state = state_of(job, &color);
+
+        *mu_table_add(&table) = (struct mu_table_row){
+            .cells = {{.text = mu_text_make(&tool->arena, "%lld",
+                                            (long long)mu_field_number(job, "id"))},
+                      {.text = mu_field_text(job, "name")},
+                      {.text = mu_field_text(job, "user")},
+                      {.text = state, .color = color},
+                      {.text = progress_of(tool, job)},
+                      {.text = place_of(tool, job)}}};
+    }
+    write_table(&table);
+}
+
+int
+mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
+{
+    bool is_all = mu_tool_take_option(&argc, argv, "--all", NULL);
+    json_t *answer = NULL;
+    const json_t *jobs;
+    int code = refuse_file(tool);
+
+    if (argc > 0) {
+        return mu_tool_usage(tool, "%s: is one word too many; one job is shown by: muster "
+                                   "job show",
+                             argv[0]);
+    }
+    code = code ? code : ask(tool, 0, is_all, &answer);
+    if (code) {
+        return code;
+    }
+    jobs = json_object_get(answer, "jobs");
+    if (mu_tool_answer(tool, json_pack("{s:O}", "jobs", jobs))) {
+        ; /* All is said. */
+    } else if (json_array_size(jobs) > 0) {
+        mu_job_look_write(tool, jobs, "State");
+    } else {
+        mu_output_line(is_all ? "No job is known."
+                              : "No job waits or runs; those that have ended: muster job "
+                                "list --all");
+    }
+    json_decref(answer);
+    return MU_TOOL_OK;
+}
+
+int
+mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_table table = {.arena = &tool->arena,
+                             .columns_count = 5,
+                             .dispensable = 5,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+    json_t *answer = NULL;
+    const json_t *queue;
+    size_t i;
+    int code = refuse_file(tool);
+
+    if (argc > 0) {
+        return mu_tool_usage(tool, "%s: is one word too many", argv[0]);
+    }
+    code = code ? code : ask(tool, 0, false, &answer);
+    if (code) {
+        return code;
+    }
+    if (mu_tool_answer(tool, json_pack("{s:O}", "queues",
+                                       json_object_get(answer, "queues")))) {
+        json_decref(answer);
+        return MU_TOOL_OK;
+    }
+    *mu_table_add(&table) = (struct mu_table_row){
+        .is_heading = true,
+        .cells = {{.text = "Queue"}, {.text = "At once"}, {.text = "Per node"},
+                  {.text = "Running"}, {.text = "Waiting"}}};
+    json_array_foreach(json_object_get(answer, "queues"), i, queue)
+    {
+        static const char *const names[] = {"at_once", "per_node", "running", "waiting"};
+        struct mu_table_row *row = mu_table_add(&table);
+
+        row->cells[0].text = mu_field_text(queue, "name");
+        for (size_t k = 0; k < sizeof(names) / sizeof(names[0]); k++) {
+            int64_t number = mu_field_number(queue, names[k]);
+
+            row->cells[k + 1].text =
+                k < 2 && number == 0
+                    ? "no limit"
+                    : mu_text_make(&tool->arena, "%lld", (long long)number);
+        }
+    }
+    if (i > 0) {
+        write_table(&table);
+    } else {
+        mu_output_line("No queue has limits; one is made by: muster configure property "
+                       "job-queue-NAME=\"at-once=4 per-node=1\"");
+    }
+    json_decref(answer);
+    return MU_TOOL_OK;
+}
+
+/* ---- One ------------------------------------------------------------------------------ */
+
+static void
+write_field(const char *name, const char *text)
+{
+    if (text && text[0]) {
+        mu_output_format("  %-11s %s\n", name, text);
+    }
+}
+
+static const char *
+joined(struct mu_tool *tool, const json_t *texts)
+{
+    struct mu_text_buffer text;
+    const json_t *one;
+    size_t i;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_text_buffer_add(&text, "%s", "");
+    json_array_foreach(texts, i, one)
+    {
+        if (json_is_string(one)) {
+            mu_text_buffer_add(&text, "%s%s", i ? " " : "", json_string_value(one));
+        } else {
+            mu_text_buffer_add(&text, "%s%lld", i ? " " : "",
+                               (long long)json_integer_value(one));
+        }
+    }
+    return text.data;
+}
+
+static const char *
+needs_of(struct mu_tool *tool, json_t *needs)
+{
+    struct mu_text_buffer text;
+    const char *name;
+    json_t *amount;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_text_buffer_add(&text, "%s", "");
+    json_object_foreach(needs, name, amount)
+    {
+        mu_text_buffer_add(&text, "%s%s=%lld", text.data[0] ? " " : "", name,
+                           (long long)json_integer_value(amount));
+    }
+    return text.data;
+}
+
+static const char *
+end_of(struct mu_tool *tool, const json_t *end)
+{
+    const char *text = mu_field_text(end, "text");
+    long long code = mu_field_number(end, "code");
+    const char *how = "was lost with its node";
+
+    if (mu_field_is(end, "how", "exited")) {
+        how = code == 0 ? "done" : mu_text_make(&tool->arena, "failed with %lld", code);
+    } else if (mu_field_is(end, "how", "signalled")) {
+        how = mu_text_make(&tool->arena, "ended by signal %lld", code);
+    } else if (mu_field_is(end, "how", "late")) {
+        how = "ended at its limit";
+    } else if (mu_field_is(end, "how", "refused")) {
+        how = "could not begin";
+    } else if (mu_field_is(end, "how", "stopped")) {
+        how = "stopped";
+    }
+    return mu_text_make(&tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
+                        mu_field_is_true(end, "final")       ? ""
+                        : mu_field_is(end, "how", "refused") ? "; others are tried"
+                                                             : "; it is begun again");
+}
+
+static void
+write_runs(struct mu_tool *tool, const json_t *job)
+{
+    const json_t *ends = json_object_get(job, "ends");
+    size_t count = json_array_size(ends);
+    size_t first = tool->is_full || count < ENDS_SHOWN_MAX ? 0 : count - ENDS_SHOWN_MAX;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(job, "runs"), i, one)
+    {
+        mu_output_format("  part %lld runs on %s since %s%s\n",
+                         (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
+                         mu_field_text(one, "since"),
+                         mu_field_is_true(one, "stopping") ? ", and is being ended" : "");
+    }
+    if (first > 0) {
+        mu_output_format("  %zu older ends: muster job show --full\n", first);
+    }
+    for (i = first; i < count; i++) {
+        one = json_array_get(ends, i);
+        mu_output_format("  part %lld on %s at %s: %s\n",
+                         (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
+                         mu_field_text(one, "ended"), end_of(tool, one));
+    }
+}
+
+static void
+write_job(struct mu_tool *tool, const json_t *job)
+{
+    enum mu_table_color color;
+    int64_t limit_ms = mu_field_number(job, "limit_ms");
+    char limit[MU_TIME_SIZE] = "";
+
+    if (limit_ms > 0) {
+        mu_time_span(limit_ms, limit);
+    }
+    mu_output_format("Job %lld, %s, of %s: %s\n", (long long)mu_field_number(job, "id"),
+                     mu_field_text(job, "name"), mu_field_text(job, "user"),
+                     state_of(job, &color));
+    write_field("waits", mu_field_text(job, "reason"));
+    write_field("parts", progress_of(tool, job));
+    write_field("command", joined(tool, json_object_get(job, "command")));
+    write_field("folder", mu_field_text(job, "folder"));
+    write_field("output", mu_field_text(job, "output"));
+    write_field("environment", joined(tool, json_object_get(job, "environment")));
+    write_field("needs", needs_of(tool, json_object_get(job, "needs")));
+    write_field("queue", mu_field_text(job, "queue"));
+    write_field("only on", mu_field_text(job, "node"));
+    write_field("with", mu_field_text(job, "resource"));
+    write_field("after", joined(tool, json_object_get(job, "after")));
+    write_field("limit", limit);
+    write_field("not before", mu_field_text(job, "not_before"));
+    write_field("begin by", mu_field_text(job, "begin_by"));
+    write_field("schedule", mu_field_text(job, "schedule"));
+    write_field("due", mu_field_text(job, "due"));
+    write_field("submitted", mu_field_text(job, "submitted"));
+    write_field("ended", mu_field_text(job, "ended"));
+    write_runs(tool, job);
+}
+
+int
+mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *answer = NULL;
+    json_t *job;
+    uint64_t id;
+    int code = refuse_file(tool);
+
+    if (argc != 1 || !mu_job_look_id(argv[0], &id, NULL)) {
+        return mu_tool_usage(tool, "say which job: muster job list has their numbers");
+    }
+    code = code ? code : ask(tool, id, true, &answer);
+    if (code) {
+        return code;
+    }
+    job = json_array_get(json_object_get(answer, "jobs"), 0);
+    if (!mu_tool_answer(tool, json_incref(job))) {
+        write_job(tool, job);
+    }
+    json_decref(answer);
+    return MU_TOOL_OK;
+}
+
+/* ---- Its end --------------------------------------------------------------------------- */
+
+static int
+end_code(const json_t *end)
+{
+    int code = (int)mu_field_number(end, "code");
+
+    if (mu_field_is(end, "how", "exited")) {
+        return code;
+    }
+    if (mu_field_is(end, "how", "signalled")) {
+        return CODE_SIGNAL + code;
+    }
+    return mu_field_is(end, "how", "late") ? CODE_LATE : CODE_NO_OUTCOME;
+}
+
+/* What a job that has ended returns, see job_look.h. */
+static int
+outcome_of(const json_t *job)
+{
+    const json_t *parts = json_object_get(job, "parts");
+    const json_t *end;
+    size_t i;
+
+    if (mu_field_number(parts, "ok") == mu_field_number(parts, "all")) {
+        return MU_TOOL_OK;
+    }
+    json_array_foreach(json_object_get(job, "ends"), i, end)
+    {
+        if (mu_field_is_true(end, "final") && end_code(end) != 0) {
+            return end_code(end);
+        }
+    }
+    return CODE_NO_OUTCOME;
+}
+
+static void
+pause_ms(int64_t span_ms)
+{
+    (void)nanosleep(
+        &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000},
+        NULL);
+}
+
+/* Waits for the end of one; '*ret_outcome' is what it returned. */
+static int
+wait_for(struct mu_tool *tool, uint64_t id, int64_t until_ms, int *ret_outcome)
+{
+    int64_t pause = LOOK_FIRST_MS;
+
+    for (;;) {
+        json_t *answer = NULL;
+        const json_t *job;
+        int code = ask(tool, id, true, &answer);
+
+        if (code) {
+            return code;
+        }
+        job = json_array_get(json_object_get(answer, "jobs"), 0);
+        if (mu_field_is(job, "state", "ended")) {
+            *ret_outcome = outcome_of(job);
+            json_decref(answer);
+            return MU_TOOL_OK;
+        }
+        json_decref(answer);
+        if (mu_tool_now_ms() >= until_ms) {
+            return mu_tool_fail(tool, "job %llu has not ended yet; see: muster job show "
+                                      "%llu",
+                                (unsigned long long)id, (unsigned long long)id);
+        }
+        pause_ms(pause);
+        pause = 2 * pause < LOOK_LAST_MS ? 2 * pause : LOOK_LAST_MS;
+    }
+}
+
+int
+mu_job_look_wait(struct mu_tool *tool, const uint64_t *ids, size_t ids_count)
+{
+    int64_t until_ms =
+        tool->timeout_ms >= 0 ? mu_tool_now_ms() + tool->timeout_ms : INT64_MAX;
+    int first = MU_TOOL_OK;
+
+    for (size_t i = 0; i < ids_count; i++) {
+        int outcome = MU_TOOL_OK;
+        int code = wait_for(tool, ids[i], until_ms, &outcome);
+
+        if (code) {
+            return code;
+        }
+        first = first ? first : outcome;
+    }
+    return first;
+}
+
+int
+mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
+{
+    uint64_t *ids = mu_arena_new(&tool->arena, uint64_t, (size_t)argc + 1);
+    int code = refuse_file(tool);
+
+    if (argc == 0) {
+        return mu_tool_usage(tool, "say for which jobs: muster job list has their numbers");
+    }
+    for (int i = 0; i < argc; i++) {
+        if (!mu_job_look_id(argv[i], &ids[i], NULL)) {
+            return mu_tool_usage(tool, "%s: is no number of a job", argv[i]);
+        }
+    }
+    return code ? code : mu_job_look_wait(tool, ids, (size_t)argc);
+}
+
+/* ---- What it prints -------------------------------------------------------------------- */
+
+static int
+digit(char one)
+{
+    return one >= 'a' ? one - 'a' + 10 : one - '0';
+}
+
+/* As it is into files and pipes; a terminal is not steered by it. Returns how many bytes
+ * there were. */
+static void
+write_bytes(const struct mu_tool *tool, const char *digits, bool is_terminal)
+{
+    size_t size = digits ? strlen(digits) / 2 : 0;
+    struct mu_arena arena;
+    char *bytes;
+
+    mu_arena_init(&arena, ((size_t)1 << 20) + 2 * size);
+    bytes = mu_arena_new(&arena, char, size + 1);
+    for (size_t i = 0; i < size; i++) {
+        bytes[i] = (char)(digit(digits[2 * i]) << 4 | digit(digits[2 * i + 1]));
+    }
+    if (tool->is_json) {
+        json_t *text = memchr(bytes, '\0', size) ? NULL : json_stringn(bytes, size);
+        json_t *answer = text ? json_pack("{s:o}", "output", text)
+                              : json_pack("{s:n, s:s}", "output", "hex", digits);
+        char *line = json_dumps(answer, JSON_COMPACT);
+
+        mu_output_line(line);
+        free(line);
+        json_decref(answer);
+    } else if (is_terminal) {
+        for (size_t at = 0; at < size; at += strlen(bytes + at) + 1) {
+            mu_output_print(bytes + at);
+        }
+    } else {
+        (void)fwrite(bytes, 1, size, stdout);
+    }
+    (void)fflush(stdout);
+    mu_arena_done(&arena);
+}
+
+static bool
+has_ended(struct mu_tool *tool, uint64_t id)
+{
+    json_t *answer = NULL;
+    bool is_over = ask(tool, id, true, &answer) != MU_TOOL_OK ||
+                   mu_field_is(json_array_get(json_object_get(answer, "jobs"), 0), "state",
+                               "ended");
+
+    json_decref(answer);
+    return is_over;
+}
+
+int
+mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
+{
+    bool is_terminal = isatty(STDOUT_FILENO) == 1;
+    bool is_over = !tool->is_following;
+    bool is_collected = tool->is_json && !tool->is_following;
+    struct mu_text_buffer all;
+    uint64_t offset = 0;
+    uint64_t id;
+    uint32_t part;
+    int code = refuse_file(tool);
+
+    if (argc != 1 || !mu_job_look_id(argv[0], &id, &part)) {
+        return mu_tool_usage(tool, "say of which job, or of which part: 4711 or 4711.17");
+    }
+    mu_text_buffer_init(&all, &tool->arena);
+    while (!code) {
+        json_t *answer = NULL;
+        const json_t *facts;
+        const char *digits;
+        size_t size;
+
+        code = mu_client_ask(tool,
+                             json_pack("{s:s, s:I, s:I, s:I}", "request", "job-output",
+                                       "id", (json_int_t)id, "part", (json_int_t)part,
+                                       "offset", (json_int_t)offset),
+                             &answer);
+        if (code) {
+            break;
+        }
+        facts = json_object_get(answer, "facts");
+        if (mu_field_number(facts, "size") < 0) {
+            code = mu_tool_fail(tool, "%s: %s keeps nothing of it: output is kept for "
+                                      "seven days, and with --output it is in that file",
+                                argv[0], mu_field_text(answer, "node"));
+        }
+        digits = mu_field_text(facts, "data");
+        size = digits ? strlen(digits) / 2 : 0;
+        if (size > 0 && is_collected) {
+            mu_text_buffer_append(&all, digits, 2 * size);
+        } else if (size > 0) {
+            write_bytes(tool, digits, is_terminal);
+        }
+        json_decref(answer);
+        offset += size;
+        if (size == 0 && is_over) {
+            break;
+        }
+        if (size == 0) {
+            is_over = has_ended(tool, id);
+            pause_ms(is_over ? 0 : LOOK_LAST_MS);
+        }
+    }
+    if (!code && is_collected) {
+        write_bytes(tool, all.data, is_terminal);
+    }
+    return code;
+}

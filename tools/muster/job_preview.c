@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/muster/job_preview.h"
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include "api/job_request.h"
+#include "base/text.h"
+#include "replica/state_dump.h"
+#include "show/show.h"
+#include "tools/common/field.h"
+#include "tools/common/output.h"
+#include "tools/common/snapshot.h"
+#include "tools/muster/job_look.h"
+
+/* As the daemon would see who asks. */
+static struct mu_api_credentials
+own_credentials(void)
+{
+    struct mu_api_credentials own = {.uid = geteuid()};
+    const struct passwd *user = getpwuid(own.uid);
+
+    if (!user || !mu_text_format(own.user, sizeof(own.user), "%s", user->pw_name)) {
+        (void)mu_text_format(own.user, sizeof(own.user), "%u", own.uid);
+    }
+    return own;
+}
+
+/* Returns an exit code; '*ret_id' is the job that it is about. */
+static int
+request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
+            uint64_t *ret_id)
+{
+    const struct mu_api_credentials own = own_credentials();
+    struct mu_errbuf err = {.text = ""};
+    struct mu_job_answer answer;
+    struct mu_job_entry entry;
+    int r = mu_job_request_read(request, &own, &tool->arena, &entry, &err);
+
+    if (r == 0 && entry.type == MU_JOB_ENTRY_SUBMIT) {
+        r = mu_job_request_check_count(&state->jobs, &own, &err);
+    }
+    if (r < 0) {
+        return mu_tool_fail(tool, "%s", err.text);
+    }
+    answer = mu_state_dump_change_job(state, &entry, &tool->arena);
+    *ret_id = entry.type == MU_JOB_ENTRY_SUBMIT ? answer.id : entry.id;
+    return answer.error < 0 ? mu_tool_fail(tool, "%s", answer.text) : MU_TOOL_OK;
+}
+
+/* All jobs once everything runs for which there is room; a new reference. */
+static json_t *
+jobs_settle(struct mu_tool *tool, struct mu_state *state)
+{
+    const struct mu_show_jobs_call all = {.is_all = true};
+    json_t *answer;
+    json_t *jobs;
+
+    mu_state_dump_begin_jobs(state, mu_tool_now_ms(), &tool->arena);
+    answer = mu_show_jobs(state, &all, mu_tool_now_ms(), &tool->arena);
+    jobs = json_incref(json_object_get(answer, "jobs"));
+    json_decref(answer);
+    return jobs;
+}
+
+/* A reason for waiting may change with every job that comes or goes. */
+static bool
+is_other(const json_t *was, const json_t *is)
+{
+    static const char *const members[] = {"state", "held", "parts", "runs"};
+
+    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+        if (!json_equal(json_object_get(was, members[i]),
+                        json_object_get(is, members[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Both are sorted by id. Returns a new array. */
+static json_t *
+news_list(const json_t *before, const json_t *after, const uint64_t *asked,
+          size_t asked_count)
+{
+    json_t *news = json_array();
+    size_t at = 0;
+    json_t *job;
+    size_t i;
+
+    json_array_foreach(after, i, job)
+    {
+        int64_t id = mu_field_number(job, "id");
+        bool is_asked = false;
+
+        for (size_t k = 0; k < asked_count; k++) {
+            is_asked = is_asked || asked[k] == (uint64_t)id;
+        }
+        while (mu_field_number(json_array_get(before, at), "id") < id &&
+               at < json_array_size(before)) {
+            at++;
+        }
+        if (is_asked || is_other(json_array_get(before, at), job)) {
+            (void)json_array_append(news, job);
+        }
+    }
+    return news;
+}
+
+int
+mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
+{
+    uint64_t *asked =
+        mu_arena_new(&tool->arena, uint64_t, json_array_size(requests) + 1);
+    size_t asked_count = 0;
+    struct mu_state *state;
+    uint32_t coordinator;
+    const json_t *request;
+    json_t *before;
+    json_t *after;
+    json_t *news;
+    size_t i;
+    int worst = mu_snapshot_get_state(tool, &state, &coordinator);
+
+    if (worst) {
+        return worst;
+    }
+    before = jobs_settle(tool, state);
+    json_array_foreach(requests, i, request)
+    {
+        int code = request_try(tool, state, request, &asked[asked_count]);
+
+        asked_count += code == MU_TOOL_OK;
+        worst = code ? code : worst;
+    }
+    after = jobs_settle(tool, state);
+    news = news_list(before, after, asked, asked_count);
+    if (asked_count > 0 &&
+        !mu_tool_answer(tool, json_pack("{s:O}", "jobs", news))) {
+        mu_job_look_write(tool, news, "Would be");
+    }
+    json_decref(before);
+    json_decref(after);
+    json_decref(news);
+    return worst;
+}

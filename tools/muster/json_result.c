@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/muster/json_result.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "tools/common/output.h"
+#include "tools/common/preview.h"
+
+enum { OUT, ERR, STREAMS_COUNT, CHUNK_SIZE = 1024 };
+
+struct stream {
+    int pipe[2];
+    bool is_echoed; /* It is copied to standard error as it arrives. */
+    struct mu_text_buffer text;
+};
+
+/* Returns false at the end of the stream. */
+static bool
+stream_read(struct stream *stream)
+{
+    char chunk[CHUNK_SIZE];
+    ssize_t size = read(stream->pipe[0], chunk, sizeof(chunk));
+
+    if (size <= 0) {
+        return size < 0 && errno == EINTR;
+    }
+    mu_text_buffer_add(&stream->text, "%.*s", (int)size, chunk);
+    if (stream->is_echoed) {
+        (void)fwrite(chunk, 1, (size_t)size, stderr);
+    }
+    return true;
+}
+
+/* The deadlines are those of the command. */
+static void
+streams_collect(struct stream streams[STREAMS_COUNT])
+{
+    struct pollfd fds[STREAMS_COUNT] = {{streams[OUT].pipe[0], POLLIN, 0},
+                                        {streams[ERR].pipe[0], POLLIN, 0}};
+
+    while (fds[OUT].fd >= 0 || fds[ERR].fd >= 0) {
+        if (poll(fds, STREAMS_COUNT, -1) < 0) {
+            if (errno != EINTR) {
+                return;
+            }
+            continue;
+        }
+        for (size_t i = 0; i < STREAMS_COUNT; i++) {
+            if (fds[i].revents && !stream_read(&streams[i])) {
+                fds[i].fd = -1;
+            }
+        }
+    }
+}
+
+/* A line that is not UTF-8 keeps its ASCII characters. */
+static json_t *
+line_build(char *line)
+{
+    json_t *string = json_string(line);
+
+    for (char *at = line; !string && *at; at++) {
+        if ((unsigned char)*at > SCHAR_MAX) {
+            *at = '?';
+        }
+    }
+    return string ? string : json_string(line);
+}
+
+/* Returns the lines of 'stream' as an array. With 'ret_error', the last line
+ * that mu_tool_fail() has printed is returned there instead. */
+static json_t *
+lines_build(struct mu_tool *tool, const struct stream *stream,
+            const char **ret_error)
+{
+    const char *prefix = mu_text_make(&tool->arena, " %s: ", tool->command);
+    char *rest = stream->text.length > 0 ? stream->text.data : NULL;
+    json_t *lines = json_array();
+    size_t error_at = 0;
+
+    while (rest && *rest) {
+        char *line = strsep(&rest, "\n");
+        const char *found = ret_error ? strstr(line, prefix) : NULL;
+
+        if (found) {
+            *ret_error = found + strlen(prefix);
+            error_at = json_array_size(lines);
+        }
+        (void)json_array_append_new(lines, line_build(line));
+    }
+    if (ret_error && *ret_error) {
+        (void)json_array_remove(lines, error_at);
+    }
+    return lines;
+}
+
+static void
+result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
+             int code)
+{
+    const char *error = NULL;
+    json_t *warnings = lines_build(tool, &streams[ERR], code ? &error : NULL);
+
+    (void)mu_tool_answer(
+        tool, json_pack("{s:b, s:s*, s:o, s:o}", "ok", code == MU_TOOL_OK,
+                        "error", code && !error ? "the command failed" : error,
+                        "messages", lines_build(tool, &streams[OUT], NULL),
+                        "warnings", warnings));
+}
+
+/* Sorts what a command has printed into JSON documents and lines of text. */
+static void
+output_split(struct mu_tool *tool, const char *text, json_t *documents,
+             json_t *lines)
+{
+    while (*text) {
+        size_t size = strcspn(text, "\n");
+        json_error_t error;
+        json_t *document =
+            *text == '{' || *text == '['
+                ? json_loads(text, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL,
+                             &error)
+                : NULL;
+
+        if (document) {
+            (void)json_array_append_new(documents, document);
+            size = (size_t)error.position;
+        } else {
+            (void)json_array_append_new(
+                lines, line_build(mu_arena_strndup(&tool->arena, text, size)));
+        }
+        text += size + (text[size] == '\n');
+    }
+}
+
+/* Returns what a failed command has printed on standard error. */
+static json_t *
+error_build(const struct stream *stream)
+{
+    size_t length = stream->text.length;
+
+    if (length == 0) {
+        return json_string("the command failed");
+    }
+    if (stream->text.data[length - 1] == '\n') {
+        stream->text.data[length - 1] = '\0';
+    }
+    return line_build(stream->text.data);
+}
+
+/* Prints the output of a command in JSON mode as exactly one document. */
+static void
+output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
+             int code)
+{
+    const char *text = streams[OUT].text.length ? streams[OUT].text.data : "";
+    json_t *documents = json_array();
+    json_t *lines = json_array();
+    json_t *result = json_object();
+    json_t *one;
+    size_t i;
+
+    output_split(tool, text, documents, lines);
+    json_array_foreach(documents, i, one)
+    {
+        (void)(json_is_object(one) ? json_object_update_missing(result, one)
+                                   : json_object_set(result, "result", one));
+    }
+    if (json_array_size(lines) > 0) {
+        (void)json_object_set(result, "messages", lines);
+    }
+    if (!json_object_get(result, "ok")) {
+        (void)json_object_set_new(result, "ok", json_boolean(!code));
+    }
+    if (code && !json_object_get(result, "error")) {
+        (void)json_object_set_new(result, "error", error_build(&streams[ERR]));
+    }
+    if (json_array_size(documents) == 1 && json_array_size(lines) == 0) {
+        mu_output_print(text);
+    } else {
+        mu_tool_print_json(result);
+    }
+    json_decref(documents);
+    json_decref(lines);
+    json_decref(result);
+}
+
+/* With 'is_text', the command runs in text mode. */
+static int
+collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
+        bool is_text)
+{
+    /* A user who is asked to confirm must see the plan. */
+    struct stream streams[STREAMS_COUNT] = {
+        {.pipe = {-1, -1},
+         .is_echoed = is_text && !tool->is_yes && isatty(STDIN_FILENO)},
+        {.pipe = {-1, -1}, .is_echoed = true}};
+    void (*before)(int);
+    pid_t child = -1;
+    int status = 0;
+    int error;
+
+    (void)fflush(stdout);
+    if (pipe(streams[OUT].pipe) == 0 && pipe(streams[ERR].pipe) == 0) {
+        child = fork();
+    }
+    error = errno;
+    if (child == 0) {
+        (void)dup2(streams[OUT].pipe[1], STDOUT_FILENO);
+        (void)dup2(streams[ERR].pipe[1], STDERR_FILENO);
+        for (size_t i = 0; i < STREAMS_COUNT; i++) {
+            (void)close(streams[i].pipe[0]);
+            (void)close(streams[i].pipe[1]);
+        }
+        if (!is_text) {
+            (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+        }
+        tool->is_json = !is_text;
+        tool->is_color = false;
+        status = run(tool, argc, argv);
+        (void)fflush(stdout);
+        _exit(status);
+    }
+    before = signal(SIGINT, SIG_IGN);
+    for (size_t i = 0; i < STREAMS_COUNT; i++) {
+        mu_text_buffer_init(&streams[i].text, &tool->arena);
+        (void)close(streams[i].pipe[1]);
+    }
+    if (child > 0) {
+        streams_collect(streams);
+    }
+    (void)close(streams[OUT].pipe[0]);
+    (void)close(streams[ERR].pipe[0]);
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    (void)signal(SIGINT, before);
+    if (child < 0) {
+        return mu_tool_fail(tool, "cannot start a process: %s",
+                            strerror(error));
+    }
+    status = WIFEXITED(status) ? WEXITSTATUS(status) : MU_TOOL_FAILED;
+    (is_text ? result_print : output_print)(tool, streams, status);
+    return status;
+}
+
+int
+mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
+                   char **argv)
+{
+    return collect(tool, run, argc, argv, true);
+}
+
+int
+mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc,
+                      char **argv)
+{
+    return collect(tool, run, argc, argv, false);
+}
+
+int
+mu_json_result_text(const struct mu_tool *tool, const char *key,
+                    const char *text)
+{
+    if (!mu_tool_answer(tool, json_pack("{s:s}", key, text ? text : ""))) {
+        mu_output_xml(text);
+    }
+    return MU_TOOL_OK;
+}
+
+void
+mu_json_result_value(const struct mu_tool *tool, const char *scope,
+                     const char *name, const char *value)
+{
+    if (mu_tool_answer(tool,
+                       json_pack("{s:s, s:s}", "name", name, "value", value))) {
+        return;
+    }
+    if (scope) {
+        mu_output_format("scope=%s  name=%s value=%s\n", scope, name, value);
+    } else {
+        mu_output_line(value);
+    }
+}
+
+int
+mu_json_result_diff(struct mu_tool *tool, struct mu_span before,
+                    struct mu_span after)
+{
+    struct mu_text_buffer text;
+    json_t *objects = NULL;
+    int code;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    code = tool->is_json ? mu_preview_diff_json(tool, before, after, &objects)
+                         : mu_preview_diff(tool, before, after, &text);
+    if (!code &&
+        !mu_tool_answer(tool, json_pack("{s:o?}", "objects", objects))) {
+        mu_output_print(text.data);
+    }
+    return code;
+}

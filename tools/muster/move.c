@@ -1,0 +1,465 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Move: place resources by hand. A move is an intention with an end: the
+ * cluster takes its constraint back when the resource is there, or cannot get
+ * there, whatever becomes of this process; here it is only followed. */
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/time.h"
+#include "crm/edit.h"
+#include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
+#include "tools/common/field.h"
+#include "tools/common/forecast.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
+#include "tools/common/timespec.h"
+#include "tools/muster/commands.h"
+
+enum {
+    MOVE_LIMIT_MS = 3600000,  /* A move ends after that in any case. */
+    MOVE_WAIT_MS = 600000,    /* So long it is followed. */
+};
+
+/* What the words ask for. */
+struct place {
+    enum {
+        PLACE_MOVE,
+        PLACE_BAN,
+        PLACE_CLEAR,
+    } kind;
+    const char *resource;
+    const char *node;  /* Null: the tool finds one. */
+    const char *until; /* Null: no end. */
+    bool is_once;      /* A move that ends when it has come about. */
+    bool is_there;     /* It runs there already. */
+    bool is_promoted;  /* It is the promoted role of a clone that moves. */
+    const char *note;  /* What comes after it, for --dry-run. */
+};
+
+static int
+read_end(struct mu_tool *tool, const char *span, bool is_staying,
+         struct place *place)
+{
+    if ((span || place->until) && is_staying) {
+        return mu_tool_usage(tool, "it stays or it has an end: say one of the "
+                                   "two");
+    }
+    if (span) {
+        return mu_timespec_after(tool, "--for", span, &place->until);
+    }
+    if (place->kind == PLACE_MOVE && !place->until && !is_staying) {
+        place->is_once = true;
+        place->until = mu_moment_text(tool, mu_tool_now_ms() + MOVE_LIMIT_MS);
+    }
+    return MU_TOOL_OK;
+}
+
+/* RESOURCE [NODE] [LIFETIME] [force] [--for SPAN] [--stay] */
+static int
+read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
+{
+    const char *span = NULL;
+    bool is_staying;
+    int code;
+
+    (void)mu_tool_take_option(&argc, argv, "--for", &span);
+    is_staying = mu_tool_take_option(&argc, argv, "--stay", NULL);
+    if (argc > 1 && strcmp(argv[argc - 1], "force") == 0) {
+        tool->is_forced = true;
+        argc--;
+    }
+    if (argc > 1 && strcmp(argv[argc - 1], "forever") == 0) {
+        is_staying = true;
+        argc--;
+    } else if (argc > 1 && !span) {
+        code = mu_timespec_read(tool, argv[argc - 1], &place->until);
+        if (code) {
+            return code;
+        }
+        argc -= place->until ? 1 : 0;
+    }
+    if (argc < 1 || argc > 3) {
+        return mu_tool_usage(tool, "name a resource, a node, and for how "
+                                   "long if it is to end");
+    }
+    if (argc == 3) {
+        return mu_tool_usage(tool,
+                             "%s: is neither a date nor a duration such "
+                             "as PT5M",
+                             argv[2]);
+    }
+    place->resource = argv[0];
+    place->node = argc == 2 ? argv[1] : NULL;
+    return read_end(tool, span, is_staying, place);
+}
+
+static int
+put(struct mu_doc *doc, const struct place *place, struct mu_report *report)
+{
+    /* How long a role must be held until it stays nobody knows. */
+    bool is_held = place->is_promoted && place->is_once;
+    const struct mu_edit_place where = {.resource = place->resource,
+                                        .node = place->node,
+                                        .until = is_held ? NULL : place->until,
+                                        .is_promoted = place->is_promoted,
+                                        .is_once = place->is_once};
+
+    switch (place->kind) {
+    case PLACE_MOVE:
+        return mu_edit_move(doc, &where, report);
+    case PLACE_BAN:
+        return mu_edit_ban(doc, &where, report);
+    case PLACE_CLEAR:
+        return mu_edit_clear(doc, place->resource, place->node, report);
+    }
+    return -EINVAL;
+}
+
+/* A ban without a node is about the one where it runs, a move without one goes
+ * where the cluster would put it if that were banned. */
+static int
+find_node(struct mu_cib_edit *edit, struct place *place)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_forecast foresee;
+    struct place ban = *place;
+    struct mu_report report;
+    struct mu_doc *doc;
+    int code = mu_forecast_make(tool, edit->doc, &foresee);
+
+    if (code) {
+        return code;
+    }
+    foresee.is_promoted = place->is_promoted;
+    ban.node = mu_forecast_place(&foresee, place->resource, false);
+    if (!ban.node) {
+        return mu_tool_fail(tool, "%s: %s nowhere; name the node",
+                            place->resource,
+                            place->is_promoted ? "is promoted" : "runs");
+    }
+    if (place->kind == PLACE_BAN) {
+        place->node = ban.node;
+        return MU_TOOL_OK;
+    }
+    ban.kind = PLACE_BAN;
+    ban.until = NULL;
+    ban.is_once = false;
+    mu_report_init(&report, &tool->arena);
+    doc = mu_doc_copy(edit->doc);
+    code = put(doc, &ban, &report) ? MU_TOOL_FAILED
+                                   : mu_forecast_make(tool, doc, &foresee);
+    mu_doc_free(doc);
+    if (code) {
+        mu_diagnostic_report(tool, NULL, "", &report, true);
+        return code;
+    }
+    foresee.is_promoted = place->is_promoted;
+    place->node = mu_forecast_place(&foresee, place->resource, true);
+    if (!place->node) {
+        return mu_tool_fail(tool,
+                            "%s: there is no other node for it; see: muster "
+                            "why %s",
+                            place->resource, place->resource);
+    }
+    return MU_TOOL_OK;
+}
+
+/* Agents give their scores after the promotion: before it nobody can tell
+ * whether the role would stay without the constraint. The cluster can, later. */
+static const char *
+promoted_note(struct mu_tool *tool, const struct place *place)
+{
+    return mu_text_make(&tool->arena,
+                        "the promoted role is kept on %s until it would stay "
+                        "by itself, or until: muster resource clear %s",
+                        place->node, place->resource);
+}
+
+/* Refuses a move that leads nowhere, or back. */
+static int
+judge(struct mu_cib_edit *edit, struct place *place)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_forecast foresee;
+    const char *back;
+    const char *why = NULL;
+    int code = mu_forecast_make(tool, edit->doc, &foresee);
+
+    if (code) {
+        return code;
+    }
+    foresee.is_promoted = place->is_promoted;
+    if (!mu_forecast_is_at(&foresee, place->resource, place->node, true)) {
+        why = mu_forecast_reason(&foresee, place->resource, place->node);
+        if (!tool->is_forced) {
+            return mu_tool_fail(
+                tool, "%s: would not %s %s%s%s; see: muster why %s %s",
+                place->resource,
+                place->is_promoted ? "be promoted on" : "get to", place->node,
+                why ? ": " : "", why ? why : "", place->resource, place->node);
+        }
+        place->note = "it would not get there, and the move would be given up";
+        return MU_TOOL_OK;
+    }
+    if (!place->is_once) {
+        return MU_TOOL_OK;
+    }
+    place->is_there =
+        mu_forecast_is_at(&foresee, place->resource, place->node, false);
+    if (place->is_promoted) {
+        place->note = promoted_note(tool, place);
+        return MU_TOOL_OK;
+    }
+    code = mu_forecast_return(tool, edit->doc, &foresee, place->resource,
+                              place->node, &back, &why);
+    if (code) {
+        return code;
+    }
+    if (!back) {
+        place->note =
+            mu_text_make(&tool->arena,
+                         "when %s is there the constraint goes, and it stays",
+                         place->resource);
+        return MU_TOOL_OK;
+    }
+    place->note = mu_text_make(
+        &tool->arena,
+        "when %s is there the constraint goes, and it goes back to %s%s%s",
+        place->resource, back, why ? ": " : "", why ? why : "");
+    if (tool->is_dry_run && tool->is_json) {
+        mu_tool_warn(tool, "%s", place->note);
+    }
+    if (!tool->is_forced && !tool->is_dry_run) {
+        return mu_tool_fail(
+            tool,
+            "%s: would go back to %s when the move is over%s%s; keep it on %s "
+            "with --stay, or for a time with --for 2h",
+            place->resource, back, why ? ": " : "", why ? why : "",
+            place->node);
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+change(struct mu_cib_edit *edit, void *context)
+{
+    struct place *place = context;
+    struct mu_tool *tool = edit->tool;
+    bool is_live = edit->has_status && !tool->file && !tool->draft;
+    struct mu_report report;
+    struct mu_doc *old = NULL;
+    int code = MU_TOOL_OK;
+
+    mu_report_init(&report, &tool->arena);
+    place->is_promoted = place->kind == PLACE_MOVE &&
+                         mu_edit_promotable(edit->doc, place->resource);
+    if (is_live && !place->node && place->kind != PLACE_CLEAR) {
+        code = find_node(edit, place);
+    }
+    if (!code && place->is_once) {
+        old = mu_doc_copy(edit->doc);
+    }
+    if (!code && put(edit->doc, place, &report)) {
+        code = MU_TOOL_FAILED;
+    }
+    mu_diagnostic_report(tool, NULL, "", &report, code != 0);
+    if (!code && is_live && place->kind == PLACE_MOVE) {
+        code = judge(edit, place);
+    }
+    if (!code && place->is_once && place->is_there) {
+        mu_doc_free(edit->doc); /* There is nothing to be done. */
+        edit->doc = old;
+        old = NULL;
+    }
+    mu_doc_free(old);
+    return code;
+}
+
+/* Whether the promoted role of the resource is on the node. */
+static bool
+is_promoted_there(const json_t *status, const struct place *place)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const json_t *node;
+        size_t k;
+
+        if (!mu_field_is(one, "kind", "primitive") ||
+            !mu_field_is(one, "role", "Promoted") ||
+            !mu_live_is_below(status, one, place->resource)) {
+            continue;
+        }
+        json_array_foreach(json_object_get(one, "nodes"), k, node)
+        {
+            if (mu_text_equal(json_string_value(node), place->node)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool
+is_over(const json_t *status, void *context)
+{
+    const struct place *place = context;
+
+    return (place->is_promoted && is_promoted_there(status, place)) ||
+           !mu_live_is_intended(status, "move", place->resource);
+}
+
+static int
+tell_promoted(struct mu_tool *tool, const struct place *place,
+              const json_t *status, int64_t took_ms)
+{
+    bool is_there = is_promoted_there(status, place);
+    bool is_held = mu_live_is_intended(status, "move", place->resource);
+    char span[MU_TIME_SIZE];
+
+    (void)mu_tool_answer(tool,
+                         json_pack("{s:s, s:s, s:s, s:b, s:I}", "resource",
+                                   place->resource, "role", "Promoted", "node",
+                                   place->node, "moved", is_there ? 1 : 0,
+                                   "took_ms", (json_int_t)took_ms));
+    if (!is_there && !is_held) {
+        return mu_tool_fail(tool,
+                            "%s: was not promoted on %s, and the move has "
+                            "ended; see: muster why %s %s",
+                            place->resource, place->node, place->resource,
+                            place->node);
+    }
+    if (!is_there) {
+        return mu_tool_fail(tool,
+                            "%s: is not promoted on %s yet; the cluster goes "
+                            "on with it; see: muster why %s %s; to take the "
+                            "move back: muster resource clear %s",
+                            place->resource, place->node, place->resource,
+                            place->node, place->resource);
+    }
+    if (place->is_there) {
+        mu_tool_say(tool, "%s is promoted on %s already", place->resource,
+                    place->node);
+        return MU_TOOL_OK;
+    }
+    mu_time_span(took_ms, span);
+    mu_tool_say(tool, "%s is promoted on %s after %s; %s", place->resource,
+                place->node, span,
+                is_held ? promoted_note(tool, place)
+                        : "nothing is left behind");
+    return MU_TOOL_OK;
+}
+
+static int
+tell(struct mu_tool *tool, const struct place *place, const json_t *status,
+     int64_t took_ms)
+{
+    const char *places = mu_live_places(tool, status, place->resource);
+    bool is_there = strstr(places, place->node) != NULL;
+    const char *reason = mu_live_reason(status, place->resource);
+    char span[MU_TIME_SIZE];
+
+    (void)mu_tool_answer(tool,
+                         json_pack("{s:s, s:s, s:b, s:s, s:I}", "resource",
+                                   place->resource, "node", place->node,
+                                   "moved", is_there ? 1 : 0, "places", places,
+                                   "took_ms", (json_int_t)took_ms));
+    if (!is_there) {
+        return mu_tool_fail(tool,
+                            "%s: did not get to %s%s%s; it runs on %s, and "
+                            "the move has ended; see: muster why %s %s",
+                            place->resource, place->node, reason ? ": " : "",
+                            reason ? reason : "",
+                            *places ? places : "no node", place->resource,
+                            place->node);
+    }
+    mu_time_span(took_ms, span);
+    if (place->is_there) {
+        mu_tool_say(tool, "%s runs on %s already", place->resource,
+                    place->node);
+    } else {
+        mu_tool_say(tool, "%s runs on %s after %s; nothing is left behind",
+                    place->resource, places, span);
+    }
+    return MU_TOOL_OK;
+}
+
+/* Waits until the cluster has taken the constraint back, and tells what has
+ * come of it. */
+static int
+follow(struct mu_tool *tool, const struct place *place)
+{
+    int64_t began_ms = mu_tool_now_ms();
+    json_t *status;
+    bool is_done;
+    int code = mu_live_wait(
+        tool, tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)MOVE_WAIT_MS,
+        is_over, (void *)(uintptr_t)place, &status, &is_done);
+
+    if (code) {
+        return code;
+    }
+    if (place->is_promoted) {
+        code = tell_promoted(tool, place, status, mu_tool_now_ms() - began_ms);
+    } else if (!is_done) {
+        code = mu_tool_fail(tool,
+                            "%s: is still on its way; the cluster goes on with "
+                            "it and ends the move by itself; see: muster "
+                            "status",
+                            place->resource);
+    } else {
+        code = tell(tool, place, status, mu_tool_now_ms() - began_ms);
+    }
+    json_decref(status);
+    return code;
+}
+
+int
+mu_muster_move_run(struct mu_tool *tool, int argc, char **argv)
+{
+    struct place *place = &(struct place){
+        .kind = tool->datum ? PLACE_BAN : PLACE_MOVE};
+    bool is_live = !tool->file && !tool->draft;
+    struct mu_tool_voice voice;
+    int code = read_words(tool, argc, argv, place);
+
+    if (code) {
+        return code;
+    }
+    if (!is_live) {
+        if (!place->node) {
+            return mu_tool_usage(tool, "name the node as well");
+        }
+        /* Nobody would take it back. */
+        place->until = place->is_once ? NULL : place->until;
+        place->is_once = false;
+        return mu_cib_edit_run(tool, change, place);
+    }
+    if (!place->is_once || tool->is_dry_run) {
+        code = mu_cib_edit_run_seeing(tool, change, place);
+        if (!code && tool->is_dry_run && place->note && !tool->is_json) {
+            mu_output_format("%s\n", place->note);
+        }
+        return code;
+    }
+    /* One answer at the end, about the move and not about the revision. */
+    voice = mu_tool_hush(tool);
+    code = mu_cib_edit_run_seeing(tool, change, place);
+    mu_tool_speak(tool, voice);
+    return code ? code : follow(tool, place);
+}
+
+int
+mu_muster_move_clear(struct mu_tool *tool, int argc, char **argv)
+{
+    struct place place = {.kind = PLACE_CLEAR,
+                          .resource = argc > 0 ? argv[0] : NULL,
+                          .node = argc > 1 ? argv[1] : NULL};
+
+    return mu_cib_edit_run(tool, change, &place);
+}

@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Resource: what people do with resources. */
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "crm/edit.h"
+#include "model/failcount.h"
+#include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
+#include "tools/common/field.h"
+#include "tools/common/live.h"
+#include "tools/common/output.h"
+#include "tools/common/request.h"
+#include "tools/muster/commands.h"
+#include "tools/muster/json_result.h"
+
+/* A change of resources in the configuration. */
+struct resource_change {
+    enum {
+        CHANGE_ROLE,
+        CHANGE_MANAGED,
+        CHANGE_MAINTENANCE,
+        CHANGE_ATTRIBUTE,
+    } kind;
+    const char *const *ids;
+    size_t ids_count;
+    const char *role;     /* ROLE */
+    bool is_on;           /* MANAGED, MAINTENANCE */
+    enum mu_edit_set set; /* ATTRIBUTE */
+    const char *name;     /* ATTRIBUTE */
+    const char *value;    /* ATTRIBUTE; null deletes. */
+};
+
+/* Which fail count is meant. */
+struct fail_count {
+    const char *resource;
+    const char *node;
+    const char *op;
+    int64_t interval_ms;
+    bool has_op; /* 'op' was said; else all operations are meant to be shown or
+                    forgotten. */
+};
+
+/* Ends what would win over the change and end by itself later. */
+static int
+end_timed(struct mu_cib_edit *edit, const char *id,
+          enum mu_edit_timed_kind kind, struct mu_report *report)
+{
+    struct mu_edit_timed timed = {.kind = kind, .resource = id};
+
+    return mu_edit_timed(edit->doc, &timed, report);
+}
+
+static int
+change_one(struct mu_cib_edit *edit, const struct resource_change *change,
+           const char *id, struct mu_report *report)
+{
+    switch (change->kind) {
+    case CHANGE_ROLE:
+        return end_timed(edit, id, MU_EDIT_TIMED_RESTART, report)
+                   ? -EBADMSG
+                   : mu_edit_target_role(edit->doc, id, change->role, report);
+    case CHANGE_MANAGED:
+        return end_timed(edit, id, MU_EDIT_TIMED_MAINTENANCE, report)
+                   ? -EBADMSG
+                   : mu_edit_managed(edit->doc, id, change->is_on, report);
+    case CHANGE_MAINTENANCE:
+        return end_timed(edit, id, MU_EDIT_TIMED_MAINTENANCE, report)
+                   ? -EBADMSG
+                   : mu_edit_maintenance(edit->doc, id, change->is_on, report);
+    case CHANGE_ATTRIBUTE:
+        return mu_edit_resource(
+            edit->doc, id,
+            &(struct mu_edit_value){change->set, change->name, change->value},
+            report);
+    }
+    return -EINVAL;
+}
+
+static int
+change_resources(struct mu_cib_edit *edit, void *context)
+{
+    const struct resource_change *change = context;
+    struct mu_report report;
+    int error = 0;
+
+    mu_report_init(&report, &edit->tool->arena);
+    for (size_t i = 0; i < change->ids_count && !error; i++) {
+        error = change_one(edit, change, change->ids[i], &report);
+    }
+    mu_diagnostic_report(edit->tool, NULL, "", &report, error != 0);
+    for (size_t i = 0; i < change->ids_count && !error &&
+                       (change->value || change->kind == CHANGE_ROLE);
+         i++) {
+        mu_muster_configure_warn_of(edit, change->ids[i]);
+    }
+    return error ? MU_TOOL_FAILED : MU_TOOL_OK;
+}
+
+static int
+run(struct mu_tool *tool, const struct resource_change *change)
+{
+    struct resource_change copy = *change;
+
+    return mu_cib_edit_run(tool, change_resources, &copy);
+}
+
+int
+mu_muster_resource_role(struct mu_tool *tool, int argc, char **argv)
+{
+    struct resource_change change = {.kind = CHANGE_ROLE,
+                                     .ids =
+                                         (const char *const *)(uintptr_t)argv,
+                                     .ids_count = (size_t)argc,
+                                     .role = tool->datum};
+
+    return run(tool, &change);
+}
+
+int
+mu_muster_resource_manage(struct mu_tool *tool, int argc, char **argv)
+{
+    struct resource_change change = {.kind = CHANGE_MANAGED,
+                                     .ids =
+                                         (const char *const *)(uintptr_t)argv,
+                                     .ids_count = (size_t)argc,
+                                     .is_on = tool->datum != NULL};
+
+    return run(tool, &change);
+}
+
+int
+mu_muster_resource_maintenance(struct mu_tool *tool, int argc, char **argv)
+{
+    struct resource_change change = {.kind = CHANGE_MAINTENANCE,
+                                     .ids =
+                                         (const char *const *)(uintptr_t)argv,
+                                     .ids_count = 1,
+                                     .is_on = true};
+
+    if (argc == 2 &&
+        (strcmp(argv[1], "off") == 0 || strcmp(argv[1], "false") == 0)) {
+        change.is_on = false;
+    } else if (argc < 1 || argc > 2 ||
+               (argc == 2 && strcmp(argv[1], "on") != 0 &&
+                strcmp(argv[1], "true") != 0)) {
+        return mu_tool_usage(tool, "name a resource, then on or off");
+    }
+    return run(tool, &change);
+}
+
+int
+mu_muster_resource_forget(struct mu_tool *tool, int argc, char **argv)
+{
+    int code;
+
+    if (argc > 0 && strcmp(argv[argc - 1], "force") == 0) {
+        argc--;
+    }
+    if (argc > 2) {
+        return mu_tool_usage(tool, "%s: is no word of this command", argv[2]);
+    }
+    code =
+        mu_request_send(tool, tool->datum,
+                        (const char *[]){"resource", argc > 0 ? argv[0] : NULL,
+                                         "node", argc > 1 ? argv[1] : NULL, NULL});
+    return code ? code : mu_client_settle(tool);
+}
+
+int
+mu_muster_resource_fail(struct mu_tool *tool, int argc, char **argv)
+{
+    const char *node = argc > 1 ? argv[1] : NULL;
+    json_t *status = NULL;
+    int code = MU_TOOL_OK;
+
+    if (!node && !tool->file) {
+        code = mu_live_status(tool, &status);
+        node = code ? NULL : mu_live_places(tool, status, argv[0]);
+        json_decref(status);
+    }
+    if (!code && node && (!*node || strchr(node, ','))) {
+        return mu_tool_usage(tool, "%s: %s%s; name the node", argv[0],
+                             *node ? "runs on " : "runs nowhere", node);
+    }
+    if (!code) {
+        code = mu_request_send(
+            tool, "fail",
+            (const char *[]){"resource", argv[0], "node", node, NULL});
+    }
+    return code ? code : mu_client_settle(tool);
+}
+
+/* Returns where the primitives in 'id' run, or null if it is unknown. */
+static json_t *
+locations_build(const json_t *status, const char *id)
+{
+    json_t *locations = NULL;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const json_t *node;
+        size_t k;
+
+        if (!mu_live_is_below(status, one, id)) {
+            continue;
+        }
+        locations = locations ? locations : json_array();
+        if (!mu_field_is(one, "kind", "primitive")) {
+            continue; /* The members tell it. */
+        }
+        json_array_foreach(json_object_get(one, "nodes"), k, node)
+        {
+            (void)json_array_append_new(
+                locations, json_pack("{s:s?, s:s?, s:s?}", "node",
+                                     json_string_value(node), "instance",
+                                     mu_field_text(one, "id"), "role",
+                                     mu_field_text(one, "role")));
+        }
+    }
+    return locations;
+}
+
+static void
+locations_print(const char *id, const json_t *locations)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(locations, i, one)
+    {
+        mu_output_format("resource %s is running on: %s%s\n", id,
+                         mu_field_text(one, "node"),
+                         mu_field_is(one, "role", "Promoted") ? " Promoted"
+                                                              : "");
+    }
+    if (json_array_size(locations) == 0) {
+        mu_output_format("resource %s is NOT running\n", id);
+    }
+}
+
+int
+mu_muster_resource_locate(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *resources;
+    json_t *status;
+    int code = mu_live_status(tool, &status);
+
+    if (code) {
+        return code;
+    }
+    resources = json_array();
+    for (int i = 0; i < argc; i++) {
+        json_t *locations = locations_build(status, argv[i]);
+
+        if (!locations) {
+            code = mu_tool_fail(tool,
+                                "%s: there is no such resource; list "
+                                "them with: muster resource status",
+                                argv[i]);
+            continue;
+        }
+        if (!tool->is_json) {
+            locations_print(argv[i], locations);
+        }
+        (void)json_array_append_new(
+            resources,
+            json_pack("{s:s, s:o}", "id", argv[i], "locations", locations));
+    }
+    (void)mu_tool_answer(tool, json_pack("{s:o}", "resources", resources));
+    json_decref(status);
+    return code;
+}
+
+static void
+print_resource(const json_t *one)
+{
+    const char *role = mu_field_text(one, "role");
+    const char *reason = mu_field_text(one, "reason");
+    const char *agent = mu_field_text(one, "agent");
+    const json_t *node;
+    size_t i;
+
+    mu_output_format("%s%s\t(%s):\t %s",
+                     mu_field_text(one, "parent") ? "  " : "",
+                     mu_field_text(one, "id"),
+                     agent ? agent : mu_field_text(one, "kind"),
+                     role ? role : "?");
+    json_array_foreach(json_object_get(one, "nodes"), i, node)
+    {
+        mu_output_format(" %s", json_string_value(node));
+    }
+    mu_output_format("%s%s%s\n", reason ? " (" : "", reason ? reason : "",
+                     reason ? ")" : "");
+}
+
+int
+mu_muster_resource_status(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *status;
+    const json_t *one;
+    json_t *shown = json_array();
+    size_t i;
+    int code = mu_live_status(tool, &status);
+
+    if (code) {
+        json_decref(shown);
+        return code;
+    }
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        bool is_shown = argc == 0;
+
+        for (int k = 0; k < argc && !is_shown; k++) {
+            is_shown = mu_live_is_below(status, one, argv[k]);
+        }
+        if (is_shown) {
+            (void)json_array_append(shown, (json_t *)(uintptr_t)one);
+        }
+    }
+    if (argc > 0 && json_array_size(shown) == 0) {
+        code = mu_tool_fail(tool,
+                            "%s: there is no such resource; list them "
+                            "with: muster resource status",
+                            argv[0]);
+    } else if (!mu_tool_answer(tool, json_incref(shown))) {
+        json_array_foreach(shown, i, one)
+        {
+            print_resource(one);
+        }
+    }
+    json_decref(shown);
+    json_decref(status);
+    return code;
+}
+
+int
+mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
+{
+    enum mu_edit_set set =
+        strcmp(tool->datum, "params") == 0 ? MU_EDIT_PARAMS
+        : strcmp(tool->datum, "meta") == 0 ? MU_EDIT_META
+                                           : MU_EDIT_UTILIZATION;
+    struct resource_change change = {.kind = CHANGE_ATTRIBUTE,
+                                     .ids =
+                                         (const char *const *)(uintptr_t)argv,
+                                     .ids_count = 1,
+                                     .set = set};
+    struct mu_cib_edit edit;
+    const char *value;
+    int code;
+
+    if ((argc == 4 && strcmp(argv[1], "set") == 0) ||
+        (argc == 3 && strcmp(argv[1], "delete") == 0)) {
+        change.name = argv[2];
+        change.value = argc == 4 ? argv[3] : NULL;
+        return run(tool, &change);
+    }
+    if (argc != 3 || strcmp(argv[1], "show") != 0) {
+        return mu_tool_usage(tool, "say RESOURCE set NAME VALUE, RESOURCE "
+                                   "delete NAME or RESOURCE show NAME");
+    }
+    code = mu_cib_edit_open(tool, false, &edit);
+    if (code) {
+        return code;
+    }
+    value = mu_edit_get(edit.doc, argv[0], set, argv[2]);
+    if (value) {
+        mu_json_result_value(tool, NULL, argv[2], value);
+    } else {
+        code = mu_tool_fail(tool,
+                            "%s: %s does not set it; see: muster "
+                            "configure show %s",
+                            argv[2], argv[0], argv[0]);
+    }
+    mu_cib_edit_close(&edit);
+    return code;
+}
+
+/* Sets the count of one operation; null forgets it. */
+static int
+fail_count_set(struct mu_tool *tool, const struct fail_count *count,
+               const char *value)
+{
+    const struct mu_failcount_op op = {count->resource, count->op,
+                                       count->interval_ms};
+    const char *name = mu_failcount_name(&tool->arena, &op);
+    int32_t number;
+
+    if (value && (mu_text_parse_score(value, &number) || number < 0)) {
+        return mu_tool_usage(tool, "%s: is no count", value);
+    }
+    return mu_request_send(tool, "attribute",
+                           (const char *[]){"node", count->node, "name", name,
+                                            value ? "value" : NULL, value, NULL});
+}
+
+/* Shows the sum over all operations, or the count of one. */
+static int
+fail_count_show(struct mu_tool *tool, const struct fail_count *count)
+{
+    const struct mu_failcount_op op = {count->resource,
+                                       count->has_op ? count->op : NULL,
+                                       count->has_op ? count->interval_ms : -1};
+    int64_t sum = 0;
+    json_t *status;
+    json_t *attribute;
+    const char *key;
+    int code = mu_live_status(tool, &status);
+
+    if (code) {
+        return code;
+    }
+    json_object_foreach(
+        json_object_get(mu_live_node(status, count->node), "attributes"), key,
+        attribute)
+    {
+        struct mu_failcount_key about;
+        int32_t number;
+
+        if (mu_failcount_read(key, &about) && !about.is_time &&
+            mu_failcount_is_of(&about, &op) &&
+            json_is_string(attribute) &&
+            mu_text_parse_score(json_string_value(attribute), &number) == 0) {
+            sum += number;
+        }
+    }
+    json_decref(status);
+    mu_json_result_value(
+        tool, "status",
+        mu_text_make(&tool->arena, "fail-count-%s", count->resource),
+        mu_text_make(&tool->arena, "%lld", (long long)sum));
+    return MU_TOOL_OK;
+}
+
+/* RESOURCE show|delete NODE [OP [INTERVAL]], RESOURCE set NODE N [OP
+ * [INTERVAL]] */
+int
+mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
+{
+    struct fail_count count = {.op = "monitor"};
+    bool is_set = argc > 1 && strcmp(argv[1], "set") == 0;
+    int own = is_set ? 4 : 3; /* Words before the operation. */
+
+    if (argc < own || argc > own + 2) {
+        return mu_tool_usage(tool, "say RESOURCE show NODE, RESOURCE delete "
+                                   "NODE or RESOURCE set NODE NUMBER, and an "
+                                   "operation and its interval if you mean "
+                                   "one");
+    }
+    count.resource = argv[0];
+    count.node = argv[2];
+    count.has_op = argc > own;
+    count.op = count.has_op ? argv[own] : count.op;
+    if (argc > own + 1 &&
+        mu_text_parse_user_duration(argv[own + 1], &count.interval_ms)) {
+        return mu_tool_usage(tool, "%s: is no interval such as 10s",
+                             argv[own + 1]);
+    }
+    if (is_set) {
+        return fail_count_set(tool, &count, argv[3]);
+    }
+    if (strcmp(argv[1], "show") == 0) {
+        return fail_count_show(tool, &count);
+    }
+    if (strcmp(argv[1], "delete") == 0 && count.has_op) {
+        return fail_count_set(tool, &count, NULL);
+    }
+    if (strcmp(argv[1], "delete") == 0) {
+        return mu_request_send(tool, "cleanup",
+                               (const char *[]){"resource", count.resource, "node",
+                                                count.node, NULL});
+    }
+    return mu_tool_usage(tool, "%s: is none of show, delete, set", argv[1]);
+}
+
+int
+mu_muster_resource_constraints(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_configure_show(
+        tool, 3,
+        (char *[]){mu_text_make(&tool->arena, "related:%s", argv[0]),
+                   mu_arena_strdup(&tool->arena, "and"),
+                   mu_arena_strdup(&tool->arena, "type:constraint"), NULL});
+}

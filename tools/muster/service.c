@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Service: the daemon of this node as a service of the operating system. */
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "tools/common/client.h"
+#include "tools/common/no_primary.h"
+#include "tools/common/output.h"
+#include "tools/muster/commands.h"
+
+enum { STARTUP_MS = 60000, PAUSE_US = 200000 };
+
+static mu_tool_function startup_wait;
+
+static int
+service_control(struct mu_tool *tool, int argc, char **argv)
+{
+    const char *verb = tool->datum;
+    bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
+    int status = 0;
+    int code = MU_TOOL_OK;
+    pid_t child;
+
+    if (mu_tool_take_option(&argc, argv, "--all", NULL)) {
+        return mu_muster_setup_program(tool, argc, argv);
+    }
+    if (argc > 0) {
+        return mu_tool_fail(tool,
+                            "%s: other nodes are not reached from here; say "
+                            "it there, or: ssh %s %s cluster %s",
+                            argv[0], argv[0], tool->program, verb);
+    }
+    if (is_leaving) {
+        code = mu_no_primary_before_leaving(tool);
+    }
+    if (code) {
+        return code;
+    }
+    if (tool->is_dry_run) {
+        mu_output_format("systemctl %s musterd\n", verb);
+        return MU_TOOL_OK;
+    }
+    (void)fflush(stdout);
+    child = fork();
+    if (child == 0) {
+        (void)execlp("systemctl", "systemctl", verb, "musterd", (char *)NULL);
+        _exit(127);
+    }
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (child < 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+        return mu_tool_fail(tool,
+                            "systemctl %s musterd failed; look at: systemctl "
+                            "status musterd",
+                            verb);
+    }
+    if (tool->is_waiting && strstr(verb, "start")) {
+        code = startup_wait(tool, 0, argv);
+        return code ? code : mu_client_settle(tool);
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, service_control, argc, argv);
+}
+
+static int
+startup_wait(struct mu_tool *tool, int argc, char **argv)
+{
+    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : STARTUP_MS;
+    int64_t end_ms;
+    struct mu_muster_ipc *ipc;
+
+    if (argc > 1 || (argc == 1 && mu_text_parse_user_duration(argv[0], &wait_ms))) {
+        return mu_tool_usage(tool, "%s: is no span of time such as 30 or 2min",
+                             argv[argc - 1]);
+    }
+    end_ms = mu_tool_now_ms() + wait_ms;
+    while (mu_tool_now_ms() < end_ms) {
+        struct mu_client_answer answer = {.takes_refusal = true};
+        bool is_up = false;
+
+        if (mu_muster_ipc_open(NULL, PAUSE_US / 1000, &ipc, NULL) == 0) {
+            is_up = mu_client_ask_on(tool, ipc,
+                                     json_pack("{s:s}", "request", "status"),
+                                     PAUSE_US / 100, &answer) == MU_TOOL_OK;
+            json_decref(answer.result);
+            mu_muster_ipc_close(ipc);
+        }
+        if (is_up) {
+            return MU_TOOL_OK;
+        }
+        (void)usleep(PAUSE_US);
+    }
+    return mu_tool_fail(tool,
+                        "the cluster does not answer after %lld s; look at: "
+                        "systemctl status musterd corosync",
+                        (long long)(wait_ms / 1000));
+}
+
+int
+mu_muster_service_wait(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, startup_wait, argc, argv);
+}
