@@ -79,6 +79,7 @@ class Machine:
         self.root = f"{self.top}/root"
         self.process = None
         self.init = None
+        self.cgroups = []
         self.messages = tempfile.TemporaryFile()
 
     def excuse(self):
@@ -124,7 +125,37 @@ class Machine:
                 break
         return False
 
+    def make_cgroups(self):
+        """In a shared cgroup, one machine's systemd removes the cgroup of a unit that
+        another machine is starting."""
+        with open("/proc/self/cgroup", encoding="utf-8") as file:
+            own = dict(line.strip().split(":", 2)[1:] for line in file)
+        for mount, name in (("", ""), ("/unified", ""), ("/systemd", "name=systemd")):
+            parent = f"/sys/fs/cgroup{mount}{own.get(name, '/')}"
+            if os.access(f"{parent}/cgroup.procs", os.W_OK):
+                self.cgroups.append(f"{parent}/{os.path.basename(self.top)}")
+                os.mkdir(self.cgroups[-1])
+
+    def enter_cgroups(self):
+        for cgroup in self.cgroups:
+            with open(f"{cgroup}/cgroup.procs", "w", encoding="utf-8") as file:
+                file.write("0")
+
+    def remove_cgroups(self):
+        """A cgroup stays busy until its killed processes have exited."""
+        end = time.monotonic() + 5
+        for cgroup in self.cgroups:
+            while os.path.isdir(cgroup) and time.monotonic() < end:
+                try:
+                    for directory, _, _ in os.walk(cgroup, topdown=False):
+                        os.rmdir(directory)
+                except OSError:
+                    time.sleep(0.05)
+        self.cgroups = []
+
     def boot_once(self):
+        self.remove_cgroups()
+        self.make_cgroups()
         self.process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "--", "systemd-nspawn",
              f"--directory={self.root}", "--boot", "--register=no",
@@ -132,7 +163,7 @@ class Machine:
              f"--machine={re.sub('[._]', 'x', os.path.basename(self.top))}",
              "--console=pipe", "--link-journal=no", "systemd.unit=test.target"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=self.messages)
+            stderr=self.messages, preexec_fn=self.enter_cgroups)
         end = time.monotonic() + BOOT_S
         while time.monotonic() < end and self.process.poll() is None:
             self.init = child_of(self.process.pid)
@@ -171,6 +202,7 @@ class Machine:
             self.process.wait(timeout=WAIT_S)
         subprocess.run(["umount", "-l", self.root], check=False,
                        stderr=subprocess.DEVNULL, timeout=WAIT_S)
+        self.remove_cgroups()
         shutil.rmtree(self.top, ignore_errors=True)
         self.messages.close()
 
