@@ -34,6 +34,7 @@ struct board {
     uint32_t faults_count; /* Of the newest run alone that came to its end. */
     char failure[512]; /* Likewise. */
     uint64_t virtual_ms, steps, ops, shots, rings, acked, digests, twice;
+    uint64_t fingerprint; /* Sum of the hashes of all runs. */
     unsigned char results[SEEDS_MAX];
 };
 
@@ -164,6 +165,7 @@ count_run(const struct mu_sim *sim)
 {
     __atomic_add_fetch(&board->virtual_ms, (uint64_t)sim->world.now_us / 1000,
                        __ATOMIC_RELAXED);
+    __atomic_add_fetch(&board->fingerprint, sim->story.hash, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->steps, sim->world.done_count, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->ops, sim->agents.ops_count, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->shots, sim->agents.shots_count,
@@ -415,11 +417,11 @@ summarise(int64_t real_ms, bool is_brief)
     printf("%" PRIu32 " seeds in %.1f s: %.1f h of virtual time, %" PRIu64
            " events, %" PRIu64 " rings, %" PRIu64 " operations, %" PRIu64
            " shots, %" PRIu64 " configurations acknowledged, %" PRIu64
-           " digests compared, %" PRIu64 " run twice\n",
+           " digests compared, %" PRIu64 " run twice; fingerprint %016" PRIx64 "\n",
            seeds_count, (double)real_ms / 1e3,
            (double)board->virtual_ms / 3.6e6, board->steps, board->rings,
            board->ops, board->shots, board->acked, board->digests,
-           board->twice);
+           board->twice, board->fingerprint);
     printf("%" PRIu32 " passed, %" PRIu32 " failed\n", seeds_count - failed,
            failed);
     return failed > 0 ? 1 : 0;
