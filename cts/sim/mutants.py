@@ -38,7 +38,7 @@ MIXED_SEED = 10000001
 AGENTS_SEED = 600000001
 VERDICT_SEED = 700000001
 SURVIVOR_SEED = 800000001
-KEEP_STRAYS = Edit("lib/node/durable.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
+KEEP_STRAYS = Edit("lib/node/storage.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
 BEGIN_ALONE = [
     Edit("lib/node/view.c", "if (view.members_count > 0) {", "if (false) {"),
     Edit("lib/node/view.c", "OBJECTION_MS = 1000", "OBJECTION_MS = 0"),
@@ -59,7 +59,7 @@ MUTANTS = [
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
     Mutant("monitor-told-less", "tells it something else", [
-        Edit("lib/node/local.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
+        Edit("lib/node/execution.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
     Mutant("stopped-while-fencing", "L2: ", [
         Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [

@@ -75,8 +75,8 @@ request_encode(struct mu_core *core, const struct mu_event_request *event)
 static bool
 is_kept_by_agent(const struct mu_core *core)
 {
-    for (size_t i = 0; i < core->execs.count && !core->is_fenced; i++) {
-        if (core->execs.items[i].exec_id != 0) {
+    for (size_t i = 0; i < core->execution.execs.count && !core->execution.is_fenced; i++) {
+        if (core->execution.execs.items[i].exec_id != 0) {
             return true;
         }
     }
@@ -94,7 +94,7 @@ struct mu_core_owed *
 mu_client_enqueue(struct mu_core *core, const struct mu_event_request *event)
 {
     bool is_config = event->type == MU_REQUEST_CONFIG;
-    struct mu_core_owed *owed = mu_transfer_owe(
+    struct mu_core_owed *owed = mu_outbox_owe(
         core, is_config ? MU_MSG_CONFIG : MU_MSG_REQUEST, MU_LANE_CONFIG,
         is_config ? config_encode(core, event) : request_encode(core, event));
 
@@ -131,13 +131,13 @@ mu_client_request(struct mu_core *core, const struct mu_event_request *event)
         mu_force_start(core, event);
         return;
     }
-    if (event->type == MU_REQUEST_CONFIRM && core->shows_stored && !core->is_decided) {
+    if (event->type == MU_REQUEST_CONFIRM && core->membership.shows_stored && !core->membership.is_decided) {
         mu_force_confirm(core, event);
         return;
     }
     /* Its client would give up before the deadline brings this answer. */
-    if (event->type == MU_REQUEST_SURVEY && core->shows_stored && !core->is_decided &&
-        core->now.ms - core->ring_begun.ms > MU_VIEW_SILENCE_MS) {
+    if (event->type == MU_REQUEST_SURVEY && core->membership.shows_stored && !core->membership.is_decided &&
+        core->now.ms - core->membership.ring_begun.ms > MU_VIEW_SILENCE_MS) {
         mu_client_reply(core, event, -EPROTO, waiting_text);
         return;
     }
@@ -154,8 +154,8 @@ mu_client_request(struct mu_core *core, const struct mu_event_request *event)
 static bool
 is_awaited(const struct mu_core *core, uint64_t request)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        const struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        const struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         if (owed->is_request && !owed->is_done && owed->request == request) {
             return true;
@@ -175,21 +175,21 @@ mu_client_withdraw(struct mu_core *core)
         proposal->is_jobs || proposal->origin_incarnation != core->incarnation ||
         proposal->request > INT64_MAX || is_awaited(core, proposal->request) ||
         mu_state_level(state) < MU_FEATURE_WITHDRAW || !state->is_quorate ||
-        !mu_apply_may_complete(state) || !mu_instant_is_due(core->withdraw_due, core->now)) {
+        !mu_apply_may_complete(state) || !mu_instant_is_due(core->outbox.withdraw_due, core->now)) {
         return;
     }
     withdraw.name =
         mu_text_make(&core->scratch, "%llu", (unsigned long long)proposal->request);
-    core->withdraw_due = mu_instant_after(core->now, WITHDRAW_MS);
+    core->outbox.withdraw_due = mu_instant_after(core->now, WITHDRAW_MS);
     /* Ahead of the promise that would complete the view and commit it. */
-    (void)mu_transfer_send(core, MU_MSG_REQUEST, MU_LANE_VIEW, request_encode(core, &withdraw));
+    (void)mu_outbox_send(core, MU_MSG_REQUEST, MU_LANE_VIEW, request_encode(core, &withdraw));
 }
 
 void
 mu_client_gone(struct mu_core *core, uint64_t client)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         /* What was asked for is still carried out; nobody is told. */
         if (owed->is_request && owed->client == client) {
@@ -203,7 +203,7 @@ mu_client_gone(struct mu_core *core, uint64_t client)
 static bool
 is_answer_early(const struct mu_core *core, const struct mu_core_owed *owed)
 {
-    return owed->sequence != 0 && owed->sequence != core->own_sequence &&
+    return owed->sequence != 0 && owed->sequence != core->outbox.own_sequence &&
            !owed->is_delivered;
 }
 
@@ -219,8 +219,8 @@ is_to_be_repeated(const struct mu_core_owed *owed, int error)
 void
 mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.entries.items[i];
         struct mu_effect *effect;
 
         if (!owed->is_request || owed->is_done ||
@@ -233,7 +233,7 @@ mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
         if (is_to_be_repeated(owed, outcome->error)) {
             if (!owed->obstacle || strcmp(owed->obstacle, outcome->text) != 0) {
                 owed->obstacle =
-                    mu_arena_strdup(&core->outbox_arena, outcome->text);
+                    mu_arena_strdup(&core->outbox.arena, outcome->text);
             }
             owed->sequence = 0;
             owed->sent = mu_instant_after(core->now, AGAIN_MS);
@@ -272,7 +272,7 @@ expiry_explain(const struct mu_core *core, const struct mu_core_owed *owed)
         return "no answer in time; whether it was done is not known: look at "
                "the state before you try again";
     }
-    if (!owed->obstacle && core->shows_stored) {
+    if (!owed->obstacle && core->membership.shows_stored) {
         return waiting_text;
     }
     return owed->obstacle ? owed->obstacle
@@ -283,8 +283,8 @@ expiry_explain(const struct mu_core *core, const struct mu_core_owed *owed)
 void
 mu_client_expire(struct mu_core *core)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         if (owed->is_done || !owed->is_request ||
             (!mu_instant_is_due(owed->deadline, core->now) &&
@@ -324,8 +324,8 @@ mu_client_shutdown(struct mu_core *core)
         mu_config_options_at(config ? config : &nothing, core->wall_ms, &options,
                              NULL);
         leave.node = node->name;
-        owed = mu_transfer_owe(core, MU_MSG_REQUEST, MU_LANE_CONFIG,
-                               request_encode(core, &leave));
+        owed = mu_outbox_owe(core, MU_MSG_REQUEST, MU_LANE_CONFIG,
+                             request_encode(core, &leave));
         owed->request = leave.request;
         owed->is_request = true;
         core->is_shutting = true;

@@ -3,7 +3,7 @@
  * contain.
  *
  * After forced operation two disks can hold different acknowledged histories.
- * The one that loses is written to a file before it is replaced (durable.c),
+ * The one that loses is written to a file before it is replaced (storage.c),
  * and proposed as a revision that never comes into force. Invariant: it is
  * neither lost nor applied. */
 
@@ -37,9 +37,9 @@ is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
 void
 mu_conflict_reset(struct mu_core *core)
 {
-    core->record.is_superseded = false;
-    if (!core->conflict.is_saved) {
-        core->conflict = (struct mu_core_conflict){0};
+    core->storage.record.is_superseded = false;
+    if (!core->force.conflict.is_saved) {
+        core->force.conflict = (struct mu_core_conflict){0};
     }
 }
 
@@ -66,11 +66,11 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
     if (is_in_history(core, xml, newest->index)) {
         return false;
     }
-    if (!mu_span_is_equal(xml, core->conflict.xml)) {
-        core->conflict = (struct mu_core_conflict){
+    if (!mu_span_is_equal(xml, core->force.conflict.xml)) {
+        core->force.conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
             .message = message_make(arena, newest),
-            .request = --core->own_request};
+            .request = --core->outbox.own_request};
         mu_core_trace(
             core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
             "revision %lld.%lld on this node conflicts with the cluster's "
@@ -85,7 +85,7 @@ void
 mu_conflict_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    struct mu_core_conflict *conflict = &core->conflict;
+    struct mu_core_conflict *conflict = &core->force.conflict;
     struct mu_body_config config = {.request = conflict->request,
                                     .base_revision = "",
                                     .user = "musterd",
@@ -107,7 +107,7 @@ mu_conflict_consider(struct mu_core *core)
         mu_state_level(state) >= MU_FEATURE_FORCE &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
-        (void)mu_transfer_send(
+        (void)mu_outbox_send(
             core, MU_MSG_CONFIG, MU_LANE_CONFIG,
             mu_body_encode(&core->scratch, mu_body_config, &config));
     }

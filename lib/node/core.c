@@ -25,30 +25,30 @@ mu_core_new(void)
     core->own = own;
     arenas[0] = &core->scratch;
     arenas[1] = &core->boot_arena;
-    arenas[2] = &core->ring_arena;
-    arenas[3] = &core->held_arena;
-    arenas[4] = &core->outbox_arena;
+    arenas[2] = &core->membership.ring_arena;
+    arenas[3] = &core->outbox.held_arena;
+    arenas[4] = &core->outbox.arena;
     arenas[5] = &core->state_arena;
     arenas[6] = &core->config_arena;
-    arenas[7] = &core->local_arena;
-    arenas[8] = &core->memory_arena;
-    arenas[9] = &core->plan_arena;
-    arenas[10] = &core->record_arena;
-    arenas[11] = &core->partial_arena;
+    arenas[7] = &core->execution.arena;
+    arenas[8] = &core->execution.memory_arena;
+    arenas[9] = &core->coordination.plan_arena;
+    arenas[10] = &core->storage.record_arena;
+    arenas[11] = &core->outbox.partial_arena;
     arenas[12] = &core->nodelist_arena;
     for (size_t i = 0; i < sizeof(arenas) / sizeof(arenas[0]); i++) {
         mu_arena_init(arenas[i], ARENA_SIZE_MAX);
     }
-    mu_arena_init(&core->pending_arena, ARENA_SIZE_MAX);
-    mu_arena_init(&core->kept_arena, ARENA_SIZE_MAX);
-    mu_arena_init(&core->job_arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->storage.pending_arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->storage.kept_arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->jobs.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->draft.arena, ARENA_SIZE_MAX);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
     core->phase = MU_CORE_BOOTING;
     core->shutdown_deadline = MU_INSTANT_NEVER;
-    core->ending_request = UINT64_MAX - 1;
-    core->own_request = UINT64_MAX / 4 * 3; /* Apart from those and from clients'. */
-    mu_coordinate_reset(core);
+    core->expiry.request = UINT64_MAX - 1;
+    core->outbox.own_request = UINT64_MAX / 4 * 3; /* Apart from those and from clients'. */
+    mu_coordination_reset(core);
     return core;
 }
 
@@ -63,19 +63,19 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->scratch);
     mu_arena_done(&core->boot_arena);
     mu_arena_done(&core->nodelist_arena);
-    mu_arena_done(&core->ring_arena);
-    mu_arena_done(&core->held_arena);
-    mu_arena_done(&core->outbox_arena);
+    mu_arena_done(&core->membership.ring_arena);
+    mu_arena_done(&core->outbox.held_arena);
+    mu_arena_done(&core->outbox.arena);
     mu_arena_done(&core->state_arena);
     mu_arena_done(&core->config_arena);
-    mu_arena_done(&core->local_arena);
-    mu_arena_done(&core->memory_arena);
-    mu_arena_done(&core->plan_arena);
-    mu_arena_done(&core->record_arena);
-    mu_arena_done(&core->partial_arena);
-    mu_arena_done(&core->pending_arena);
-    mu_arena_done(&core->kept_arena);
-    mu_arena_done(&core->job_arena);
+    mu_arena_done(&core->execution.arena);
+    mu_arena_done(&core->execution.memory_arena);
+    mu_arena_done(&core->coordination.plan_arena);
+    mu_arena_done(&core->storage.record_arena);
+    mu_arena_done(&core->outbox.partial_arena);
+    mu_arena_done(&core->storage.pending_arena);
+    mu_arena_done(&core->storage.kept_arena);
+    mu_arena_done(&core->jobs.arena);
     mu_arena_done(&core->draft.arena);
     own = core->own;
     mu_arena_done(&own);
@@ -112,11 +112,11 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     nodelist_set(core, event->nodelist, event->nodelist_count);
     core->allows_minority = event->allows_minority;
     for (uint32_t i = 0; i < event->moved_count; i++) {
-        mu_local_note_move(core, event->moved[i]);
+        mu_execution_note_move(core, event->moved[i]);
     }
     /* Numbers of one life must not be taken for those of another. */
-    core->next_exec_id = ((event->incarnation & 0xffffff) << 32) + 1;
-    mu_durable_boot(core, event);
+    core->execution.next_exec_id = ((event->incarnation & 0xffffff) << 32) + 1;
+    mu_storage_boot(core, event);
     mu_core_add(core, MU_EFFECT_WATCHDOG)->watchdog_feed = true;
     core->phase = MU_CORE_OFFLINE;
 }
@@ -138,16 +138,16 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         mu_view_group(core, &event->group);
         break;
     case MU_EVENT_MESSAGE:
-        mu_transfer_receive(core, &event->message);
+        mu_outbox_receive(core, &event->message);
         break;
     case MU_EVENT_RING_LOST:
         mu_view_lost(core);
         break;
     case MU_EVENT_OP_RESULT:
-        mu_local_result(core, &event->op_result);
+        mu_execution_result(core, &event->op_result);
         break;
     case MU_EVENT_STORED:
-        mu_durable_stored(core, &event->stored);
+        mu_storage_stored(core, &event->stored);
         break;
     case MU_EVENT_REQUEST:
         mu_client_request(core, &event->request);
@@ -158,7 +158,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_TIMER:
         break; /* What is due is found below. */
     case MU_EVENT_CHECK:
-        mu_local_check(core, event->check_resource);
+        mu_execution_check(core, event->check_resource);
         break;
     case MU_EVENT_NODELIST:
         nodelist_set(core, event->nodelist.nodes, event->nodelist.nodes_count);
@@ -188,13 +188,13 @@ consider(struct mu_core *core)
     mu_view_consider(core);
     mu_fenced_consider(core);
     mu_client_expire(core);
-    mu_transfer_resend(core, false);
+    mu_outbox_resend(core, false);
     mu_client_withdraw(core);
     mu_force_consider(core);
-    mu_durable_consider(core);
+    mu_storage_consider(core);
     mu_conflict_consider(core);
-    mu_coordinate_consider(core);
-    mu_local_consider(core);
+    mu_coordination_consider(core);
+    mu_execution_consider(core);
     mu_jobs_consider(core);
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&
         mu_instant_is_due(core->shutdown_deadline, core->now)) {
@@ -216,8 +216,8 @@ mu_core_step(struct mu_core *core, const struct mu_event *event,
     mu_arena_reset(&core->scratch);
     memset(&core->effects, 0, sizeof(core->effects));
     if (event->now.ms - core->now.ms > FROZEN_MS) {
-        core->is_behind = true;
-        core->behind_sequence = 0;
+        core->execution.is_behind = true;
+        core->execution.behind_sequence = 0;
     }
     core->now = event->now;
     core->wall_ms = event->wall_ms;
@@ -248,11 +248,11 @@ mu_core_deadline(const struct mu_core *core)
         return MU_INSTANT_NEVER;
     }
     deadline = mu_instant_min(deadline, mu_view_deadline(core));
-    deadline = mu_instant_min(deadline, mu_transfer_deadline(core));
-    deadline = mu_instant_min(deadline, mu_durable_deadline(core));
-    deadline = mu_instant_min(deadline, mu_local_deadline(core));
+    deadline = mu_instant_min(deadline, mu_outbox_deadline(core));
+    deadline = mu_instant_min(deadline, mu_storage_deadline(core));
+    deadline = mu_instant_min(deadline, mu_execution_deadline(core));
     deadline = mu_instant_min(deadline, mu_jobs_deadline(core));
-    return mu_instant_min(deadline, mu_coordinate_deadline(core));
+    return mu_instant_min(deadline, mu_coordination_deadline(core));
 }
 
 enum mu_core_phase
@@ -290,7 +290,7 @@ mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
 {
     struct mu_text_buffer text;
 
-    if (core->phase != MU_CORE_GATHERING || core->is_decided || !core->is_waiting_told) {
+    if (core->phase != MU_CORE_GATHERING || core->membership.is_decided || !core->membership.is_waiting_told) {
         return NULL;
     }
     mu_text_buffer_init(&text, arena);
@@ -307,15 +307,15 @@ mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
 const struct mu_core_splits *
 mu_core_get_splits(const struct mu_core *core)
 {
-    return &core->splits;
+    return &core->force.splits;
 }
 
 uint32_t
 mu_core_find_outdated(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (!mu_view_can_read(core, &core->hellos[i])) {
-            return core->hellos[i].node_id;
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (!mu_view_can_read(core, &core->membership.hellos[i])) {
+            return core->membership.hellos[i].node_id;
         }
     }
     return 0;
@@ -424,13 +424,13 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
 
     switch (outcome->type) {
     case MU_OUTCOME_LAUNCH:
-        mu_local_launch(core, outcome->op_id);
+        mu_execution_launch(core, outcome->op_id);
         break;
     case MU_OUTCOME_FENCE:
-        mu_local_fence(core, outcome->op_id);
+        mu_execution_fence(core, outcome->op_id);
         break;
     case MU_OUTCOME_CANCEL:
-        mu_local_cancel(core, outcome->op_id);
+        mu_execution_cancel(core, outcome->op_id);
         break;
     case MU_OUTCOME_ANSWER:
         if (outcome->incarnation == core->incarnation) {

@@ -99,7 +99,7 @@ struct mu_core_recurring {
     struct mu_instant reported; /* When a change was last sent. */
     bool is_wanted;             /* Seen in the state in this pass. */
     struct mu_instant rests_until; /* A plan is about to end it; or 0. */
-    bool is_to_choose; /* It has not run since a demotion; see vacancy.c. */
+    bool is_to_choose; /* It has not run since a demotion; see no_primary.c. */
 };
 
 /* A live move from here that began under a state that is gone. */
@@ -201,35 +201,8 @@ struct mu_core_job_stamp {
     bool is_complete;
 };
 
-struct mu_core {
-    /* The step (core.c). */
-    struct mu_arena own;      /* Holds this struct. */
-    struct mu_arena scratch;  /* One step. */
-    struct mu_instant now;
-    int64_t wall_ms;
-    struct mu_zone zone; /* Of this machine. */
-    MU_VEC(struct mu_effect) effects;
-    enum mu_core_phase phase;
-    bool is_changed;          /* Readers may look again. */
-    bool is_shutting;         /* Asked to stop. */
-    struct mu_instant shutdown_deadline;
-    struct mu_instant cluster_shutdown; /* When all members were asked to stop; or 0. */
-
-    /* Who we are (core.c, from BOOT). */
-    struct mu_arena boot_arena;
-    uint32_t node_id;
-    const char *boot_id;
-    uint64_t incarnation;
-    uint32_t feature_level;
-    uint32_t processors;
-    bool has_watchdog;
-    struct mu_arena nodelist_arena;
-    struct mu_body_node *nodelist;
-    uint32_t nodelist_count;
-    bool allows_minority; /* As in struct mu_event_boot. */
-    bool is_damaged;
-
-    /* The disk (durable.c). */
+/* What the disk holds. Owner: storage.c. */
+struct mu_core_storage {
     uint64_t promised_epoch;
     uint32_t promised_ids[MU_NODES_COUNT_MAX];
     uint32_t promised_count;
@@ -261,8 +234,10 @@ struct mu_core {
     uint64_t kept_removed_index;   /* See removed.h. */
     struct mu_instant config_hold; /* After a failure: nothing before that. */
     struct mu_instant epoch_hold;
+};
 
-    /* The ring and its view (view.c). */
+/* The ring and its view. Owners: view.c and gather.c. */
+struct mu_core_membership {
     struct mu_arena ring_arena; /* Until the next ring. */
     bool has_ring;
     struct mu_ring_id ring;
@@ -302,15 +277,19 @@ struct mu_core {
     bool is_waiting_told;     /* "Waiting for nodes" was said once. */
 
     bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
+};
 
-    /* Forced operation (force.c, conflict.c). */
+/* Forced operation. Owners: force.c and conflict.c. */
+struct mu_core_force {
     uint32_t confirmed_ids[MU_NODES_COUNT_MAX]; /* Confirmed off while we wait. */
     uint32_t confirmed_count;
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
     struct mu_core_splits splits;
+};
 
-    /* Messages (transfer.c). */
+/* Messages sent and received. Owner: outbox.c. */
+struct mu_core_outbox {
     uint64_t own_request;     /* Number of the newest request that no client made. */
     struct mu_instant withdraw_due; /* No proposal is withdrawn again before. */
     uint64_t next_sequence;
@@ -322,17 +301,13 @@ struct mu_core {
     MU_VEC(struct mu_core_held) held;
     MU_VEC(struct mu_core_door) doors; /* Likewise, the newest last. */
     struct mu_instant sync_deadline;
-    struct mu_arena outbox_arena; /* Reset whenever nothing is owed. */
-    MU_VEC(struct mu_core_owed) outbox;
+    struct mu_arena arena; /* Reset whenever nothing is owed. */
+    MU_VEC(struct mu_core_owed) entries;
+};
 
-    /* The replicated state. */
-    struct mu_arena state_arena;
-    struct mu_arena config_arena;
-    struct mu_apply_draft draft;
-    struct mu_state state;
-
-    /* Agents (local.c). */
-    struct mu_arena local_arena;
+/* Operations of this node. Owner: execution.c. */
+struct mu_core_execution {
+    struct mu_arena arena;
     MU_VEC(struct mu_core_exec) execs;
     MU_VEC(struct mu_core_recurring) recurring;
     uint64_t next_exec_id;
@@ -349,8 +324,10 @@ struct mu_core {
     struct mu_instant lease;   /* The newest TICK of this view came then. */
     bool is_behind;            /* Nothing came for long: idle, or frozen? */
     uint64_t behind_sequence;  /* Of our first word since then in this ring, or 0. */
+};
 
-    /* Coordinating (coordinate.c). */
+/* Plans and cluster time. Owner: coordination.c. */
+struct mu_core_coordination {
     struct mu_arena plan_arena;
     uint64_t decide_sequence;  /* Of a DECIDE under way, or 0. */
     struct mu_instant decide_sent;
@@ -364,35 +341,85 @@ struct mu_core {
     uint64_t check_position;   /* Where the newest digest was taken. */
     struct mu_digest check_digest;
     int64_t check_time_ms;     /* Cluster time of it. */
+};
 
-    /* Jobs (jobs.c): runs of this node, */
-    struct mu_arena job_arena;
-    struct mu_core_job_stamp job_seen;
-    uint64_t job_begun;        /* Our runs up to this number were begun; 0 when the
+/* Job runs of this node, and their placement while it coordinates. Owner: jobs.c. */
+struct mu_core_jobs {
+    struct mu_arena arena;
+    struct mu_core_job_stamp seen;
+    uint64_t begun;        /* Our runs up to this number were begun; 0 when the
                                   state is new. */
-    MU_VEC(uint64_t) job_stops; /* Runs that were told to end. */
-    MU_VEC(struct mu_core_job_end) job_ends;
-    /* and, while we coordinate, what is begun next. */
+    MU_VEC(uint64_t) stops; /* Runs that were told to end. */
+    MU_VEC(struct mu_core_job_end) ends;
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
     struct mu_instant pick_sent;
     struct mu_core_drain drains[MU_NODES_COUNT_MAX];
     uint32_t drains_count;
+};
 
-    /* Renamed nodes (rename.c). */
-    struct mu_instant rename_hold; /* No plan before this time; 0: no rename is due. */
-    struct mu_instant rename_due;  /* The proposal is not repeated before this time, */
-    uint64_t rename_index;         /* unless the configuration is no longer this one. */
+/* Renamed nodes. Owner: rename.c. */
+struct mu_core_rename {
+    struct mu_instant hold; /* No plan before this time; 0: no rename is due. */
+    struct mu_instant due;  /* The proposal is not repeated before this time, */
+    uint64_t index;         /* unless the configuration is no longer this one. */
+};
 
-    /* What is over (ending.c). */
-    uint64_t ending_request;   /* Number of our newest proposal; they count
+/* Expiry of overrides. Owner: expiry.c. */
+struct mu_core_expiry {
+    uint64_t request;   /* Number of our newest proposal; they count
                                   down from the numbers of clients. */
-    struct mu_instant ending_hold; /* No proposal before that. */
-    struct mu_instant ending_due;  /* The next override ends then; or NEVER. */
-    uint64_t ending_seen;      /* What the newest judgement was based on. */
-    uint64_t ending_config;    /* Position of the configuration that was looked
+    struct mu_instant hold; /* No proposal before that. */
+    struct mu_instant due;  /* The next override ends then; or NEVER. */
+    uint64_t seen;      /* What the newest judgement was based on. */
+    uint64_t config;    /* Position of the configuration that was looked
                                   through, plus 1; 0: none. */
     bool has_endings;          /* There is something in it that ends. */
+};
+
+struct mu_core {
+    /* The step (core.c). */
+    struct mu_arena own;      /* Holds this struct. */
+    struct mu_arena scratch;  /* One step. */
+    struct mu_instant now;
+    int64_t wall_ms;
+    struct mu_zone zone; /* Of this machine. */
+    MU_VEC(struct mu_effect) effects;
+    enum mu_core_phase phase;
+    bool is_changed;          /* Readers may look again. */
+    bool is_shutting;         /* Asked to stop. */
+    struct mu_instant shutdown_deadline;
+    struct mu_instant cluster_shutdown; /* When all members were asked to stop; or 0. */
+
+    /* Who we are (core.c, from BOOT). */
+    struct mu_arena boot_arena;
+    uint32_t node_id;
+    const char *boot_id;
+    uint64_t incarnation;
+    uint32_t feature_level;
+    uint32_t processors;
+    bool has_watchdog;
+    struct mu_arena nodelist_arena;
+    struct mu_body_node *nodelist;
+    uint32_t nodelist_count;
+    bool allows_minority; /* As in struct mu_event_boot. */
+    bool is_damaged;
+
+    /* The replicated state. */
+    struct mu_arena state_arena;
+    struct mu_arena config_arena;
+    struct mu_apply_draft draft;
+    struct mu_state state;
+
+    struct mu_core_storage storage;
+    struct mu_core_membership membership;
+    struct mu_core_force force;
+    struct mu_core_outbox outbox;
+    struct mu_core_execution execution;
+    struct mu_core_coordination coordination;
+    struct mu_core_jobs jobs;
+    struct mu_core_rename rename;
+    struct mu_core_expiry expiry;
 };
 
 /* core.c: effects and the story. */
@@ -471,84 +498,84 @@ bool mu_gather_is_overtaken(const struct mu_core *core);
 /* Whether the configuration may be changed with this node's disk. */
 bool mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello);
 
-/* transfer.c: messages out and in. */
-uint64_t mu_transfer_send(struct mu_core *core, enum mu_msg_type type,
-                          enum mu_lane lane, struct mu_span body);
-void mu_transfer_receive(struct mu_core *core,
-                         const struct mu_event_message *event);
-void mu_transfer_reset(struct mu_core *core);
+/* outbox.c: messages out and in. */
+uint64_t mu_outbox_send(struct mu_core *core, enum mu_msg_type type,
+                        enum mu_lane lane, struct mu_span body);
+void mu_outbox_receive(struct mu_core *core,
+                       const struct mu_event_message *event);
+void mu_outbox_reset(struct mu_core *core);
 /* Applies what was held while the state was on its way: what began after the view
  * 'door' of 'doors', which it follows. */
-void mu_transfer_replay(struct mu_core *core, size_t door);
+void mu_outbox_replay(struct mu_core *core, size_t door);
 /* Owes 'body' to the group until it is applied. */
-struct mu_core_owed *mu_transfer_owe(struct mu_core *core,
-                                     enum mu_msg_type type, enum mu_lane lane,
-                                     struct mu_span body);
+struct mu_core_owed *mu_outbox_owe(struct mu_core *core,
+                                   enum mu_msg_type type, enum mu_lane lane,
+                                   struct mu_span body);
 /* Sends again what is owed: all of it after a view, or what is overdue. */
-void mu_transfer_resend(struct mu_core *core, bool is_all);
+void mu_outbox_resend(struct mu_core *core, bool is_all);
 /* Forgets results that are owed: the state that asked for them is gone. */
-void mu_transfer_forget_results(struct mu_core *core);
-struct mu_instant mu_transfer_deadline(const struct mu_core *core);
+void mu_outbox_forget_results(struct mu_core *core);
+struct mu_instant mu_outbox_deadline(const struct mu_core *core);
 
-/* durable.c: what the disk promises. */
-void mu_durable_boot(struct mu_core *core, const struct mu_event_boot *boot);
-void mu_durable_hello(const struct mu_core *core, struct mu_body_hello *hello);
+/* storage.c: what the disk promises. */
+void mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot);
+void mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello);
 /* Whether the disk knows of jobs. */
-bool mu_durable_has_jobs(const struct mu_core *core);
+bool mu_storage_has_jobs(const struct mu_core *core);
 /* Starts the state from the disk's configuration. */
-void mu_durable_load(struct mu_core *core);
+void mu_storage_load(struct mu_core *core);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
  * so of all of them and they are in the ring. */
-void mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply);
+void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply);
 /* Compares the disk with a state that was just received. */
-void mu_durable_compare(struct mu_core *core);
+void mu_storage_compare(struct mu_core *core);
 /* Stores what must be on disk for the current view. Called after every event
  * while active. */
-void mu_durable_consider(struct mu_core *core);
-void mu_durable_stored(struct mu_core *core,
+void mu_storage_consider(struct mu_core *core);
+void mu_storage_stored(struct mu_core *core,
                        const struct mu_event_stored *event);
-struct mu_instant mu_durable_deadline(const struct mu_core *core);
+struct mu_instant mu_storage_deadline(const struct mu_core *core);
 
-/* local.c: agents of this node. What the lease does not allow yet, or a monitor
+/* execution.c: agents of this node. What the lease does not allow yet, or a monitor
  * is in the way of, begins later. */
-void mu_local_launch(struct mu_core *core, uint64_t op_id);
-void mu_local_fence(struct mu_core *core, uint64_t op_id);
-void mu_local_cancel(struct mu_core *core, uint64_t op_id);
-void mu_local_result(struct mu_core *core,
-                     const struct mu_event_op_result *event);
+void mu_execution_launch(struct mu_core *core, uint64_t op_id);
+void mu_execution_fence(struct mu_core *core, uint64_t op_id);
+void mu_execution_cancel(struct mu_core *core, uint64_t op_id);
+void mu_execution_result(struct mu_core *core,
+                         const struct mu_event_op_result *event);
 /* Brings the monitors of a resource forward: something about it has changed. */
-void mu_local_check(struct mu_core *core, const char *resource);
+void mu_execution_check(struct mu_core *core, const char *resource);
 /* Disowns what is running: the state that asked for it is gone. */
-void mu_local_disown(struct mu_core *core);
+void mu_execution_disown(struct mu_core *core);
 /* Says of the live moves to this node that it knows of them. */
-void mu_local_say_moves(struct mu_core *core);
+void mu_execution_say_moves(struct mu_core *core);
 /* 'node_id' has said so of one. */
-void mu_local_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id);
+void mu_execution_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id);
 /* Gives up moves that have not begun to nodes that are gone. */
-void mu_local_check_moves(struct mu_core *core);
+void mu_execution_check_moves(struct mu_core *core);
 /* Keeps in mind that a live move of 'resource' began here of which no later state
  * knows. */
-void mu_local_note_move(struct mu_core *core, const char *resource);
+void mu_execution_note_move(struct mu_core *core, const char *resource);
 /* Starts recurring operations that are due. Called after every event. */
-void mu_local_consider(struct mu_core *core);
+void mu_execution_consider(struct mu_core *core);
 /* Runs an agent outside any plan; the result goes to mu_fenced_result(). */
-void mu_local_run_unplanned(struct mu_core *core, const char *resource, const char *op_name);
-struct mu_instant mu_local_deadline(const struct mu_core *core);
+void mu_execution_run_unplanned(struct mu_core *core, const char *resource, const char *op_name);
+struct mu_instant mu_execution_deadline(const struct mu_core *core);
 /* Whether what this node is told to begin may begin now. When it may not because
  * older messages can wait, asks for the word that ends them. */
-bool mu_local_may_begin(struct mu_core *core);
+bool mu_execution_may_begin(struct mu_core *core);
 
-/* coordinate.c: planning and time. */
-void mu_coordinate_consider(struct mu_core *core);
-struct mu_instant mu_coordinate_deadline(const struct mu_core *core);
+/* coordination.c: planning and time. */
+void mu_coordination_consider(struct mu_core *core);
+struct mu_instant mu_coordination_deadline(const struct mu_core *core);
 /* A TICK was applied: compares digests. */
-void mu_coordinate_tick(struct mu_core *core, const struct mu_body_tick *body);
-void mu_coordinate_reset(struct mu_core *core);
+void mu_coordination_tick(struct mu_core *core, const struct mu_body_tick *body);
+void mu_coordination_reset(struct mu_core *core);
 /* The wall clock to be told to the cluster: ours, unless it is ahead of the time
  * that goes on from the newest TICK. */
-int64_t mu_coordinate_wall_ms(const struct mu_core *core);
+int64_t mu_coordination_wall_ms(const struct mu_core *core);
 
-/* ending.c: overrides that are over. Called after every event while this node
+/* expiry.c: overrides that are over. Called after every event while this node
  * coordinates. */
 void mu_expiry_consider(struct mu_core *core);
 
@@ -620,7 +647,7 @@ void mu_jobs_leave(struct mu_core *core);
 /* What runs here has to end: this node was fenced. */
 void mu_jobs_stop_all(struct mu_core *core);
 
-/* vacancy.c: an instance here is being told something; and whether a monitor is to run
+/* no_primary.c: an instance here is being told something; and whether a monitor is to run
  * before its time because of that. */
 void mu_no_primary_hear(struct mu_core *core, const struct mu_state_flight *notify);
 bool mu_no_primary_is_due(const struct mu_core *core,

@@ -42,10 +42,10 @@ may_propose(const struct mu_core *core)
         state->proposal.is_present) {
         return false;
     }
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        if (!core->outbox.items[i].is_done &&
-            core->outbox.items[i].type == MU_MSG_CONFIG &&
-            core->outbox.items[i].request == core->ending_request) {
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        if (!core->outbox.entries.items[i].is_done &&
+            core->outbox.entries.items[i].type == MU_MSG_CONFIG &&
+            core->outbox.entries.items[i].request == core->expiry.request) {
             return false;
         }
     }
@@ -99,8 +99,8 @@ expired_find(struct endings *endings, const struct mu_overrides *overrides)
                     one->is_once ? "ends at its time, and has not come about"
                                  : "ends at its time");
         } else {
-            core->ending_due = mu_instant_min(
-                core->ending_due,
+            core->expiry.due = mu_instant_min(
+                core->expiry.due,
                 mu_instant_after(core->now, one->until_ms - core->wall_ms));
         }
     }
@@ -143,10 +143,10 @@ is_news(struct mu_core *core)
                     state->plan_number * 5 + (state->flights_count << 1) +
                     (mu_core_is_idle(core) ? 1 : 0) + 1;
 
-    if (seen == core->ending_seen) {
+    if (seen == core->expiry.seen) {
         return false;
     }
-    core->ending_seen = seen;
+    core->expiry.seen = seen;
     return true;
 }
 
@@ -205,7 +205,7 @@ propose(const struct endings *endings)
 {
     struct mu_core *core = endings->core;
     const struct mu_state *state = &core->state;
-    struct mu_body_config config = {.request = --core->ending_request,
+    struct mu_body_config config = {.request = --core->expiry.request,
                                     .base_revision = "",
                                     .user = "musterd",
                                     .program = "musterd",
@@ -238,13 +238,13 @@ propose(const struct endings *endings)
     config.base_revision = mu_text_make(&core->scratch, "%lld.%lld",
                                         (long long)state->admin_epoch,
                                         (long long)state->config_epoch);
-    owed = mu_transfer_owe(
+    owed = mu_outbox_owe(
         core, MU_MSG_CONFIG, MU_LANE_CONFIG,
         mu_body_encode(&core->scratch, mu_body_config, &config));
     owed->request = config.request;
     owed->is_request = true;
     owed->deadline = mu_instant_after(core->now, ANSWER_MS);
-    core->ending_hold = mu_instant_after(core->now, AGAIN_MS);
+    core->expiry.hold = mu_instant_after(core->now, AGAIN_MS);
 }
 
 void
@@ -253,17 +253,17 @@ mu_expiry_consider(struct mu_core *core)
     struct endings endings = {.core = core, .config = core->state.config};
     struct mu_overrides overrides;
 
-    core->ending_due = MU_INSTANT_NEVER;
+    core->expiry.due = MU_INSTANT_NEVER;
     if (!may_propose(core) ||
-        (core->ending_config == core->state.config_index + 1 &&
-         !core->has_endings)) {
+        (core->expiry.config == core->state.config_index + 1 &&
+         !core->expiry.has_endings)) {
         return;
     }
     overrides = mu_override_list(&core->scratch, core->state.config);
-    core->ending_config = core->state.config_index + 1;
-    core->has_endings = false;
+    core->expiry.config = core->state.config_index + 1;
+    core->expiry.has_endings = false;
     for (uint32_t i = 0; i < overrides.count; i++) {
-        core->has_endings = core->has_endings || overrides.items[i].is_ours;
+        core->expiry.has_endings = core->expiry.has_endings || overrides.items[i].is_ours;
     }
     endings.ids =
         mu_arena_new(&core->scratch, const char *, overrides.count + 1);
@@ -273,9 +273,9 @@ mu_expiry_consider(struct mu_core *core)
     if (endings.count == 0) {
         return;
     }
-    if (!mu_instant_is_due(core->ending_hold, core->now)) {
-        core->ending_due = core->ending_hold;
-        core->ending_seen = 0;
+    if (!mu_instant_is_due(core->expiry.hold, core->now)) {
+        core->expiry.due = core->expiry.hold;
+        core->expiry.seen = 0;
         return;
     }
     propose(&endings);

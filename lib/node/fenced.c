@@ -23,7 +23,7 @@ reset_self(struct mu_core *core, const char *why)
 static void
 round_start(struct mu_core *core)
 {
-    struct mu_core_fenced *fenced = &core->fenced;
+    struct mu_core_fenced *fenced = &core->execution.fenced;
     const struct mu_config *config = core->state.config;
 
     fenced->round_count = fenced->running_count = fenced->active.count;
@@ -35,8 +35,8 @@ round_start(struct mu_core *core)
         if (primitive == MU_CONFIG_NONE) {
             fenced->running_count--;
         } else {
-            mu_local_run_unplanned(core, fenced->active.items[i],
-                                   is_promotable ? "demote" : "stop");
+            mu_execution_run_unplanned(core, fenced->active.items[i],
+                                       is_promotable ? "demote" : "stop");
         }
     }
     fenced->active.count = 0;
@@ -47,7 +47,7 @@ round_start(struct mu_core *core)
 static void
 round_finish(struct mu_core *core)
 {
-    struct mu_core_fenced *fenced = &core->fenced;
+    struct mu_core_fenced *fenced = &core->execution.fenced;
 
     if (fenced->running_count == 0 && fenced->active.count > 0 &&
         fenced->active.count < fenced->round_count) {
@@ -70,7 +70,7 @@ round_finish(struct mu_core *core)
 static void
 active_add(struct mu_core *core, const char *resource)
 {
-    struct mu_core_fenced *fenced = &core->fenced;
+    struct mu_core_fenced *fenced = &core->execution.fenced;
 
     for (size_t i = 0; i < fenced->active.count; i++) {
         if (strcmp(fenced->active.items[i], resource) == 0) {
@@ -86,10 +86,10 @@ mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
 {
     if (strcmp(exec->op_name, "demote") == 0 &&
         mu_state_find_primitive(core->state.config, exec->resource) != MU_CONFIG_NONE) {
-        mu_local_run_unplanned(core, exec->resource, "stop");
+        mu_execution_run_unplanned(core, exec->resource, "stop");
         return;
     }
-    core->fenced.running_count--;
+    core->execution.fenced.running_count--;
     /* A node has probed resources whose agent it lacks, too. */
     if (event->end != MU_OP_END_NOT_INSTALLED &&
         (event->end != MU_OP_END_EXITED ||
@@ -110,16 +110,16 @@ stop_all(struct mu_core *core)
     const struct mu_config *config = core->state.config;
 
     mu_jobs_stop_all(core);
-    for (size_t i = 0; i < core->execs.count; i++) {
-        struct mu_core_exec *exec = &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        struct mu_core_exec *exec = &core->execution.execs.items[i];
 
         if (exec->exec_id != 0) {
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;
             exec->op_id = 0;
         }
     }
-    for (size_t i = 0; i < core->memories.count; i++) {
-        const char *resource = core->memories.items[i].resource;
+    for (size_t i = 0; i < core->execution.memories.count; i++) {
+        const char *resource = core->execution.memories.items[i].resource;
         uint32_t primitive = mu_state_find_primitive(config, resource);
 
         if (primitive != MU_CONFIG_NONE &&
@@ -128,7 +128,7 @@ stop_all(struct mu_core *core)
         }
     }
     round_start(core);
-    core->fenced.round_count++; /* The first round is always repeated. */
+    core->execution.fenced.round_count++; /* The first round is always repeated. */
     round_finish(core);
 }
 
@@ -154,12 +154,12 @@ mu_fenced_consider(struct mu_core *core)
                          "resets itself, as it has a watchdog");
         return;
     }
-    if (core->is_fenced || core->phase != MU_CORE_ACTIVE || !self || !self->was_fenced ||
+    if (core->execution.is_fenced || core->phase != MU_CORE_ACTIVE || !self || !self->was_fenced ||
         self->state != MU_NODE_STATE_DOWN || self->incarnation != core->incarnation ||
         !core->state.config) {
         return;
     }
-    core->is_fenced = true;
+    core->execution.is_fenced = true;
     mu_config_options_at(core->state.config, core->wall_ms, &options, NULL);
     if (strcmp(options.fencing_reaction, "panic") == 0) {
         reset_self(core, "this node was fenced and still runs: it resets itself "

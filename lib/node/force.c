@@ -28,8 +28,8 @@ is_alive(const struct mu_core *core, const struct mu_core_owed *owed)
 bool
 mu_force_is_pending(const struct mu_core *core)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        if (is_alive(core, &core->outbox.items[i])) {
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        if (is_alive(core, &core->outbox.entries.items[i])) {
             return true;
         }
     }
@@ -39,9 +39,9 @@ mu_force_is_pending(const struct mu_core *core)
 void
 mu_force_cancel(struct mu_core *core)
 {
-    core->confirmed_count = 0;
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.items[i];
+    core->force.confirmed_count = 0;
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         if (is_alive(core, owed)) {
             owed->deadline = core->now;
@@ -55,8 +55,8 @@ mu_force_cancel(struct mu_core *core)
 static bool
 is_confirmed(const struct mu_core *core, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < core->confirmed_count; i++) {
-        if (core->confirmed_ids[i] == node_id) {
+    for (uint32_t i = 0; i < core->force.confirmed_count; i++) {
+        if (core->force.confirmed_ids[i] == node_id) {
             return true;
         }
     }
@@ -83,7 +83,7 @@ absent_list(struct mu_core *core)
 static const char *
 obstacle_find(struct mu_core *core)
 {
-    if (!core->has_ring || !core->is_in_group) {
+    if (!core->membership.has_ring || !core->membership.is_in_group) {
         return "this node is not connected to Corosync; run \"muster cluster "
                "start\" first";
     }
@@ -120,11 +120,11 @@ force_enqueue(struct mu_core *core, struct mu_event_request request,
     request.type = MU_REQUEST_FORCE_START;
     request.value = ids;
     if (request.client == 0) {
-        request.request = --core->own_request;
+        request.request = --core->outbox.own_request;
     }
     owed = mu_client_enqueue(core, &request);
     owed->is_force = true;
-    core->is_hello_sent &= core->is_decided; /* The next HELLO announces it. */
+    core->membership.is_hello_sent &= core->membership.is_decided; /* The next HELLO announces it. */
     return owed;
 }
 
@@ -151,8 +151,8 @@ unconfirmed_find(struct mu_core *core, const char *names)
 void
 mu_force_unblock(struct mu_core *core)
 {
-    if (!core->is_quorate) {
-        core->is_unblocked = true;
+    if (!core->membership.is_quorate) {
+        core->force.is_unblocked = true;
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
     }
 }
@@ -196,7 +196,7 @@ mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
         return;
     }
     if (!is_confirmed(core, node->id)) {
-        core->confirmed_ids[core->confirmed_count++] = node->id;
+        core->force.confirmed_ids[core->force.confirmed_count++] = node->id;
     }
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         uint32_t id = core->nodelist[i].id;
@@ -220,8 +220,8 @@ mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
 static bool
 has_mandate(const struct mu_core *core)
 {
-    return 2 * core->ring_nodes_count < core->nodelist_count &&
-           (!core->allows_minority || !core->is_outvoted || core->is_unblocked);
+    return 2 * core->membership.ring_nodes_count < core->nodelist_count &&
+           (!core->allows_minority || !core->membership.is_outvoted || core->force.is_unblocked);
 }
 
 void

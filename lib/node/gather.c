@@ -49,14 +49,14 @@ state_index(const struct mu_state *state)
 static bool
 has_linked_peer(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->ring_nodes_count; i++) {
-        if (!mu_state_find_member(&core->state, core->ring_nodes[i])) {
+    for (uint32_t i = 0; i < core->membership.ring_nodes_count; i++) {
+        if (!mu_state_find_member(&core->state, core->membership.ring_nodes[i])) {
             return false;
         }
     }
-    return !core->is_decided && core->is_quorate && core->ring_nodes_count > 1 &&
-           core->ring_contested.ms == core->ring_begun.ms &&
-           core->linked_count > core->ring_nodes_count &&
+    return !core->membership.is_decided && core->membership.is_quorate && core->membership.ring_nodes_count > 1 &&
+           core->membership.ring_contested.ms == core->membership.ring_begun.ms &&
+           core->membership.linked_count > core->membership.ring_nodes_count &&
            mu_state_level(&core->state) >= MU_FEATURE_LINKED_PEER;
 }
 
@@ -67,17 +67,17 @@ mu_gather_hello(struct mu_core *core)
         .boot_id = core->boot_id,
         .feature_level = core->feature_level,
         .processors = core->processors,
-        .is_hot = core->is_hot,
+        .is_hot = core->membership.is_hot,
         .is_damaged = core->is_damaged,
-        .is_quorate = core->has_quorum_news && core->is_quorate,
+        .is_quorate = core->membership.has_quorum_news && core->membership.is_quorate,
         .nodelist = core->nodelist,
         .nodelist_count = core->nodelist_count,
-        .wants_force = !core->is_decided && mu_force_is_pending(core),
+        .wants_force = !core->membership.is_decided && mu_force_is_pending(core),
         .has_linked_peer = has_linked_peer(core),
     };
 
-    mu_durable_hello(core, &hello);
-    if (core->is_hot) {
+    mu_storage_hello(core, &hello);
+    if (core->membership.is_hot) {
         struct mu_digest digest =
             mu_state_digest(&core->state, &core->scratch);
 
@@ -89,13 +89,13 @@ mu_gather_hello(struct mu_core *core)
                  : MU_HELLO_NO_QUORUM);
         hello.position = core->state.position;
         hello.state_index = state_index(&core->state);
-        hello.is_outvoted = core->is_outvoted;
+        hello.is_outvoted = core->membership.is_outvoted;
         hello.digest_high = digest.high;
         hello.digest_low = digest.low;
     }
-    core->is_hello_sent = true;
-    core->hello_due = mu_instant_after(core->now, HELLO_AGAIN_MS);
-    (void)mu_transfer_send(
+    core->membership.is_hello_sent = true;
+    core->membership.hello_due = mu_instant_after(core->now, HELLO_AGAIN_MS);
+    (void)mu_outbox_send(
         core, MU_MSG_HELLO, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_hello, &hello));
 }
@@ -103,8 +103,8 @@ mu_gather_hello(struct mu_core *core)
 static bool
 has_everybody_spoken(struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->members_count; i++) {
-        const struct mu_group_member *member = &core->members[i];
+    for (uint32_t i = 0; i < core->membership.members_count; i++) {
+        const struct mu_group_member *member = &core->membership.members[i];
         const struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
 
         /* Corosync may list members that are not in the ring (ghosts). */
@@ -116,7 +116,7 @@ has_everybody_spoken(struct mu_core *core)
             return false;
         }
     }
-    return core->hellos_count > 0;
+    return core->membership.hellos_count > 0;
 }
 
 static uint64_t
@@ -132,28 +132,28 @@ silent_exclude(struct mu_core *core)
     uint32_t lowest = UINT32_MAX;
 
     if (!mu_view_has_hello(core, core->node_id)) {
-        core->is_hello_sent = false; /* Ours was lost: say it again. */
+        core->membership.is_hello_sent = false; /* Ours was lost: say it again. */
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].node_id < lowest) {
-            lowest = core->hellos[i].node_id;
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].node_id < lowest) {
+            lowest = core->membership.hellos[i].node_id;
         }
     }
     if (lowest != core->node_id) {
         if (lowest == UINT32_MAX) {
-            core->is_hello_sent = false; /* Not even ours came back. */
+            core->membership.is_hello_sent = false; /* Not even ours came back. */
         }
         return;
     }
-    for (uint32_t i = 0; i < core->members_count; i++) {
-        const struct mu_group_member *member = &core->members[i];
+    for (uint32_t i = 0; i < core->membership.members_count; i++) {
+        const struct mu_group_member *member = &core->membership.members[i];
         const struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
         struct mu_body_exclude exclude = {own_view(core), member->node_id,
                                           member->pid};
 
         if (mu_view_has_ring_node(core, member->node_id) &&
             (!hello || hello->pid != member->pid)) {
-            (void)mu_transfer_send(
+            (void)mu_outbox_send(
                 core, MU_MSG_EXCLUDE, MU_LANE_VIEW,
                 mu_body_encode(&core->scratch, mu_body_exclude, &exclude));
         }
@@ -166,8 +166,8 @@ hellos_level(const struct mu_core *core)
 {
     uint32_t level = UINT32_MAX;
 
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        uint32_t own = core->hellos[i].body.feature_level;
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        uint32_t own = core->membership.hellos[i].body.feature_level;
 
         level = own < level ? own : level;
     }
@@ -182,13 +182,13 @@ index_in_force(const struct mu_core *core)
     uint64_t index = 0;
 
     /* The indexes of an earlier generation belong to another history. */
-    for (uint32_t i = 0; hellos_level(core) >= MU_FEATURE_FORCE && i < core->hellos_count; i++) {
-        uint64_t own = mu_state_epoch_generation(core->hellos[i].body.state_epoch);
+    for (uint32_t i = 0; hellos_level(core) >= MU_FEATURE_FORCE && i < core->membership.hellos_count; i++) {
+        uint64_t own = mu_state_epoch_generation(core->membership.hellos[i].body.state_epoch);
 
         generation = own > generation ? own : generation;
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_body_hello *body = &core->hellos[i].body;
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_body_hello *body = &core->membership.hellos[i].body;
 
         if (body->is_hot && (body->state_index & MU_HELLO_PROPOSED) == 0 &&
             mu_state_epoch_generation(body->state_epoch) >= generation &&
@@ -252,8 +252,8 @@ disk_is_newer(const struct mu_body_hello *disk, const struct mu_body_hello *hot,
 static bool
 is_anybody_quorate(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].body.is_quorate) {
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].body.is_quorate) {
             return true;
         }
     }
@@ -263,8 +263,8 @@ is_anybody_quorate(const struct mu_core *core)
 static bool
 is_anybody_forced(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].body.wants_force) {
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].body.wants_force) {
             return true;
         }
     }
@@ -274,8 +274,8 @@ is_anybody_forced(const struct mu_core *core)
 static bool
 is_anybody_damaged(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].body.is_damaged) {
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].body.is_damaged) {
             return true;
         }
     }
@@ -294,8 +294,8 @@ is_newest_here(const struct mu_core *core)
     uint32_t sound = 0;
     bool has_majority;
 
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *at = &core->hellos[i];
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *at = &core->membership.hellos[i];
 
         sound += at->body.is_damaged ? 0 : 1;
         if (!promise ||
@@ -309,7 +309,7 @@ is_newest_here(const struct mu_core *core)
     has_majority = sound >= core->nodelist_count / 2 + 1;
     if ((has_majority && (!core->allows_minority || promise->body.promised_epoch == 0 ||
                           hellos_level(core) < MU_FEATURE_FORCE)) ||
-        (sound > 0 && core->hellos_count >= core->nodelist_count)) {
+        (sound > 0 && core->membership.hellos_count >= core->nodelist_count)) {
         return true;
     }
     if (promise->body.promised_epoch == 0 ||
@@ -320,10 +320,10 @@ is_newest_here(const struct mu_core *core)
     for (uint32_t i = 0; i < promise->body.promised_count; i++) {
         bool is_here = false;
 
-        for (uint32_t k = 0; k < core->hellos_count; k++) {
-            is_here |= core->hellos[k].node_id ==
+        for (uint32_t k = 0; k < core->membership.hellos_count; k++) {
+            is_here |= core->membership.hellos[k].node_id ==
                            promise->body.promised_ids[i] &&
-                       !core->hellos[k].body.is_damaged;
+                       !core->membership.hellos[k].body.is_damaged;
         }
         if (!is_here) {
             return false;
@@ -359,8 +359,8 @@ source_choose(const struct mu_core *core)
     uint64_t index = level >= 2 ? index_in_force(core) : 0;
     bool is_forced = is_anybody_forced(core);
 
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *at = &core->hellos[i];
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *at = &core->membership.hellos[i];
 
         /* Whose state lacks what is in force elsewhere does not count, however
          * many epochs it has begun since. */
@@ -409,14 +409,14 @@ view_first_send(struct mu_core *core, struct choice choice)
         .is_cold = choice.is_cold,
         .previous = choice.is_cold ? 0 : own->state_view & ~MU_HELLO_NO_QUORUM,
         .number = 1,
-        .was_away = !choice.is_cold && core->was_away && hellos_level(core) >= 7,
+        .was_away = !choice.is_cold && core->membership.was_away && hellos_level(core) >= 7,
     };
     uint64_t epoch_max = 0;
 
     view.members = mu_arena_new(&core->scratch, struct mu_body_view_member,
-                                core->hellos_count + 1);
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *hello = &core->hellos[i];
+                                core->membership.hellos_count + 1);
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->membership.hellos[i];
         const struct mu_body_hello *body = &hello->body;
         bool is_same = !choice.is_cold && mu_gather_has_same_state(body, own);
         bool is_source = hello->node_id == core->node_id;
@@ -452,9 +452,9 @@ static struct mu_instant
 absent_awaited(const struct mu_core *core)
 {
     bool may_live =
-        core->promised_epoch > 0 && core->ring_nodes_count < core->nodelist_count;
+        core->storage.promised_epoch > 0 && core->membership.ring_nodes_count < core->nodelist_count;
 
-    return mu_instant_after(core->ring_begun, may_live ? ABSENT_MS : 0);
+    return mu_instant_after(core->membership.ring_begun, may_live ? ABSENT_MS : 0);
 }
 
 /* Users see the stored configuration while this node waits; no decision rests on it. */
@@ -462,11 +462,11 @@ static void
 stored_show(struct mu_core *core)
 {
     core->is_changed = true;
-    if (core->is_hot || core->shows_stored) {
+    if (core->membership.is_hot || core->membership.shows_stored) {
         return;
     }
-    core->shows_stored = true;
-    mu_durable_load(core);
+    core->membership.shows_stored = true;
+    mu_storage_load(core);
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         if (!mu_state_find_node(&core->state, core->nodelist[i].id)) {
             (void)mu_state_add_node(&core->state, core->nodelist[i].id, core->nodelist[i].name);
@@ -480,48 +480,48 @@ mu_gather_consider(struct mu_core *core)
     struct choice choice;
 
     if (!has_everybody_spoken(core)) {
-        if (mu_instant_is_due(core->view_deadline, core->now)) {
+        if (mu_instant_is_due(core->membership.view_deadline, core->now)) {
             silent_exclude(core);
-            core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+            core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
         }
         return;
     }
     choice = source_choose(core);
     if (!choice.source) {
-        if (!core->is_waiting_told) {
+        if (!core->membership.is_waiting_told) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                           "%u of %u nodes are here%s: too few to know the newest "
                           "configuration; waiting for more",
-                          core->hellos_count, core->nodelist_count,
+                          core->membership.hellos_count, core->nodelist_count,
                           is_anybody_damaged(core) ? ", not all with a sound disk"
                                                    : "");
             stored_show(core);
         }
-        core->is_waiting_told = true;
+        core->membership.is_waiting_told = true;
         /* A HELLO that was lost is said again, however often: without ours the
          * others may be too few. */
         if (!mu_view_has_hello(core, core->node_id) &&
-            mu_instant_is_due(core->view_deadline, core->now)) {
+            mu_instant_is_due(core->membership.view_deadline, core->now)) {
             mu_gather_hello(core);
-            core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+            core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
         }
         return;
     }
-    core->is_waiting_told = false;
+    core->membership.is_waiting_told = false;
     if (choice.source->node_id == core->node_id) {
         /* Who was left out may be alive, and have a state; or a newer one than
          * ours, which had no quorum or was away. */
-        if ((choice.is_cold || !core->state.is_quorate || core->was_away) &&
-            !mu_instant_is_due(core->objection_deadline, core->now)) {
+        if ((choice.is_cold || !core->state.is_quorate || core->membership.was_away) &&
+            !mu_instant_is_due(core->membership.objection_deadline, core->now)) {
             return;
         }
         if (choice.is_cold && !mu_instant_is_due(absent_awaited(core), core->now)) {
             return;
         }
-        if (!core->is_view_sent) {
+        if (!core->membership.is_view_sent) {
             view_first_send(core, choice);
         }
-    } else if (mu_instant_is_due(core->view_deadline, core->now)) {
+    } else if (mu_instant_is_due(core->membership.view_deadline, core->now)) {
         mu_gather_exclude(core, choice.source->node_id, choice.source->pid);
     }
 }
@@ -529,8 +529,8 @@ mu_gather_consider(struct mu_core *core)
 struct mu_instant
 mu_gather_deadline(const struct mu_core *core)
 {
-    const struct mu_instant waits[] = {core->objection_deadline, absent_awaited(core)};
-    struct mu_instant deadline = core->view_deadline;
+    const struct mu_instant waits[] = {core->membership.objection_deadline, absent_awaited(core)};
+    struct mu_instant deadline = core->membership.view_deadline;
 
     for (size_t i = 0; i < sizeof(waits) / sizeof(waits[0]); i++) {
         if (!mu_instant_is_due(waits[i], core->now)) {
@@ -547,16 +547,16 @@ mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid)
 {
     struct mu_body_exclude exclude = {own_view(core), node_id, pid};
 
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *other = &core->hellos[i];
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *other = &core->membership.hellos[i];
 
         if (other->node_id != node_id && other->node_id < core->node_id &&
-            (!core->is_decided || mu_view_is_of_member(core, other))) {
+            (!core->membership.is_decided || mu_view_is_of_member(core, other))) {
             return;
         }
     }
-    (void)mu_transfer_send(
+    (void)mu_outbox_send(
         core, MU_MSG_EXCLUDE, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_exclude, &exclude));
 }
@@ -569,13 +569,13 @@ mu_gather_is_overtaken(const struct mu_core *core)
                                       .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
                                       .state_index = state_index(state)};
 
-    if (core->phase != MU_CORE_ACTIVE || !core->is_quorate ||
+    if (core->phase != MU_CORE_ACTIVE || !core->membership.is_quorate ||
         mu_state_level(state) < 2 ||
         (state->is_quorate && !are_few(core, state->members_count))) {
         return false;
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_body_hello *body = &core->hellos[i].body;
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_body_hello *body = &core->membership.hellos[i].body;
 
         if ((body->is_hot && body->state_epoch > state->epoch) ||
             (!body->is_damaged && disk_is_newer(body, &own, mu_state_level(state)))) {
@@ -590,16 +590,16 @@ mu_gather_is_overtaken(const struct mu_core *core)
 bool
 mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello)
 {
-    return !hello->body.is_damaged || !core->is_outvoted || is_newest_here(core) ||
+    return !hello->body.is_damaged || !core->membership.is_outvoted || is_newest_here(core) ||
            is_anybody_forced(core);
 }
 
 void
 mu_gather_learn_others(struct mu_core *core, const struct mu_body_view *view)
 {
-    core->others_count = view->members_count;
+    core->membership.others_count = view->members_count;
     for (uint32_t i = 0; i < view->members_count; i++) {
-        core->others[i] = (struct mu_group_member){view->members[i].node_id,
+        core->membership.others[i] = (struct mu_group_member){view->members[i].node_id,
                                                    view->members[i].pid};
     }
 }
@@ -607,9 +607,9 @@ mu_gather_learn_others(struct mu_core *core, const struct mu_body_view *view)
 bool
 mu_gather_has_others(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->others_count; i++) {
-        if (mu_view_has_member(core, core->others[i].node_id,
-                               core->others[i].pid)) {
+    for (uint32_t i = 0; i < core->membership.others_count; i++) {
+        if (mu_view_has_member(core, core->membership.others[i].node_id,
+                               core->membership.others[i].pid)) {
             return true;
         }
     }

@@ -77,7 +77,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
         return;
     }
     mu_force_prepare(core, (struct mu_span){0});
-    owed = mu_transfer_owe(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
+    owed = mu_outbox_owe(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
     owed->client = event->client;
     owed->request = event->request;
     owed->is_request = true;
@@ -89,12 +89,12 @@ mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
 {
     struct mu_core_job_end *end;
 
-    for (size_t i = 0; i < core->job_ends.count; i++) {
-        if (core->job_ends.items[i].number == event->number) {
+    for (size_t i = 0; i < core->jobs.ends.count; i++) {
+        if (core->jobs.ends.items[i].number == event->number) {
             return;
         }
     }
-    end = mu_vec_add(&core->job_arena, &core->job_ends);
+    end = mu_vec_add(&core->jobs.arena, &core->jobs.ends);
     end->number = event->number;
     end->how = event->how;
     end->rc = event->rc;
@@ -105,14 +105,14 @@ mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
 void
 mu_jobs_disown(struct mu_core *core)
 {
-    core->job_begun = 0;
-    core->job_seen = (struct mu_core_job_stamp){0};
-    core->pick_seen = (struct mu_core_job_stamp){0};
-    core->pick_sequence = 0;
-    core->drains_count = 0;
-    core->job_stops.count = 0;
-    for (size_t i = 0; i < core->job_ends.count; i++) {
-        core->job_ends.items[i].sent = (struct mu_instant){0};
+    core->jobs.begun = 0;
+    core->jobs.seen = (struct mu_core_job_stamp){0};
+    core->jobs.pick_seen = (struct mu_core_job_stamp){0};
+    core->jobs.pick_sequence = 0;
+    core->jobs.drains_count = 0;
+    core->jobs.stops.count = 0;
+    for (size_t i = 0; i < core->jobs.ends.count; i++) {
+        core->jobs.ends.items[i].sent = (struct mu_instant){0};
     }
 }
 
@@ -158,7 +158,7 @@ run_begin(struct mu_core *core, const struct mu_job_run *run)
     effect->job.run = mu_arena_copy(&core->scratch, run, sizeof(*run));
     effect->job.job = mu_job_table_find(&core->state.jobs, run->job);
     effect->job.number = run->number;
-    core->job_begun = run->number;
+    core->jobs.begun = run->number;
 }
 
 static void
@@ -166,12 +166,12 @@ run_stop(struct mu_core *core, const struct mu_job_run *run)
 {
     struct mu_effect *effect;
 
-    for (size_t i = 0; i < core->job_stops.count; i++) {
-        if (core->job_stops.items[i] == run->number) {
+    for (size_t i = 0; i < core->jobs.stops.count; i++) {
+        if (core->jobs.stops.items[i] == run->number) {
             return;
         }
     }
-    *mu_vec_add(&core->job_arena, &core->job_stops) = run->number;
+    *mu_vec_add(&core->jobs.arena, &core->jobs.stops) = run->number;
     effect = mu_core_add(core, MU_EFFECT_JOB_STOP);
     effect->job.run = mu_arena_copy(&core->scratch, run, sizeof(*run));
     effect->job.number = run->number;
@@ -184,7 +184,7 @@ mu_jobs_stop_all(struct mu_core *core)
 
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         if (jobs->runs[i].node_id == core->node_id &&
-            jobs->runs[i].number <= core->job_begun) {
+            jobs->runs[i].number <= core->jobs.begun) {
             run_stop(core, &jobs->runs[i]);
         }
     }
@@ -218,7 +218,7 @@ must_stop_all(const struct mu_core *core)
            state->config->options.quorum_policy != MU_QUORUM_FREEZE &&
            mu_instant_is_due(state->config->options.fencing_enabled
                                  ? mu_view_quorum_awaited(core)
-                                 : mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS),
+                                 : mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS),
                              core->now);
 }
 
@@ -229,23 +229,23 @@ runs_consider(struct mu_core *core)
     const struct mu_jobs *jobs = &core->state.jobs;
     struct mu_core_job_stamp stamp = stamp_make(core);
     uint64_t life = mu_job_life(core->boot_id);
-    bool may_begin = !core->is_fenced && core->state.is_quorate &&
+    bool may_begin = !core->execution.is_fenced && core->state.is_quorate &&
                      !is_loss_waiting(core);
     size_t kept = 0;
 
-    if (stamp_is_equal(&stamp, &core->job_seen)) {
+    if (stamp_is_equal(&stamp, &core->jobs.seen)) {
         return;
     }
-    core->job_seen = stamp;
+    core->jobs.seen = stamp;
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         const struct mu_job_run *run = &jobs->runs[i];
 
         if (run->node_id != core->node_id || run->life != life) {
             continue;
         }
-        if (run->number > core->job_begun) {
-            if (!may_begin || !mu_local_may_begin(core)) {
-                core->job_seen.decided = UINT64_MAX; /* Look again. */
+        if (run->number > core->jobs.begun) {
+            if (!may_begin || !mu_execution_may_begin(core)) {
+                core->jobs.seen.decided = UINT64_MAX; /* Look again. */
                 break;
             }
             run_begin(core, run);
@@ -254,12 +254,12 @@ runs_consider(struct mu_core *core)
             run_stop(core, run);
         }
     }
-    for (size_t i = 0; i < core->job_stops.count; i++) {
-        if (mu_job_table_find_run(jobs, core->job_stops.items[i])) {
-            core->job_stops.items[kept++] = core->job_stops.items[i];
+    for (size_t i = 0; i < core->jobs.stops.count; i++) {
+        if (mu_job_table_find_run(jobs, core->jobs.stops.items[i])) {
+            core->jobs.stops.items[kept++] = core->jobs.stops.items[i];
         }
     }
-    core->job_stops.count = kept;
+    core->jobs.stops.count = kept;
 }
 
 /* Tells the others how runs have ended, until the table knows. What it does not know
@@ -273,12 +273,12 @@ ends_consider(struct mu_core *core)
     uint32_t count = 0;
     size_t kept = 0;
 
-    if (core->job_ends.count == 0 || !core->state.is_complete) {
+    if (core->jobs.ends.count == 0 || !core->state.is_complete) {
         return;
     }
     entries = mu_arena_new(&core->scratch, struct mu_job_entry, ENTRIES_MAX);
-    for (size_t i = 0; i < core->job_ends.count; i++) {
-        struct mu_core_job_end *end = &core->job_ends.items[i];
+    for (size_t i = 0; i < core->jobs.ends.count; i++) {
+        struct mu_core_job_end *end = &core->jobs.ends.items[i];
         bool is_running = mu_job_table_find_run(jobs, end->number) != NULL;
 
         if (!is_running && (end->sent.ms != 0 || !core->state.proposal.is_present)) {
@@ -295,12 +295,12 @@ ends_consider(struct mu_core *core)
                 .rc = end->rc,
                 .text = mu_arena_strdup(&core->scratch, end->text)};
         }
-        core->job_ends.items[kept++] = *end;
+        core->jobs.ends.items[kept++] = *end;
     }
-    core->job_ends.count = kept;
+    core->jobs.ends.count = kept;
     if (count > 0) {
-        (void)mu_transfer_send(core, MU_MSG_JOBS, MU_LANE_RESULT,
-                               entries_encode(core, entries, count));
+        (void)mu_outbox_send(core, MU_MSG_JOBS, MU_LANE_RESULT,
+                             entries_encode(core, entries, count));
     }
 }
 
@@ -308,7 +308,7 @@ ends_consider(struct mu_core *core)
 static bool
 is_order_waiting(const struct mu_core *core)
 {
-    if (core->pick_sequence != 0 && core->now.ms - core->pick_sent.ms < AGAIN_MS) {
+    if (core->jobs.pick_sequence != 0 && core->now.ms - core->jobs.pick_sent.ms < AGAIN_MS) {
         return true;
     }
     for (uint32_t i = 0; i < core->state.job_entries_count; i++) {
@@ -402,22 +402,22 @@ drains_update(struct mu_core *core, struct mu_job_scene *scene)
         if (!node->is_leaving) {
             continue;
         }
-        for (uint32_t k = 0; k < core->drains_count; k++) {
-            if (core->drains[k].node_id == node->id) {
-                drain = core->drains[k];
-                core->drains[k] = core->drains[count];
+        for (uint32_t k = 0; k < core->jobs.drains_count; k++) {
+            if (core->jobs.drains[k].node_id == node->id) {
+                drain = core->jobs.drains[k];
+                core->jobs.drains[k] = core->jobs.drains[count];
             }
         }
-        core->drains[count++] = drain;
+        core->jobs.drains[count++] = drain;
         node->is_leaving = core->now.ms - drain.since.ms >= DRAIN_MS;
     }
-    core->drains_count = count;
+    core->jobs.drains_count = count;
 }
 
 static bool
 is_picking(const struct mu_core *core)
 {
-    return core->phase == MU_CORE_ACTIVE && core->is_decided &&
+    return core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
            core->state.is_complete && core->state.jobs.jobs_count > 0 &&
            mu_view_coordinator(core) == core->node_id;
 }
@@ -427,7 +427,7 @@ pick_due(const struct mu_core *core)
 {
     struct mu_core_job_stamp stamp = stamp_make(core);
 
-    return mu_instant_after(core->pick_sent, stamp_is_equal(&stamp, &core->pick_seen)
+    return mu_instant_after(core->jobs.pick_sent, stamp_is_equal(&stamp, &core->jobs.pick_seen)
                                                  ? PICK_MS_MAX
                                                  : PICK_MS);
 }
@@ -445,22 +445,22 @@ pick_consider(struct mu_core *core)
         is_order_waiting(core)) {
         return;
     }
-    core->pick_sent = core->now;
-    core->pick_seen = stamp_make(core);
-    scene = mu_job_scene_make(&core->state, mu_coordinate_wall_ms(core), &core->scratch);
+    core->jobs.pick_sent = core->now;
+    core->jobs.pick_seen = stamp_make(core);
+    scene = mu_job_scene_make(&core->state, mu_coordination_wall_ms(core), &core->scratch);
     drains_update(core, &scene);
     picked_count = mu_job_pick(&scene, &core->scratch, ENTRIES_MAX, &picked);
     entries = entries_new(core, core->state.jobs.runs_count, core->state.jobs.series_count,
                           picked_count);
     count = runs_review(core, entries);
-    count += series_review(core, mu_coordinate_wall_ms(core), entries + count);
+    count += series_review(core, mu_coordination_wall_ms(core), entries + count);
     for (uint32_t i = 0; i < picked_count && i < ENTRIES_MAX; i++) {
         entries[count++] = picked[i];
     }
     count = mu_job_scene_understood(&core->state, entries, count);
     if (count > 0) {
-        core->pick_sequence = mu_transfer_send(core, MU_MSG_JOBS, MU_LANE_DECIDE,
-                                               entries_encode(core, entries, count));
+        core->jobs.pick_sequence = mu_outbox_send(core, MU_MSG_JOBS, MU_LANE_DECIDE,
+                                                  entries_encode(core, entries, count));
     }
 }
 
@@ -488,9 +488,9 @@ mu_jobs_deadline(const struct mu_core *core)
                                           : pick_due(core);
     }
     for (size_t i = 0; core->phase == MU_CORE_ACTIVE && core->state.is_complete &&
-                       i < core->job_ends.count;
+                       i < core->jobs.ends.count;
          i++) {
-        struct mu_instant sent = core->job_ends.items[i].sent;
+        struct mu_instant sent = core->jobs.ends.items[i].sent;
 
         if (sent.ms != 0) { /* Else it waits for a message that is under way. */
             deadline = mu_instant_min(deadline, mu_instant_after(sent, AGAIN_MS));

@@ -21,8 +21,8 @@ says(const struct mu_state_flight *notify, const char *name, const char *value)
 static void
 mark(struct mu_core *core, const char *resource, bool is_vacant)
 {
-    for (size_t i = 0; i < core->recurring.count; i++) {
-        struct mu_core_recurring *recurring = &core->recurring.items[i];
+    for (size_t i = 0; i < core->execution.recurring.count; i++) {
+        struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (strcmp(recurring->resource, resource) == 0 &&
             strcmp(recurring->op_name, "monitor") == 0) {

@@ -41,7 +41,7 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
     const struct mu_state *state = &core->state;
     struct mu_event_request request = {
         .type = MU_REQUEST_CONFIG,
-        .request = --core->own_request,
+        .request = --core->outbox.own_request,
         .user = "musterd",
         .program = "musterd",
         .message =
@@ -80,18 +80,18 @@ mu_rename_consider(struct mu_core *core)
         if (!former) {
             continue;
         }
-        if (core->rename_hold.ms == 0) {
-            core->rename_hold = mu_instant_after(core->now, HOLD_MS);
+        if (core->rename.hold.ms == 0) {
+            core->rename.hold = mu_instant_after(core->now, HOLD_MS);
         }
         if (state->is_complete && !state->proposal.is_present &&
-            (state->config_index != core->rename_index ||
-             mu_instant_is_due(core->rename_due, core->now))) {
-            core->rename_index = state->config_index;
-            core->rename_due = mu_instant_after(core->now, RETRY_MS);
+            (state->config_index != core->rename.index ||
+             mu_instant_is_due(core->rename.due, core->now))) {
+            core->rename.index = state->config_index;
+            core->rename.due = mu_instant_after(core->now, RETRY_MS);
             rename_propose(core, former->name, state->nodes[i].name);
         }
-        return !mu_instant_is_due(core->rename_hold, core->now);
+        return !mu_instant_is_due(core->rename.hold, core->now);
     }
-    core->rename_hold = (struct mu_instant){0};
+    core->rename.hold = (struct mu_instant){0};
     return false;
 }

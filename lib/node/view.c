@@ -40,21 +40,21 @@ enum rank { /* Who may coordinate. */
 static void
 state_give_up(struct mu_core *core)
 {
-    core->is_hot = false;
-    core->shows_stored = false;
-    core->was_away = false;
-    core->synced_due = (struct mu_instant){0};
-    memset(&core->held, 0, sizeof(core->held));
-    memset(&core->doors, 0, sizeof(core->doors));
+    core->membership.is_hot = false;
+    core->membership.shows_stored = false;
+    core->membership.was_away = false;
+    core->membership.synced_due = (struct mu_instant){0};
+    memset(&core->outbox.held, 0, sizeof(core->outbox.held));
+    memset(&core->outbox.doors, 0, sizeof(core->outbox.doors));
     /* Effects of this step may borrow from them. */
-    mu_arena_adopt(&core->scratch, &core->held_arena);
+    mu_arena_adopt(&core->scratch, &core->outbox.held_arena);
     mu_arena_adopt(&core->scratch, &core->state_arena);
     mu_arena_adopt(&core->scratch, &core->config_arena);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
     mu_conflict_reset(core);
-    mu_local_disown(core);
+    mu_execution_disown(core);
     mu_jobs_disown(core);
-    mu_transfer_forget_results(core);
+    mu_outbox_forget_results(core);
 }
 
 static void
@@ -62,11 +62,11 @@ members_set(struct mu_core *core, const struct mu_group_member *members,
             uint32_t count)
 {
     mu_assert(count <= MU_NODES_COUNT_MAX);
-    core->members_count = count;
-    core->is_in_group = false;
+    core->membership.members_count = count;
+    core->membership.is_in_group = false;
     for (uint32_t i = 0; i < count; i++) {
-        core->members[i] = members[i];
-        core->is_in_group |= members[i].node_id == core->node_id;
+        core->membership.members[i] = members[i];
+        core->membership.is_in_group |= members[i].node_id == core->node_id;
     }
 }
 
@@ -91,40 +91,40 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
     }
-    if (stayed < core->ring_nodes_count ||
+    if (stayed < core->membership.ring_nodes_count ||
         event->ring_nodes_count >= core->nodelist_count) {
-        core->is_unblocked = false;
+        core->force.is_unblocked = false;
     }
-    if (stayed != core->ring_nodes_count ||
-        event->ring_nodes_count != core->ring_nodes_count) {
+    if (stayed != core->membership.ring_nodes_count ||
+        event->ring_nodes_count != core->membership.ring_nodes_count) {
         mu_force_cancel(core);
     }
-    core->has_ring = true;
-    core->behind_sequence = 0; /* Our word may be lost with the old ring. */
-    core->ring = event->ring;
-    core->ring_begun = core->now;
+    core->membership.has_ring = true;
+    core->execution.behind_sequence = 0; /* Our word may be lost with the old ring. */
+    core->membership.ring = event->ring;
+    core->membership.ring_begun = core->now;
     if (event->is_contested) {
-        core->ring_contested = core->now;
+        core->membership.ring_contested = core->now;
     }
     for (uint32_t i = 0; i < event->ring_nodes_count; i++) {
-        core->ring_nodes[i] = event->ring_nodes[i];
+        core->membership.ring_nodes[i] = event->ring_nodes[i];
     }
-    core->ring_nodes_count = event->ring_nodes_count;
+    core->membership.ring_nodes_count = event->ring_nodes_count;
     members_set(core, event->members, event->members_count);
-    core->has_quorum_news = core->quorum_ring.node == core->ring.node &&
-                            core->quorum_ring.seq == core->ring.seq;
-    core->is_objecting = false;
-    core->is_hello_sent = false;
-    core->is_decided = false;
-    core->is_view_sent = false;
-    core->is_waiting_told = false;
-    core->hellos_count = 0;
-    core->excluded_count = 0;
-    core->objection_deadline = core->now;
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
-    mu_arena_reset(&core->ring_arena);
-    mu_transfer_reset(core);
-    mu_coordinate_reset(core);
+    core->membership.has_quorum_news = core->membership.quorum_ring.node == core->membership.ring.node &&
+                            core->membership.quorum_ring.seq == core->membership.ring.seq;
+    core->membership.is_objecting = false;
+    core->membership.is_hello_sent = false;
+    core->membership.is_decided = false;
+    core->membership.is_view_sent = false;
+    core->membership.is_waiting_told = false;
+    core->membership.hellos_count = 0;
+    core->membership.excluded_count = 0;
+    core->membership.objection_deadline = core->now;
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    mu_arena_reset(&core->membership.ring_arena);
+    mu_outbox_reset(core);
+    mu_coordination_reset(core);
     core->phase = MU_CORE_GATHERING;
     core->is_changed = true;
 }
@@ -132,17 +132,17 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
 static bool
 is_left_out(const struct mu_core *core)
 {
-    return core->is_decided && core->phase == MU_CORE_GATHERING;
+    return core->membership.is_decided && core->phase == MU_CORE_GATHERING;
 }
 
 /* Begins as in a new ring. */
 static void
 gather_again(struct mu_core *core)
 {
-    core->is_decided = false;
-    core->is_hello_sent = false;
-    core->is_waiting_told = false;
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    core->membership.is_decided = false;
+    core->membership.is_hello_sent = false;
+    core->membership.is_waiting_told = false;
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
 }
 
 void
@@ -151,23 +151,23 @@ mu_view_group(struct mu_core *core, const struct mu_event_group *event)
     uint32_t kept = 0;
 
     members_set(core, event->members, event->members_count);
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (mu_view_has_member(core, core->hellos[i].node_id,
-                            core->hellos[i].pid)) {
-            core->hellos[kept++] = core->hellos[i];
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (mu_view_has_member(core, core->membership.hellos[i].node_id,
+                            core->membership.hellos[i].pid)) {
+            core->membership.hellos[kept++] = core->membership.hellos[i];
         }
     }
-    core->hellos_count = kept;
-    if (!core->is_decided && event->joined_count > 0) {
+    core->membership.hellos_count = kept;
+    if (!core->membership.is_decided && event->joined_count > 0) {
         /* Whoever joins has not heard what was said before. */
-        core->is_hello_sent = false;
-        core->is_waiting_told = false;
+        core->membership.is_hello_sent = false;
+        core->membership.is_waiting_told = false;
     }
-    if (!core->is_decided) {
+    if (!core->membership.is_decided) {
         /* Whoever is to announce a view now had to wait for these. */
-        core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+        core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
     }
-    core->is_view_sent = false;
+    core->membership.is_view_sent = false;
     if (is_left_out(core) && !mu_gather_has_others(core)) {
         gather_again(core); /* Nobody is left who could let us in. */
     }
@@ -176,38 +176,38 @@ mu_view_group(struct mu_core *core, const struct mu_event_group *event)
 void
 mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
 {
-    bool is_news = core->has_quorum_news && core->has_ring &&
-                   core->is_quorate != event->is_quorate;
+    bool is_news = core->membership.has_quorum_news && core->membership.has_ring &&
+                   core->membership.is_quorate != event->is_quorate;
 
-    if (core->is_quorate && !event->is_quorate) {
-        core->quorum_lost = core->now;
+    if (core->membership.is_quorate && !event->is_quorate) {
+        core->membership.quorum_lost = core->now;
         if (event->linked_count > 0) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                           "quorum is lost; %u of %u nodes answer on Corosync's links",
                           event->linked_count, core->nodelist_count);
         }
     }
-    core->linked_count = event->linked_count;
-    core->round_ms = event->round_ms;
-    core->quorum_ring = event->ring;
-    core->is_quorate = event->is_quorate;
-    core->has_quorum_news = core->has_ring &&
-                            core->ring.node == event->ring.node &&
-                            core->ring.seq == event->ring.seq;
+    core->membership.linked_count = event->linked_count;
+    core->membership.round_ms = event->round_ms;
+    core->membership.quorum_ring = event->ring;
+    core->membership.is_quorate = event->is_quorate;
+    core->membership.has_quorum_news = core->membership.has_ring &&
+                            core->membership.ring.node == event->ring.node &&
+                            core->membership.ring.seq == event->ring.seq;
     /* Reloading corosync.conf restores the expected votes. */
-    if (is_news && core->has_quorum_news && !event->is_quorate && core->is_unblocked &&
+    if (is_news && core->membership.has_quorum_news && !event->is_quorate && core->force.is_unblocked &&
         mu_apply_are_others_down(&core->state)) {
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
     }
-    if (is_news && !core->is_decided) {
-        core->is_hello_sent = false; /* It says something else now. */
+    if (is_news && !core->membership.is_decided) {
+        core->membership.is_hello_sent = false; /* It says something else now. */
     }
 }
 
 int64_t
 mu_view_rounds_ms(const struct mu_core *core)
 {
-    return ROUNDS_MAX * core->round_ms + MU_VIEW_MERGE_MS;
+    return ROUNDS_MAX * core->membership.round_ms + MU_VIEW_MERGE_MS;
 }
 
 /* Where those who answer on their links would make a majority, the others either have
@@ -215,10 +215,10 @@ mu_view_rounds_ms(const struct mu_core *core)
 struct mu_instant
 mu_view_quorum_awaited(const struct mu_core *core)
 {
-    struct mu_instant merged = mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS);
-    struct mu_instant agreed = mu_instant_after(core->quorum_lost, mu_view_rounds_ms(core));
-    bool is_linked = core->linked_count > core->ring_nodes_count &&
-                     2 * core->linked_count > core->nodelist_count;
+    struct mu_instant merged = mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS);
+    struct mu_instant agreed = mu_instant_after(core->membership.quorum_lost, mu_view_rounds_ms(core));
+    bool is_linked = core->membership.linked_count > core->membership.ring_nodes_count &&
+                     2 * core->membership.linked_count > core->nodelist_count;
 
     return is_linked && agreed.ms > merged.ms ? agreed : merged;
 }
@@ -229,17 +229,17 @@ mu_view_lost(struct mu_core *core)
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
     }
-    core->was_away = core->is_hot;
-    core->has_ring = false;
-    core->is_in_group = false;
-    core->is_decided = false;
-    core->has_quorum_news = false;
-    core->hellos_count = 0;
-    core->members_count = 0;
+    core->membership.was_away = core->membership.is_hot;
+    core->membership.has_ring = false;
+    core->membership.is_in_group = false;
+    core->membership.is_decided = false;
+    core->membership.has_quorum_news = false;
+    core->membership.hellos_count = 0;
+    core->membership.members_count = 0;
     core->phase = MU_CORE_OFFLINE;
     core->is_changed = true;
-    mu_transfer_reset(core);
-    mu_coordinate_reset(core);
+    mu_outbox_reset(core);
+    mu_coordination_reset(core);
 }
 
 static void
@@ -255,8 +255,8 @@ static const struct mu_core_hello *
 hello_present(const struct mu_core *core, uint32_t node_id,
               uint64_t incarnation)
 {
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *hello = &core->hellos[i];
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->membership.hellos[i];
 
         if (hello->node_id == node_id && hello->incarnation == incarnation &&
             !hello->is_outside && mu_view_has_ring_node(core, node_id) &&
@@ -280,12 +280,12 @@ static void
 view_send(struct mu_core *core, struct mu_body_view *view)
 {
     view->source_id = core->node_id;
-    view->wall_ms = mu_coordinate_wall_ms(core);
+    view->wall_ms = mu_coordination_wall_ms(core);
     view->nodelist = core->nodelist;
     view->nodelist_count = core->nodelist_count;
-    view->ring_nodes = core->ring_nodes;
-    view->ring_nodes_count = core->ring_nodes_count;
-    (void)mu_transfer_send(
+    view->ring_nodes = core->membership.ring_nodes;
+    view->ring_nodes_count = core->membership.ring_nodes_count;
+    (void)mu_outbox_send(
         core, MU_MSG_VIEW, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_view, view));
 }
@@ -322,7 +322,7 @@ view_remind(struct mu_core *core)
 static void
 split_record(struct mu_core *core, uint32_t node_id)
 {
-    struct mu_core_splits *splits = &core->splits;
+    struct mu_core_splits *splits = &core->force.splits;
     uint32_t at = 0;
 
     while (at < splits->count && splits->items[at].node_id != node_id) {
@@ -341,7 +341,7 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, node_id);
 
-    if (!core->is_decided && hello->is_hot && (hello->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+    if (!core->membership.is_decided && hello->is_hot && (hello->state_view & MU_HELLO_NO_QUORUM) == 0 &&
         node && node->state == MU_NODE_STATE_DOWN && node->was_fenced) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
                       "split brain: node \"%s\" was taken to be off, but has been running with "
@@ -362,31 +362,31 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
 
     if (incarnation == 0 || !mu_view_has_ring_node(core, node_id) ||
         !mu_view_has_member(core, node_id, pid) ||
-        !mu_body_decode(&core->ring_arena, body, mu_body_hello, &decoded)) {
+        !mu_body_decode(&core->membership.ring_arena, body, mu_body_hello, &decoded)) {
         return;
     }
     split_report(core, node_id, &decoded);
     /* A member can leave the group and be back before any view says so. Who was only
      * left out as silent, and has its state, has missed nothing. */
-    is_outside = core->is_decided &&
+    is_outside = core->membership.is_decided &&
                  (hello ? hello->is_outside
                         : !decoded.is_hot || !mu_view_is_excluded(core, node_id, pid));
     if (!hello) {
-        if (core->hellos_count >= MU_NODES_COUNT_MAX) {
+        if (core->membership.hellos_count >= MU_NODES_COUNT_MAX) {
             return;
         }
-        hello = &core->hellos[core->hellos_count++];
+        hello = &core->membership.hellos[core->membership.hellos_count++];
     }
     *hello = (struct mu_core_hello){node_id, pid, incarnation, decoded, is_outside};
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
-    for (uint32_t i = 0; i < core->excluded_count; i++) {
-        if (core->excluded[i].node_id != node_id) {
-            core->excluded[kept++] = core->excluded[i];
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    for (uint32_t i = 0; i < core->membership.excluded_count; i++) {
+        if (core->membership.excluded[i].node_id != node_id) {
+            core->membership.excluded[kept++] = core->membership.excluded[i];
         }
     }
-    core->excluded_count = kept; /* It has found its voice. */
-    if (!core->is_decided) {
-        core->is_view_sent = false;
+    core->membership.excluded_count = kept; /* It has found its voice. */
+    if (!core->membership.is_decided) {
+        core->membership.is_view_sent = false;
     } else if (mu_gather_is_overtaken(core)) {
         overtaken_yield(core);
     } else if (mu_view_coordinator(core) == core->node_id &&
@@ -402,13 +402,13 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
     uint32_t kept = 0;
 
     if (!mu_body_decode(&core->scratch, body, mu_body_exclude, &exclude) ||
-        core->excluded_count >= MU_NODES_COUNT_MAX ||
+        core->membership.excluded_count >= MU_NODES_COUNT_MAX ||
         mu_view_is_excluded(core, exclude.node_id, exclude.pid)) {
         return;
     }
     if (exclude.node_id == core->node_id) {
-        core->is_hello_sent = false; /* We are here, and say so. */
-        core->is_objecting = true;
+        core->membership.is_hello_sent = false; /* We are here, and say so. */
+        core->membership.is_objecting = true;
     }
     /* Who was not in the view yet had not heard the members speak: it was not
      * there. That leaves out nobody. The coordinator may hang: who is meant answers, too. */
@@ -418,18 +418,18 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
         }
         return;
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].node_id != exclude.node_id ||
-            core->hellos[i].pid != exclude.pid) {
-            core->hellos[kept++] = core->hellos[i];
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].node_id != exclude.node_id ||
+            core->membership.hellos[i].pid != exclude.pid) {
+            core->membership.hellos[kept++] = core->membership.hellos[i];
         }
     }
-    core->hellos_count = kept;
-    core->excluded[core->excluded_count++] =
+    core->membership.hellos_count = kept;
+    core->membership.excluded[core->membership.excluded_count++] =
         (struct mu_group_member){exclude.node_id, exclude.pid};
-    core->is_view_sent = false;
-    core->objection_deadline = mu_instant_after(core->now, OBJECTION_MS);
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    core->membership.is_view_sent = false;
+    core->membership.objection_deadline = mu_instant_after(core->now, OBJECTION_MS);
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
     mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                   "the daemon of node id %u does not answer and is left out",
                   exclude.node_id);
@@ -467,17 +467,17 @@ hellos_learn(struct mu_core *core, const struct mu_body_view *view)
             continue;
         }
         if (!hello) {
-            if (core->hellos_count >= MU_NODES_COUNT_MAX) {
+            if (core->membership.hellos_count >= MU_NODES_COUNT_MAX) {
                 return;
             }
-            hello = &core->hellos[core->hellos_count++];
+            hello = &core->membership.hellos[core->membership.hellos_count++];
         }
         *hello = (struct mu_core_hello){
             .node_id = member->node_id,
             .pid = member->pid,
             .incarnation = member->incarnation,
             .body = {.boot_id =
-                         mu_arena_strdup(&core->ring_arena, member->boot_id),
+                         mu_arena_strdup(&core->membership.ring_arena, member->boot_id),
                      .feature_level = member->feature_level,
                      .processors = member->processors}};
     }
@@ -487,18 +487,18 @@ static void
 door_add(struct mu_core *core, const struct mu_body_view *view,
          uint64_t sequence)
 {
-    *mu_vec_add(&core->held_arena, &core->doors) =
+    *mu_vec_add(&core->outbox.held_arena, &core->outbox.doors) =
         (struct mu_core_door){view->source_id, sequence, view->number,
-                              view->previous, core->held.count};
-    core->sync_deadline = mu_instant_after(core->now, SYNC_MS);
+                              view->previous, core->outbox.held.count};
+    core->outbox.sync_deadline = mu_instant_after(core->now, SYNC_MS);
 }
 
 /* Whether 'view' follows one that lets us in. */
 static bool
 is_followed(const struct mu_core *core, const struct mu_body_view *view)
 {
-    for (size_t i = 0; i < core->doors.count; i++) {
-        if (core->doors.items[i].number == view->previous) {
+    for (size_t i = 0; i < core->outbox.doors.count; i++) {
+        if (core->outbox.doors.items[i].number == view->previous) {
             return true;
         }
     }
@@ -516,7 +516,7 @@ is_of_others(const struct mu_core *core, const struct mu_body_view *view)
     bool is_joiner = false;
 
     if (core->phase != MU_CORE_ACTIVE || view->epoch <= core->state.epoch ||
-        view->epoch < core->promised_epoch) {
+        view->epoch < core->storage.promised_epoch) {
         return false;
     }
     return view_is_ours(core, view, &is_joiner) ? is_joiner : view->is_quorate;
@@ -530,8 +530,8 @@ is_sequel(struct mu_core *core, const struct mu_body_view *view)
     const struct mu_core_hello *own = mu_view_find_hello(core, core->node_id);
     const struct mu_core_hello *source = mu_view_find_hello(core, view->source_id);
 
-    return core->is_hot && view->previous == core->state.view &&
-           (!core->was_away ||
+    return core->membership.is_hot && view->previous == core->state.view &&
+           (!core->membership.was_away ||
             (own && source && mu_gather_has_same_state(&own->body, &source->body)));
 }
 
@@ -551,9 +551,9 @@ snapshot_send(struct mu_core *core)
     struct mu_body_snapshot snapshot = {
         .view = core->state.view,
         .state = mu_state_encode(&core->state, &core->scratch),
-        .sequence = mu_state_level(&core->state) >= 2 ? core->own_sequence : 0};
+        .sequence = mu_state_level(&core->state) >= 2 ? core->outbox.own_sequence : 0};
 
-    (void)mu_transfer_send(
+    (void)mu_outbox_send(
         core, MU_MSG_SNAPSHOT, MU_LANE_BULK,
         mu_body_encode(&core->scratch, mu_body_snapshot, &snapshot));
 }
@@ -564,8 +564,8 @@ synced_owe(struct mu_core *core)
 {
     struct mu_body_synced synced = {.view = core->state.view};
 
-    core->synced_due = (struct mu_instant){0};
-    (void)mu_transfer_owe(
+    core->membership.synced_due = (struct mu_instant){0};
+    (void)mu_outbox_owe(
         core, MU_MSG_SYNCED, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_synced, &synced));
 }
@@ -579,8 +579,8 @@ join_finish(struct mu_core *core)
 
     if (late_ms == 0) {
         synced_owe(core);
-    } else if (core->synced_due.ms == 0) {
-        core->synced_due = mu_instant_after(core->now, late_ms);
+    } else if (core->membership.synced_due.ms == 0) {
+        core->membership.synced_due = mu_instant_after(core->now, late_ms);
         mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_FENCE,
                       "a fence device was told to switch this node and may still do it: "
                       "no work is taken for %lld s",
@@ -591,7 +591,7 @@ join_finish(struct mu_core *core)
 static struct mu_instant
 join_deadline(const struct mu_core *core)
 {
-    return core->phase == MU_CORE_ACTIVE && core->synced_due.ms != 0 ? core->synced_due
+    return core->phase == MU_CORE_ACTIVE && core->membership.synced_due.ms != 0 ? core->membership.synced_due
                                                                      : MU_INSTANT_NEVER;
 }
 
@@ -605,17 +605,17 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
 
     if (view->is_cold) {
         state_give_up(core);
-        mu_durable_load(core);
+        mu_storage_load(core);
     }
     core->phase = MU_CORE_ACTIVE;
-    core->is_hot = true;
-    core->was_away = false;
-    core->lease = core->now;
+    core->membership.is_hot = true;
+    core->membership.was_away = false;
+    core->execution.lease = core->now;
     core->is_changed = true;
-    core->is_recurring_stale = true;
+    core->execution.is_recurring_stale = true;
     mu_apply_view(&apply, view);
     if (view->is_cold) {
-        mu_durable_restore_down(core, &apply);
+        mu_storage_restore_down(core, &apply);
     }
     mu_core_settle_outcomes(core, &apply);
     for (uint32_t i = 0; i < view->members_count; i++) {
@@ -628,8 +628,8 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     if (own && own->state == MU_NODE_STATE_PENDING) {
         join_finish(core); /* A ring came between the state and its receipt. */
     }
-    mu_local_check_moves(core);
-    mu_transfer_resend(core, true);
+    mu_execution_check_moves(core);
+    mu_outbox_resend(core, true);
 }
 
 void
@@ -653,7 +653,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
      * not follow it. Who was left out of the first has no number to compare;
      * it can only be let in, as a joiner and by somebody else: its own view,
      * which comes after the first, counts for nobody. */
-    is_expected = !core->is_decided ||
+    is_expected = !core->membership.is_decided ||
                   (core->phase == MU_CORE_GATHERING &&
                    view.source_id != core->node_id &&
                    view_is_ours(core, &view, &is_joiner) && is_joiner) ||
@@ -664,14 +664,14 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
     if (!is_expected && !is_of_others(core, &view)) {
         return;
     }
-    core->is_view_sent = false;
-    mu_transfer_reset(core);
-    mu_coordinate_reset(core);
+    core->membership.is_view_sent = false;
+    mu_outbox_reset(core);
+    mu_coordination_reset(core);
     hellos_learn(core, &view);
     if (!view_is_ours(core, &view, &is_joiner)) {
-        core->is_decided = true;
-        core->is_hello_sent = false; /* Knock again. */
-        core->let_in_deadline = mu_instant_after(core->now, LET_IN_MS);
+        core->membership.is_decided = true;
+        core->membership.is_hello_sent = false; /* Knock again. */
+        core->membership.let_in_deadline = mu_instant_after(core->now, LET_IN_MS);
         mu_gather_learn_others(core, &view);
         /* What they have acknowledged since is not in our state: it must not
          * count again when they are lost. */
@@ -686,7 +686,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
         return;
     }
     if (is_joiner) {
-        core->is_decided = true;
+        core->membership.is_decided = true;
         sync_begin(core);
         door_add(core, &view, sequence);
         return;
@@ -695,7 +695,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
         mu_view_rejoin(core, "a view was announced that does not follow ours");
         return;
     }
-    core->is_decided = true;
+    core->membership.is_decided = true;
     view_enter(core, &view);
 }
 
@@ -706,8 +706,8 @@ static size_t
 door_find(const struct mu_core *core, uint32_t node_id,
           const struct mu_body_snapshot *snapshot)
 {
-    const struct mu_core_door *doors = core->doors.items;
-    size_t count = core->doors.count;
+    const struct mu_core_door *doors = core->outbox.doors.items;
+    size_t count = core->outbox.doors.count;
     size_t found = count;
 
     for (size_t i = 0; i < count; i++) {
@@ -738,7 +738,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
         return;
     }
     door = door_find(core, node_id, &snapshot);
-    if (door == core->doors.count) {
+    if (door == core->outbox.doors.count) {
         return;
     }
     if (mu_state_decode(&core->state, snapshot.state) < 0) {
@@ -746,18 +746,18 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
         return;
     }
     core->phase = MU_CORE_ACTIVE;
-    core->is_hot = true;
-    core->lease = core->now;
-    core->is_recurring_stale = true;
+    core->membership.is_hot = true;
+    core->execution.lease = core->now;
+    core->execution.is_recurring_stale = true;
     core->is_changed = true;
-    mu_durable_compare(core);
-    mu_transfer_replay(core, door);
+    mu_storage_compare(core);
+    mu_outbox_replay(core, door);
     if (core->phase != MU_CORE_ACTIVE) {
         return; /* What was replayed has put us out again. */
     }
     join_finish(core);
-    mu_local_say_moves(core);
-    mu_transfer_resend(core, true);
+    mu_execution_say_moves(core);
+    mu_outbox_resend(core, true);
     mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
                   "got the state of view %llu (%zu bytes)",
                   (unsigned long long)core->state.view, snapshot.state.size);
@@ -769,9 +769,9 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
 static bool
 may_speak(const struct mu_core *core)
 {
-    return core->has_ring && core->is_in_group &&
-           (core->has_quorum_news ||
-            (core->is_objecting && !core->is_decided));
+    return core->membership.has_ring && core->membership.is_in_group &&
+           (core->membership.has_quorum_news ||
+            (core->membership.is_objecting && !core->membership.is_decided));
 }
 
 /* A coordinator that is there and has not moved the time for long is hung: the
@@ -781,17 +781,17 @@ coordinator_watch(struct mu_core *core)
 {
     uint32_t id = mu_view_coordinator(core);
 
-    if (core->now.ms - core->lease.ms < HUNG_MS ||
-        !mu_instant_is_due(core->view_deadline, core->now)) {
+    if (core->now.ms - core->execution.lease.ms < HUNG_MS ||
+        !mu_instant_is_due(core->membership.view_deadline, core->now)) {
         return;
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].node_id == id) {
-            mu_gather_exclude(core, id, core->hellos[i].pid);
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].node_id == id) {
+            mu_gather_exclude(core, id, core->membership.hellos[i].pid);
             return;
         }
     }
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
 }
 
 static bool
@@ -808,13 +808,13 @@ view_next_send(struct mu_core *core)
         .previous = state->view,
         .number = state->view + 1,
         .epoch = state->epoch,
-        .is_quorate = core->is_quorate,
+        .is_quorate = core->membership.is_quorate,
     };
 
     view.members = mu_arena_new(&core->scratch, struct mu_body_view_member,
-                                core->hellos_count + 1);
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *hello = &core->hellos[i];
+                                core->membership.hellos_count + 1);
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->membership.hellos[i];
         const struct mu_state_node *node =
             mu_state_find_node(state, hello->node_id);
         bool is_member = mu_view_is_of_member(core, hello);
@@ -867,21 +867,21 @@ static void
 coordinator_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    bool is_due = core->is_quorate != state->is_quorate;
+    bool is_due = core->membership.is_quorate != state->is_quorate;
 
     if (mu_view_coordinator(core) != core->node_id) {
         coordinator_watch(core);
         return;
     }
-    if (core->is_view_sent) {
+    if (core->membership.is_view_sent) {
         return;
     }
     is_due |= is_nodelist_news(core);
     for (uint32_t i = 0; i < state->members_count; i++) {
         is_due |= member_is_lost(core, &state->members[i]);
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        const struct mu_core_hello *hello = &core->hellos[i];
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->membership.hellos[i];
 
         if (!mu_view_is_of_member(core, hello) && mu_view_has_ring_node(core, hello->node_id) &&
             mu_view_may_join(core, hello)) {
@@ -900,15 +900,15 @@ coordinator_consider(struct mu_core *core)
 static bool
 is_objection_owed(const struct mu_core *core)
 {
-    return core->is_objecting && !core->is_decided &&
+    return core->membership.is_objecting && !core->membership.is_decided &&
            !mu_view_has_hello(core, core->node_id);
 }
 
 void
 mu_view_consider(struct mu_core *core)
 {
-    core->is_outvoted = core->is_hot && !core->state.is_complete &&
-                        (core->is_outvoted || !core->state.is_quorate);
+    core->membership.is_outvoted = core->membership.is_hot && !core->state.is_complete &&
+                        (core->membership.is_outvoted || !core->state.is_quorate);
     if (mu_instant_is_due(join_deadline(core), core->now)) {
         synced_owe(core);
     }
@@ -916,25 +916,25 @@ mu_view_consider(struct mu_core *core)
         return;
     }
     if (is_left_out(core) &&
-        mu_instant_is_due(core->let_in_deadline, core->now)) {
+        mu_instant_is_due(core->membership.let_in_deadline, core->now)) {
         /* Those with a view remind us of it, unless they have lost it, too. */
-        core->hellos_count = 0;
+        core->membership.hellos_count = 0;
         gather_again(core);
     }
-    if (!core->is_hello_sent ||
-        (is_objection_owed(core) && mu_instant_is_due(core->hello_due, core->now))) {
+    if (!core->membership.is_hello_sent ||
+        (is_objection_owed(core) && mu_instant_is_due(core->membership.hello_due, core->now))) {
         mu_gather_hello(core);
     }
     if (core->phase == MU_CORE_SYNCING &&
-        mu_instant_is_due(core->sync_deadline, core->now)) {
+        mu_instant_is_due(core->outbox.sync_deadline, core->now)) {
         mu_view_rejoin(core, "the state did not arrive in time");
         return;
     }
-    if (core->is_view_sent &&
-        mu_instant_is_due(core->view_deadline, core->now)) {
-        core->is_view_sent = false;
+    if (core->membership.is_view_sent &&
+        mu_instant_is_due(core->membership.view_deadline, core->now)) {
+        core->membership.is_view_sent = false;
     }
-    if (!core->is_decided) {
+    if (!core->membership.is_decided) {
         mu_gather_consider(core);
     } else if (core->phase == MU_CORE_ACTIVE) {
         coordinator_consider(core);
@@ -945,23 +945,23 @@ static struct mu_instant
 ring_deadline(const struct mu_core *core)
 {
     bool is_heard = may_speak(core);
-    bool is_waiting = is_heard && (!core->is_decided || core->is_view_sent);
+    bool is_waiting = is_heard && (!core->membership.is_decided || core->membership.is_view_sent);
 
-    if (is_waiting && core->is_waiting_told && !core->is_view_sent &&
+    if (is_waiting && core->membership.is_waiting_told && !core->membership.is_view_sent &&
         mu_view_has_hello(core, core->node_id)) {
         return MU_INSTANT_NEVER; /* Only another node can help. */
     }
-    if (is_heard && core->phase == MU_CORE_ACTIVE && core->is_decided &&
-        !core->is_view_sent && mu_view_coordinator(core) != core->node_id) {
-        struct mu_instant hung = mu_instant_after(core->lease, HUNG_MS);
+    if (is_heard && core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
+        !core->membership.is_view_sent && mu_view_coordinator(core) != core->node_id) {
+        struct mu_instant hung = mu_instant_after(core->execution.lease, HUNG_MS);
 
-        return hung.ms > core->view_deadline.ms ? hung : core->view_deadline;
+        return hung.ms > core->membership.view_deadline.ms ? hung : core->membership.view_deadline;
     }
     if (is_waiting && is_objection_owed(core)) {
-        return mu_instant_min(mu_gather_deadline(core), core->hello_due);
+        return mu_instant_min(mu_gather_deadline(core), core->membership.hello_due);
     }
     return is_waiting                      ? mu_gather_deadline(core)
-           : is_heard && is_left_out(core) ? core->let_in_deadline
+           : is_heard && is_left_out(core) ? core->membership.let_in_deadline
                                            : MU_INSTANT_NEVER;
 }
 
@@ -1030,7 +1030,7 @@ mu_view_coordinator(const struct mu_core *core)
 
         if (coordinator_rank(one.node) != RANK_NEVER &&
             (!best.member || coordinates_before(one, best)) &&
-            !(core->is_decided && member_is_lost(core, member))) {
+            !(core->membership.is_decided && member_is_lost(core, member))) {
             best = one;
         }
     }
@@ -1067,9 +1067,9 @@ mu_view_rejoin(struct mu_core *core, const char *why)
 bool
 mu_view_has_member(const struct mu_core *core, uint32_t node_id, uint32_t pid)
 {
-    for (uint32_t i = 0; i < core->members_count; i++) {
-        if (core->members[i].node_id == node_id &&
-            core->members[i].pid == pid) {
+    for (uint32_t i = 0; i < core->membership.members_count; i++) {
+        if (core->membership.members[i].node_id == node_id &&
+            core->membership.members[i].pid == pid) {
             return true;
         }
     }
@@ -1079,8 +1079,8 @@ mu_view_has_member(const struct mu_core *core, uint32_t node_id, uint32_t pid)
 bool
 mu_view_has_ring_node(const struct mu_core *core, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < core->ring_nodes_count; i++) {
-        if (core->ring_nodes[i] == node_id) {
+    for (uint32_t i = 0; i < core->membership.ring_nodes_count; i++) {
+        if (core->membership.ring_nodes[i] == node_id) {
             return true;
         }
     }
@@ -1090,9 +1090,9 @@ mu_view_has_ring_node(const struct mu_core *core, uint32_t node_id)
 bool
 mu_view_is_excluded(const struct mu_core *core, uint32_t node_id, uint32_t pid)
 {
-    for (uint32_t i = 0; i < core->excluded_count; i++) {
-        if (core->excluded[i].node_id == node_id &&
-            core->excluded[i].pid == pid) {
+    for (uint32_t i = 0; i < core->membership.excluded_count; i++) {
+        if (core->membership.excluded[i].node_id == node_id &&
+            core->membership.excluded[i].pid == pid) {
             return true;
         }
     }
@@ -1105,7 +1105,7 @@ hello_index(const struct mu_core *core, uint32_t node_id)
 {
     uint32_t i = 0;
 
-    while (i < core->hellos_count && core->hellos[i].node_id != node_id) {
+    while (i < core->membership.hellos_count && core->membership.hellos[i].node_id != node_id) {
         i++;
     }
     return i;
@@ -1114,7 +1114,7 @@ hello_index(const struct mu_core *core, uint32_t node_id)
 bool
 mu_view_has_hello(const struct mu_core *core, uint32_t node_id)
 {
-    return hello_index(core, node_id) < core->hellos_count;
+    return hello_index(core, node_id) < core->membership.hellos_count;
 }
 
 struct mu_core_hello *
@@ -1122,14 +1122,14 @@ mu_view_find_hello(struct mu_core *core, uint32_t node_id)
 {
     uint32_t i = hello_index(core, node_id);
 
-    return i < core->hellos_count ? &core->hellos[i] : NULL;
+    return i < core->membership.hellos_count ? &core->membership.hellos[i] : NULL;
 }
 
 bool
 mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
 {
     uint64_t epoch =
-        core->state.epoch > core->promised_epoch ? core->state.epoch : core->promised_epoch;
+        core->state.epoch > core->storage.promised_epoch ? core->state.epoch : core->storage.promised_epoch;
 
     /* An older version would overwrite what it has stored in another generation. */
     if (hello->body.feature_level < MU_FEATURE_FORCE && hello->body.durable_index > 0 &&
@@ -1138,7 +1138,7 @@ mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
         return false;
     }
     return hello->body.feature_level >= 2 ||
-           (core->state.jobs.decided == 0 && !mu_durable_has_jobs(core));
+           (core->state.jobs.decided == 0 && !mu_storage_has_jobs(core));
 }
 
 /* Who is being shot right now must not come in: the shot would hit the new
@@ -1185,8 +1185,8 @@ mu_view_add_member(struct mu_body_view *view, const struct mu_core_hello *hello,
 void
 mu_view_announce(struct mu_core *core, struct mu_body_view *view)
 {
-    core->is_view_sent = true;
+    core->membership.is_view_sent = true;
     /* If it is lost, it is said again before the others leave us out. */
-    core->view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS / 2);
+    core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS / 2);
     view_send(core, view);
 }

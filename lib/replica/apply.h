@@ -213,7 +213,7 @@ const char *mu_apply_node_name(const struct mu_apply *apply, uint32_t node_id);
 
 /* Lets an attribute of 'node' wait for 'body->delay_ms' before it counts, and
  * all that wait under its name with it; forgets one that waits; lets those
- * count whose time has come. See damped.c. */
+ * count whose time has come. See dampen.c. */
 void mu_dampen_put(struct mu_state *state, const struct mu_state_node *node,
                    const struct mu_body_request *body);
 void mu_dampen_forget(struct mu_state *state, uint32_t node_id,

@@ -7,9 +7,9 @@
  * A primitive that is removed is stopped. Where nobody has looked for it
  * before, nobody would look again: it counts as running there, unless
  * resource-discovery forbade a probe or the agent is missing, and that node
- * probes it before it runs the stop (local.c). When all daemons
+ * probes it before it runs the stop (execution.c). When all daemons
  * die before it is stopped, only their disks know of it: the list of what is
- * not stopped yet is written beside the promise (durable.c), and the log of
+ * not stopped yet is written beside the promise (storage.c), and the log of
  * revisions knows what went with the newest configurations, should that have
  * come too late.
  *

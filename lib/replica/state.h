@@ -218,7 +218,7 @@ struct mu_state_lock {
     int64_t since_ms;     /* Wall clock: when the node was asked to leave. */
 };
 
-/* An attribute that waits before it counts; see damped.c. */
+/* An attribute that waits before it counts; see dampen.c. */
 struct mu_state_damped {
     uint32_t node_id;
     const char *name;

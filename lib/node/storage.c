@@ -82,9 +82,9 @@ step_visit(struct mu_archive *archive, struct mu_core_step *step)
 static void
 step_add(struct mu_core *core, const struct mu_core_step *step)
 {
-    struct mu_core_record *record = &core->record;
+    struct mu_core_record *record = &core->storage.record;
 
-    *mu_vec_add(&core->record_arena, &record->steps) = *step;
+    *mu_vec_add(&core->storage.record_arena, &record->steps) = *step;
     record->steps_size += step->batch.size;
     record->place = step->place;
 }
@@ -106,9 +106,9 @@ steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
     for (uint32_t i = 0; i < boot->steps_count; i++) {
         struct mu_core_step step = {0};
 
-        if (!mu_body_decode(&core->record_arena, boot->steps[i], step_visit, &step) ||
-            step.place.index != core->record.place.index + 1 ||
-            step.place.epoch < core->record.place.epoch) {
+        if (!mu_body_decode(&core->storage.record_arena, boot->steps[i], step_visit, &step) ||
+            step.place.index != core->storage.record.place.index + 1 ||
+            step.place.epoch < core->storage.record.place.epoch) {
             core->is_damaged = true;
             return;
         }
@@ -178,24 +178,24 @@ record_visit(struct mu_archive *archive, struct record *record)
 }
 
 void
-mu_durable_boot(struct mu_core *core, const struct mu_event_boot *boot)
+mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
 {
     struct promise promise = {0};
     struct record record = {0};
 
     core->is_damaged = boot->is_damaged;
-    core->next_persist_id = 1;
+    core->storage.next_persist_id = 1;
     if (boot->epoch.size > 0) {
         if (mu_body_decode(&core->scratch, boot->epoch, promise_visit,
                            &promise)) {
-            core->promised_epoch = promise.epoch;
-            core->promised_count = promise.count;
-            memcpy(core->promised_ids, promise.ids, sizeof(promise.ids));
-            core->covered_epoch = promise.covered_epoch;
-            core->covered_index = promise.covered_index;
-            core->kept = (struct mu_span){mu_arena_copy(&core->kept_arena,
-                                                        promise.kept.data,
-                                                        promise.kept.size),
+            core->storage.promised_epoch = promise.epoch;
+            core->storage.promised_count = promise.count;
+            memcpy(core->storage.promised_ids, promise.ids, sizeof(promise.ids));
+            core->storage.covered_epoch = promise.covered_epoch;
+            core->storage.covered_index = promise.covered_index;
+            core->storage.kept = (struct mu_span){mu_arena_copy(&core->storage.kept_arena,
+                                                                promise.kept.data,
+                                                                promise.kept.size),
                                           promise.kept.size};
         } else {
             core->is_damaged = true;
@@ -204,11 +204,11 @@ mu_durable_boot(struct mu_core *core, const struct mu_event_boot *boot)
     if (boot->config.size > 0) {
         if (mu_body_decode(&core->scratch, boot->config, record_visit,
                            &record)) {
-            core->record = record_make(
-                &core->record_arena, boot->config,
+            core->storage.record = record_make(
+                &core->storage.record_arena, boot->config,
                 (struct mu_core_place){.epoch = record.epoch,
-                                       .index = record.index + record.jobs.decided});
-            core->record.has_jobs = record.jobs.decided > 0;
+                                               .index = record.index + record.jobs.decided});
+            core->storage.record.has_jobs = record.jobs.decided > 0;
             steps_boot(core, boot);
         } else {
             core->is_damaged = true;
@@ -217,31 +217,31 @@ mu_durable_boot(struct mu_core *core, const struct mu_event_boot *boot)
 }
 
 bool
-mu_durable_has_jobs(const struct mu_core *core)
+mu_storage_has_jobs(const struct mu_core *core)
 {
-    return core->record.has_jobs || core->record.steps.count > 0;
+    return core->storage.record.has_jobs || core->storage.record.steps.count > 0;
 }
 
 /* The epoch for which the newest configuration on disk speaks. */
 static uint64_t
 rank_epoch(const struct mu_core *core)
 {
-    bool is_covered = core->covered_epoch == core->record.place.epoch &&
-                      core->covered_index == core->record.place.index;
+    bool is_covered = core->storage.covered_epoch == core->storage.record.place.epoch &&
+                      core->storage.covered_index == core->storage.record.place.index;
 
-    return is_covered && core->promised_epoch > core->record.place.epoch
-               ? core->promised_epoch
-               : core->record.place.epoch;
+    return is_covered && core->storage.promised_epoch > core->storage.record.place.epoch
+               ? core->storage.promised_epoch
+               : core->storage.record.place.epoch;
 }
 
 void
-mu_durable_hello(const struct mu_core *core, struct mu_body_hello *hello)
+mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello)
 {
-    hello->promised_epoch = core->promised_epoch;
-    hello->promised_count = core->promised_count;
-    memcpy(hello->promised_ids, core->promised_ids,
+    hello->promised_epoch = core->storage.promised_epoch;
+    hello->promised_count = core->storage.promised_count;
+    memcpy(hello->promised_ids, core->storage.promised_ids,
            sizeof(hello->promised_ids));
-    hello->durable_index = core->record.place.index;
+    hello->durable_index = core->storage.record.place.index;
     hello->durable_epoch = rank_epoch(core);
 }
 
@@ -253,9 +253,9 @@ kept_load(struct mu_core *core)
 
     /* What an earlier version has stored does not tell; a new cluster has removed
      * nothing. */
-    state->removed_index = core->promised_epoch > 0 ? UINT64_MAX : 0;
-    if (core->kept.size > 0 && !mu_body_decode(&core->state_arena, core->kept,
-                                               kept_visit, &kept)) {
+    state->removed_index = core->storage.promised_epoch > 0 ? UINT64_MAX : 0;
+    if (core->storage.kept.size > 0 && !mu_body_decode(&core->state_arena, core->storage.kept,
+                                                       kept_visit, &kept)) {
         state->locks_count = 0;
         state->tickets_count = 0;
         state->removed_count = 0;
@@ -291,17 +291,17 @@ tickets_expire(struct mu_core *core)
 }
 
 void
-mu_durable_compare(struct mu_core *core)
+mu_storage_compare(struct mu_core *core)
 {
-    uint64_t own = mu_state_epoch_generation(core->record.place.epoch);
+    uint64_t own = mu_state_epoch_generation(core->storage.record.place.epoch);
     uint64_t theirs = mu_state_epoch_generation(core->state.epoch);
     struct record record = {0};
 
-    if ((own == 0 && theirs == 0) || core->record.bytes.size == 0 ||
-        !mu_body_decode(&core->scratch, core->record.bytes, record_visit, &record)) {
+    if ((own == 0 && theirs == 0) || core->storage.record.bytes.size == 0 ||
+        !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
         return;
     }
-    core->record.is_superseded =
+    core->storage.record.is_superseded =
         (record.revisions.count > 0 &&
          mu_conflict_check(core, record.xml,
                            &record.revisions.items[record.revisions.count - 1])) ||
@@ -309,17 +309,17 @@ mu_durable_compare(struct mu_core *core)
 }
 
 void
-mu_durable_load(struct mu_core *core)
+mu_storage_load(struct mu_core *core)
 {
     struct record record = {0};
     struct mu_state *state = &core->state;
 
     kept_load(core);
     tickets_expire(core);
-    if (core->record.bytes.size == 0) {
+    if (core->storage.record.bytes.size == 0) {
         return;
     }
-    if (!mu_body_decode(&core->state_arena, core->record.bytes, record_visit,
+    if (!mu_body_decode(&core->state_arena, core->storage.record.bytes, record_visit,
                         &record) ||
         !mu_revision_is_sound(&record.revisions, record.index) ||
         mu_state_set_config(state, record.xml, NULL) < 0) {
@@ -331,13 +331,13 @@ mu_durable_load(struct mu_core *core)
     state->admin_epoch = record.admin_epoch;
     state->config_epoch = record.config_epoch;
     state->config_index = record.index;
-    state->config_view_epoch = core->record.place.epoch;
+    state->config_view_epoch = core->storage.record.place.epoch;
     state->revisions = record.revisions;
     mu_removed_load(state, &core->scratch);
     state->jobs = record.jobs;
-    for (size_t i = 0; i < core->record.steps.count; i++) {
+    for (size_t i = 0; i < core->storage.record.steps.count; i++) {
         mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch,
-                             core->record.steps.items[i].batch);
+                             core->storage.record.steps.items[i].batch);
     }
 }
 
@@ -346,27 +346,27 @@ mu_durable_load(struct mu_core *core)
  * this node was outside, the other might have been forced to start. And a newer promise
  * might have had it as a member. */
 void
-mu_durable_restore_down(struct mu_core *core, struct mu_apply *apply)
+mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
 {
     struct mu_state *state = &core->state;
     struct kept kept = {
         .state = mu_arena_new(&core->scratch, struct mu_state, 1)};
     uint32_t absent = 0;
 
-    if (core->is_damaged || core->kept.size == 0 ||
-        !mu_body_decode(&core->scratch, core->kept, kept_visit, &kept) || kept.down_count == 0 ||
-        kept.ring.node != core->ring.node || kept.ring.seq != core->ring.seq ||
+    if (core->is_damaged || core->storage.kept.size == 0 ||
+        !mu_body_decode(&core->scratch, core->storage.kept, kept_visit, &kept) || kept.down_count == 0 ||
+        kept.ring.node != core->membership.ring.node || kept.ring.seq != core->membership.ring.seq ||
         strcmp(kept.boot_id, core->boot_id) != 0) {
         return;
     }
-    for (uint32_t i = 0; i < core->members_count; i++) {
-        if (!mu_state_find_member(state, core->members[i].node_id)) {
+    for (uint32_t i = 0; i < core->membership.members_count; i++) {
+        if (!mu_state_find_member(state, core->membership.members[i].node_id)) {
             return; /* A daemon runs there, and is silent. */
         }
     }
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        if (core->hellos[i].body.promised_epoch > core->promised_epoch ||
-            core->hellos[i].body.is_damaged) {
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].body.promised_epoch > core->storage.promised_epoch ||
+            core->membership.hellos[i].body.is_damaged) {
             return;
         }
     }
@@ -460,7 +460,7 @@ kept_encode(struct mu_core *core)
     state.removed = removed.items;
     state.removed_count = removed.count;
     kept->state = &state;
-    kept->ring = core->ring;
+    kept->ring = core->membership.ring;
     kept->boot_id = core->boot_id;
     kept->down_count = down_list(&state, kept->down_ids);
     return mu_body_encode(&core->scratch, kept_visit, kept);
@@ -472,28 +472,28 @@ is_kept_due(struct mu_core *core)
 {
     struct mu_span kept;
 
-    if (core->promised_epoch != core->state.epoch ||
-        core->promised_epoch == 0 ||
-        (core->is_kept_stored && is_kept_empty(&core->state) &&
-         core->state.removed_index == core->kept_removed_index &&
-         core->is_kept_empty)) {
+    if (core->storage.promised_epoch != core->state.epoch ||
+        core->storage.promised_epoch == 0 ||
+        (core->storage.is_kept_stored && is_kept_empty(&core->state) &&
+         core->state.removed_index == core->storage.kept_removed_index &&
+         core->storage.is_kept_empty)) {
         return false;
     }
     kept = kept_encode(core);
-    return !core->is_kept_stored || kept.size != core->kept.size ||
-           memcmp(kept.data, core->kept.data, kept.size) != 0;
+    return !core->storage.is_kept_stored || kept.size != core->storage.kept.size ||
+           memcmp(kept.data, core->storage.kept.data, kept.size) != 0;
 }
 
 /* The one that is on disk, for what stands beside it. */
 static struct promise
 promise_again(const struct mu_core *core)
 {
-    struct promise promise = {.epoch = core->promised_epoch,
-                              .covered_epoch = core->covered_epoch,
-                              .covered_index = core->covered_index,
-                              .count = core->promised_count};
+    struct promise promise = {.epoch = core->storage.promised_epoch,
+                              .covered_epoch = core->storage.covered_epoch,
+                              .covered_index = core->storage.covered_index,
+                              .count = core->storage.promised_count};
 
-    memcpy(promise.ids, core->promised_ids, sizeof(promise.ids));
+    memcpy(promise.ids, core->storage.promised_ids, sizeof(promise.ids));
     return promise;
 }
 
@@ -503,18 +503,18 @@ promise_persist(struct mu_core *core, struct promise *promise)
     struct mu_effect *effect = mu_core_add(core, MU_EFFECT_PERSIST);
     struct mu_span kept = kept_encode(core);
 
-    mu_arena_reset(&core->kept_arena);
-    core->kept = (struct mu_span){
-        mu_arena_copy(&core->kept_arena, kept.data, kept.size), kept.size};
-    core->is_kept_stored = true;
-    core->is_kept_empty = is_kept_empty(&core->state);
-    core->kept_removed_index = core->state.removed_index;
+    mu_arena_reset(&core->storage.kept_arena);
+    core->storage.kept = (struct mu_span){
+        mu_arena_copy(&core->storage.kept_arena, kept.data, kept.size), kept.size};
+    core->storage.is_kept_stored = true;
+    core->storage.is_kept_empty = is_kept_empty(&core->state);
+    core->storage.kept_removed_index = core->state.removed_index;
     promise->kept = kept;
-    core->epoch_persist_id = core->next_persist_id++;
-    core->epoch_persist_epoch = promise->epoch;
-    core->epoch_persist_count = promise->count;
-    memcpy(core->epoch_persist_ids, promise->ids, sizeof(promise->ids));
-    effect->persist.persist_id = core->epoch_persist_id;
+    core->storage.epoch_persist_id = core->storage.next_persist_id++;
+    core->storage.epoch_persist_epoch = promise->epoch;
+    core->storage.epoch_persist_count = promise->count;
+    memcpy(core->storage.epoch_persist_ids, promise->ids, sizeof(promise->ids));
+    effect->persist.persist_id = core->storage.epoch_persist_id;
     effect->persist.type = MU_PERSIST_EPOCH;
     effect->persist.bytes =
         mu_body_encode(&core->scratch, promise_visit, promise);
@@ -575,30 +575,30 @@ static bool
 is_proposal(struct mu_core *core)
 {
     const struct mu_state_proposal *proposal = &core->state.proposal;
-    size_t steps = core->record.steps.count;
+    size_t steps = core->storage.record.steps.count;
     struct record record;
     bool is_same;
 
-    if (core->record.place.index != proposal->index) {
+    if (core->storage.record.place.index != proposal->index) {
         return false;
     }
-    if (core->record.place.origin == proposal->origin_incarnation &&
-        core->record.place.request == proposal->request) {
+    if (core->storage.record.place.origin == proposal->origin_incarnation &&
+        core->storage.record.place.request == proposal->request) {
         return true;
     }
     if (steps > 0) {
         is_same = proposal->is_jobs &&
-                  mu_span_is_equal(core->record.steps.items[steps - 1].batch, proposal->xml);
+                  mu_span_is_equal(core->storage.record.steps.items[steps - 1].batch, proposal->xml);
     } else {
-        record = proposal_record(core, core->record.place.epoch);
-        is_same = mu_span_is_equal(core->record.bytes,
+        record = proposal_record(core, core->storage.record.place.epoch);
+        is_same = mu_span_is_equal(core->storage.record.bytes,
                            mu_body_encode(&core->scratch, record_visit, &record));
     }
     if (!is_same) {
         return false;
     }
-    core->record.place.origin = proposal->origin_incarnation;
-    core->record.place.request = proposal->request;
+    core->storage.record.place.origin = proposal->origin_incarnation;
+    core->storage.record.place.request = proposal->request;
     return true;
 }
 
@@ -606,10 +606,10 @@ static enum standing
 standing_of(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    const struct mu_core_place *record = &core->record.place;
+    const struct mu_core_place *record = &core->storage.record.place;
     uint64_t sequence = mu_state_sequence(state);
 
-    if (core->record.is_superseded) {
+    if (core->storage.record.is_superseded) {
         return STANDING_BEHIND;
     }
     if (record->index == sequence &&
@@ -635,8 +635,8 @@ config_persist(struct mu_core *core, enum mu_persist_type type, uint64_t epoch,
 {
     struct mu_effect *effect = mu_core_add(core, MU_EFFECT_PERSIST);
 
-    core->config_persist_id = core->next_persist_id++;
-    effect->persist.persist_id = core->config_persist_id;
+    core->storage.config_persist_id = core->storage.next_persist_id++;
+    effect->persist.persist_id = core->storage.config_persist_id;
     effect->persist.type = type;
     effect->persist.revision =
         mu_text_make(&core->scratch, "%llu-%llu", (unsigned long long)epoch,
@@ -648,9 +648,9 @@ config_persist(struct mu_core *core, enum mu_persist_type type, uint64_t epoch,
 static void
 stray_drop(struct mu_core *core)
 {
-    (void)config_persist(core, MU_PERSIST_DROP, core->record.place.epoch,
-                         core->record.place.index);
-    core->is_dropping = true;
+    (void)config_persist(core, MU_PERSIST_DROP, core->storage.record.place.epoch,
+                         core->storage.record.place.index);
+    core->storage.is_dropping = true;
 }
 
 /* The others wait for us to say whether the proposal is on our disk. Where there
@@ -662,9 +662,9 @@ is_answer_due(const struct mu_core *core)
     const struct mu_state_proposal *proposal = &core->state.proposal;
 
     if (!is_proposal_open(&core->state) ||
-        (core->stored_view == core->state.view &&
-         core->stored_epoch == core->state.epoch &&
-         core->stored_index == proposal->index)) {
+        (core->storage.stored_view == core->state.view &&
+         core->storage.stored_epoch == core->state.epoch &&
+         core->storage.stored_index == proposal->index)) {
         return false;
     }
     for (uint32_t i = 0; i < proposal->acked_count; i++) {
@@ -684,11 +684,11 @@ stored_send(struct mu_core *core, const char *refusal)
                                     refusal ? refusal : ""};
 
     if (!refusal) {
-        core->stored_view = core->state.view;
-        core->stored_epoch = core->state.epoch;
-        core->stored_index = core->state.proposal.index;
+        core->storage.stored_view = core->state.view;
+        core->storage.stored_epoch = core->state.epoch;
+        core->storage.stored_index = core->state.proposal.index;
     }
-    (void)mu_transfer_owe(
+    (void)mu_outbox_owe(
         core, MU_MSG_STORED, MU_LANE_RESULT,
         mu_body_encode(&core->scratch, mu_body_stored, &stored));
 }
@@ -700,12 +700,12 @@ is_promise_due(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (core->promised_epoch < state->epoch ||
-        core->promised_count != state->members_count) {
+    if (core->storage.promised_epoch < state->epoch ||
+        core->storage.promised_count != state->members_count) {
         return true;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {
-        if (core->promised_ids[i] != state->members[i].node_id) {
+        if (core->storage.promised_ids[i] != state->members[i].node_id) {
             return true;
         }
     }
@@ -717,7 +717,7 @@ is_promise_due(const struct mu_core *core)
 static bool
 may_step(const struct mu_core *core)
 {
-    const struct mu_core_record *record = &core->record;
+    const struct mu_core_record *record = &core->storage.record;
 
     return core->state.proposal.is_jobs && record->bytes.size > 0 &&
            record->steps.count < STEPS_MAX &&
@@ -731,13 +731,13 @@ step_persist(struct mu_core *core)
     struct mu_effect_persist *effect = config_persist(
         core, MU_PERSIST_STEP, core->state.epoch, proposal->index);
 
-    core->step = (struct mu_core_step){
+    core->storage.step = (struct mu_core_step){
         .place = {core->state.epoch, proposal->index, proposal->origin_incarnation,
                   proposal->request},
-        .batch = {mu_arena_copy(&core->record_arena, proposal->xml.data,
+        .batch = {mu_arena_copy(&core->storage.record_arena, proposal->xml.data,
                                 proposal->xml.size),
                   proposal->xml.size}};
-    effect->bytes = mu_body_encode(&core->scratch, step_visit, &core->step);
+    effect->bytes = mu_body_encode(&core->scratch, step_visit, &core->storage.step);
 }
 
 static void
@@ -749,11 +749,11 @@ record_persist(struct mu_core *core, struct record *record)
 
     effect->bytes = mu_body_encode(&core->scratch, record_visit, record);
     /* Kept: should this node be the one that starts the cluster again. */
-    mu_arena_reset(&core->pending_arena);
-    core->pending =
-        record_make(&core->pending_arena, effect->bytes,
+    mu_arena_reset(&core->storage.pending_arena);
+    core->storage.pending =
+        record_make(&core->storage.pending_arena, effect->bytes,
                     (struct mu_core_place){.epoch = record->epoch, .index = index});
-    core->pending.has_jobs = record->jobs.decided > 0;
+    core->storage.pending.has_jobs = record->jobs.decided > 0;
 }
 
 static struct record
@@ -778,12 +778,12 @@ static bool
 is_config_held(const struct mu_core *core)
 {
     const struct mu_state_proposal *proposal = &core->state.proposal;
-    bool is_new = is_proposal_open(&core->state) && core->failed.origin != 0 &&
+    bool is_new = is_proposal_open(&core->state) && core->storage.failed.origin != 0 &&
                   !proposal->is_jobs &&
-                  (core->failed.origin != proposal->origin_incarnation ||
-                   core->failed.request != proposal->request);
+                  (core->storage.failed.origin != proposal->origin_incarnation ||
+                   core->storage.failed.request != proposal->request);
 
-    return !is_new && !mu_instant_is_due(core->config_hold, core->now);
+    return !is_new && !mu_instant_is_due(core->storage.config_hold, core->now);
 }
 
 /* Brings the newest configuration on disk to what the state says, and answers
@@ -795,18 +795,18 @@ config_consider(struct mu_core *core)
     enum standing standing = standing_of(core);
     struct record record;
 
-    if (core->conflict.xml.size > 0 && !core->conflict.is_saved) {
+    if (core->force.conflict.xml.size > 0 && !core->force.conflict.is_saved) {
         if (!is_held) {
-            config_persist(core, MU_PERSIST_CONFLICT, core->record.place.epoch,
-                           core->record.place.index)
-                ->bytes = core->conflict.xml;
-            core->is_saving = true;
+            config_persist(core, MU_PERSIST_CONFLICT, core->storage.record.place.epoch,
+                           core->storage.record.place.index)
+                ->bytes = core->force.conflict.xml;
+            core->storage.is_saving = true;
         }
         return false;
     }
     /* A fenced daemon exits before it can propose the conflict as a revision. The next
      * one finds it only if the record stays. */
-    if (core->is_fenced && core->conflict.xml.size > 0) {
+    if (core->execution.is_fenced && core->force.conflict.xml.size > 0) {
         return false;
     }
     if (standing == STANDING_STRAY) {
@@ -827,8 +827,8 @@ config_consider(struct mu_core *core)
         } else if (!is_held) {
             record = proposal_record(core, core->state.epoch);
             record_persist(core, &record);
-            core->pending.place.origin = core->state.proposal.origin_incarnation;
-            core->pending.place.request = core->state.proposal.request;
+            core->storage.pending.place.origin = core->state.proposal.origin_incarnation;
+            core->storage.pending.place.request = core->state.proposal.request;
             return false;
         }
     }
@@ -846,8 +846,8 @@ static struct promise
 promise_make(const struct mu_core *core)
 {
     struct promise promise = {.epoch = core->state.epoch,
-                              .covered_epoch = core->record.place.epoch,
-                              .covered_index = core->record.place.index,
+                              .covered_epoch = core->storage.record.place.epoch,
+                              .covered_index = core->storage.record.place.index,
                               .count = core->state.members_count};
 
     for (uint32_t i = 0; i < promise.count; i++) {
@@ -867,8 +867,8 @@ is_promise_unknown(const struct mu_core *core)
     for (uint32_t i = 0; i < state->members_count; i++) {
         if (state->members[i].node_id == core->node_id) {
             return !state->members[i].has_promised &&
-                   core->promised_epoch == state->epoch &&
-                   core->promised_view != state->view;
+                   core->storage.promised_epoch == state->epoch &&
+                   core->storage.promised_view != state->view;
         }
     }
     return false;
@@ -877,27 +877,27 @@ is_promise_unknown(const struct mu_core *core)
 static void
 promised_send(struct mu_core *core)
 {
-    struct mu_body_promised promised = {core->promised_epoch};
+    struct mu_body_promised promised = {core->storage.promised_epoch};
 
     if (core->phase == MU_CORE_ACTIVE &&
-        core->promised_epoch == core->state.epoch) {
-        core->promised_view = core->state.view;
-        (void)mu_transfer_owe(
+        core->storage.promised_epoch == core->state.epoch) {
+        core->storage.promised_view = core->state.view;
+        (void)mu_outbox_owe(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,
             mu_body_encode(&core->scratch, mu_body_promised, &promised));
     }
 }
 
 void
-mu_durable_consider(struct mu_core *core)
+mu_storage_consider(struct mu_core *core)
 {
     struct promise promise;
 
-    if (core->phase != MU_CORE_ACTIVE || core->config_persist_id != 0 ||
-        core->epoch_persist_id != 0) {
+    if (core->phase != MU_CORE_ACTIVE || core->storage.config_persist_id != 0 ||
+        core->storage.epoch_persist_id != 0) {
         return;
     }
-    if (mu_instant_is_due(core->epoch_hold, core->now) && is_kept_due(core)) {
+    if (mu_instant_is_due(core->storage.epoch_hold, core->now) && is_kept_due(core)) {
         promise = promise_again(core);
         promise_persist(core, &promise);
         return;
@@ -907,7 +907,7 @@ mu_durable_consider(struct mu_core *core)
         return;
     }
     if (is_promise_due(core)) {
-        if (mu_instant_is_due(core->epoch_hold, core->now)) {
+        if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
             promise = promise_make(core);
             promise_persist(core, &promise);
         }
@@ -921,21 +921,21 @@ mu_durable_consider(struct mu_core *core)
 static void
 config_stored(struct mu_core *core, bool is_drop)
 {
-    const struct mu_core_record former = core->record;
-    const struct mu_arena former_arena = core->record_arena;
+    const struct mu_core_record former = core->storage.record;
+    const struct mu_arena former_arena = core->storage.record_arena;
 
-    if (core->step.place.index != 0) {
-        step_add(core, &core->step);
+    if (core->storage.step.place.index != 0) {
+        step_add(core, &core->storage.step);
         return;
     }
-    if (is_drop && core->record.steps.count > 0) {
-        step_drop(&core->record);
+    if (is_drop && core->storage.record.steps.count > 0) {
+        step_drop(&core->storage.record);
         return;
     }
-    core->record = core->pending;
-    core->record_arena = core->pending_arena;
-    core->pending = is_drop ? (struct mu_core_record){0} : former;
-    core->pending_arena = former_arena;
+    core->storage.record = core->storage.pending;
+    core->storage.record_arena = core->storage.pending_arena;
+    core->storage.pending = is_drop ? (struct mu_core_record){0} : former;
+    core->storage.pending_arena = former_arena;
 }
 
 static const char *
@@ -957,26 +957,26 @@ static void
 config_answered(struct mu_core *core, int error)
 {
     const struct mu_state_proposal *proposal = &core->state.proposal;
-    bool is_drop = core->is_dropping;
-    bool is_saving = core->is_saving;
-    bool is_step = core->step.place.index != 0;
-    const struct mu_core_place place = is_step ? core->step.place : core->pending.place;
+    bool is_drop = core->storage.is_dropping;
+    bool is_saving = core->storage.is_saving;
+    bool is_step = core->storage.step.place.index != 0;
+    const struct mu_core_place place = is_step ? core->storage.step.place : core->storage.pending.place;
 
-    core->config_persist_id = 0;
-    core->is_dropping = false;
-    core->is_saving = false;
+    core->storage.config_persist_id = 0;
+    core->storage.is_dropping = false;
+    core->storage.is_saving = false;
     if (is_saving && error == 0) {
-        core->conflict.is_saved = core->conflict.xml.size > 0;
+        core->force.conflict.is_saved = core->force.conflict.xml.size > 0;
         return;
     }
     if (error == 0) {
         config_stored(core, is_drop);
-        core->step = (struct mu_core_step){0};
+        core->storage.step = (struct mu_core_step){0};
         return;
     }
-    core->step = (struct mu_core_step){0};
-    core->config_hold = mu_instant_after(core->now, RETRY_MS);
-    core->failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
+    core->storage.step = (struct mu_core_step){0};
+    core->storage.config_hold = mu_instant_after(core->now, RETRY_MS);
+    core->storage.failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
                   "a configuration cannot be %s: %s",
                   is_drop ? "removed" : "stored", error_text(error));
@@ -992,52 +992,52 @@ config_answered(struct mu_core *core, int error)
         stored_send(core, error_text(error));
     }
     if (!is_drop && !is_step) {
-        core->pending = (struct mu_core_record){0}; /* Not on disk. */
+        core->storage.pending = (struct mu_core_record){0}; /* Not on disk. */
     }
 }
 
 void
-mu_durable_stored(struct mu_core *core, const struct mu_event_stored *event)
+mu_storage_stored(struct mu_core *core, const struct mu_event_stored *event)
 {
-    if (event->persist_id == core->config_persist_id) {
+    if (event->persist_id == core->storage.config_persist_id) {
         config_answered(core, event->error);
         return;
     }
-    if (event->persist_id != core->epoch_persist_id) {
+    if (event->persist_id != core->storage.epoch_persist_id) {
         return;
     }
-    core->epoch_persist_id = 0;
+    core->storage.epoch_persist_id = 0;
     if (event->error != 0) {
-        core->is_kept_stored = false;
-        core->epoch_hold = mu_instant_after(core->now, RETRY_MS);
+        core->storage.is_kept_stored = false;
+        core->storage.epoch_hold = mu_instant_after(core->now, RETRY_MS);
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
                       "the epoch cannot be stored: %s",
                       error_text(event->error));
         return;
     }
-    core->promised_epoch = core->epoch_persist_epoch;
-    core->promised_count = core->epoch_persist_count;
-    memcpy(core->promised_ids, core->epoch_persist_ids,
-           sizeof(core->promised_ids));
-    core->covered_epoch = core->record.place.epoch;
-    core->covered_index = core->record.place.index;
+    core->storage.promised_epoch = core->storage.epoch_persist_epoch;
+    core->storage.promised_count = core->storage.epoch_persist_count;
+    memcpy(core->storage.promised_ids, core->storage.epoch_persist_ids,
+           sizeof(core->storage.promised_ids));
+    core->storage.covered_epoch = core->storage.record.place.epoch;
+    core->storage.covered_index = core->storage.record.place.index;
     promised_send(core);
 }
 
 struct mu_instant
-mu_durable_deadline(const struct mu_core *core)
+mu_storage_deadline(const struct mu_core *core)
 {
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
-    if (core->phase != MU_CORE_ACTIVE || core->config_persist_id != 0 ||
-        core->epoch_persist_id != 0) {
+    if (core->phase != MU_CORE_ACTIVE || core->storage.config_persist_id != 0 ||
+        core->storage.epoch_persist_id != 0) {
         return deadline;
     }
-    if (!mu_instant_is_due(core->config_hold, core->now)) {
-        deadline = core->config_hold;
+    if (!mu_instant_is_due(core->storage.config_hold, core->now)) {
+        deadline = core->storage.config_hold;
     }
-    if (!mu_instant_is_due(core->epoch_hold, core->now)) {
-        deadline = mu_instant_min(deadline, core->epoch_hold);
+    if (!mu_instant_is_due(core->storage.epoch_hold, core->now)) {
+        deadline = mu_instant_min(deadline, core->storage.epoch_hold);
     }
     return deadline;
 }

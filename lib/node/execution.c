@@ -33,13 +33,13 @@ text_copy(char *to, size_t size, const char *from)
 bool
 mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
 {
-    return core->phase == MU_CORE_ACTIVE && now.ms - core->lease.ms > LEASE_MS;
+    return core->phase == MU_CORE_ACTIVE && now.ms - core->execution.lease.ms > LEASE_MS;
 }
 
 static bool
 is_lease_fresh(const struct mu_core *core)
 {
-    return core->phase == MU_CORE_ACTIVE && !core->is_behind &&
+    return core->phase == MU_CORE_ACTIVE && !core->execution.is_behind &&
            !mu_core_is_deaf(core, core->now);
 }
 
@@ -77,8 +77,8 @@ static struct mu_core_memory *
 memory_find(const struct mu_core *core, const char *resource,
             const char *op_name, int64_t interval_ms)
 {
-    for (size_t i = 0; i < core->memories.count; i++) {
-        struct mu_core_memory *memory = &core->memories.items[i];
+    for (size_t i = 0; i < core->execution.memories.count; i++) {
+        struct mu_core_memory *memory = &core->execution.memories.items[i];
 
         if (memory->interval_ms == interval_ms &&
             strcmp(memory->resource, resource) == 0 &&
@@ -122,27 +122,27 @@ pairs_are_equal(const struct mu_core_memory *a, const struct mu_core_memory *b)
 static void
 memories_compact(struct mu_core *core)
 {
-    const struct mu_core_memory *items = core->memories.items;
-    size_t count = core->memories.count;
-    struct mu_arena former = core->memory_arena;
+    const struct mu_core_memory *items = core->execution.memories.items;
+    size_t count = core->execution.memories.count;
+    struct mu_arena former = core->execution.memory_arena;
 
-    if (former.used < MEMORY_SIZE_MIN || former.used < 2 * core->memory_live) {
+    if (former.used < MEMORY_SIZE_MIN || former.used < 2 * core->execution.memory_live) {
         return;
     }
-    mu_arena_init(&core->memory_arena, former.size_max);
-    memset(&core->memories, 0, sizeof(core->memories));
+    mu_arena_init(&core->execution.memory_arena, former.size_max);
+    memset(&core->execution.memories, 0, sizeof(core->execution.memories));
     for (size_t i = 0; i < count; i++) {
         if (is_known(core, items[i].resource)) {
             struct mu_core_memory *kept =
-                mu_vec_add(&core->memory_arena, &core->memories);
+                mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
 
             *kept = items[i];
-            kept->pairs = pairs_copy(&core->memory_arena, items[i].pairs,
+            kept->pairs = pairs_copy(&core->execution.memory_arena, items[i].pairs,
                                      items[i].pairs_count);
         }
     }
     mu_arena_done(&former);
-    core->memory_live = core->memory_arena.used;
+    core->execution.memory_live = core->execution.memory_arena.used;
 }
 
 /* Takes the pairs of 'told' for those that the resource, or its recurring
@@ -160,13 +160,13 @@ remember(struct mu_core *core, const struct mu_core_memory *told,
     memories_compact(core);
     memory = memory_find(core, resource, op_name, told->interval_ms);
     if (!memory) {
-        memory = mu_vec_add(&core->memory_arena, &core->memories);
+        memory = mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
         memory->interval_ms = told->interval_ms;
         text_copy(memory->resource, sizeof(memory->resource), resource);
         text_copy(memory->op_name, sizeof(memory->op_name), op_name);
     }
     memory->pairs =
-        pairs_copy(&core->memory_arena, told->pairs, told->pairs_count);
+        pairs_copy(&core->execution.memory_arena, told->pairs, told->pairs_count);
     memory->pairs_count = told->pairs_count;
 }
 
@@ -213,8 +213,8 @@ way_clear(struct mu_core *core, const struct mu_state_flight *flight)
     if (flight->task == MU_TASK_MONITOR) {
         return true;
     }
-    for (size_t i = 0; i < core->execs.count; i++) {
-        const struct mu_core_exec *other = &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        const struct mu_core_exec *other = &core->execution.execs.items[i];
 
         if (flight->task != MU_TASK_STOP &&
             is_monitor_of(other, flight->resource) &&
@@ -222,8 +222,8 @@ way_clear(struct mu_core *core, const struct mu_state_flight *flight)
             return false;
         }
     }
-    for (size_t i = 0; i < core->execs.count; i++) {
-        const struct mu_core_exec *other = &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        const struct mu_core_exec *other = &core->execution.execs.items[i];
 
         if (is_monitor_of(other, flight->resource)) {
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = other->exec_id;
@@ -250,14 +250,14 @@ move_say(struct mu_core *core, const struct mu_state_flight *flight)
 
     if (mu_state_level(&core->state) >= 2 &&
         is_move_to(core, flight, core->node_id)) {
-        (void)mu_transfer_owe(
+        (void)mu_outbox_owe(
             core, MU_MSG_SYNCED, MU_LANE_RESULT,
             mu_body_encode(&core->scratch, mu_body_synced, &synced));
     }
 }
 
 void
-mu_local_say_moves(struct mu_core *core)
+mu_execution_say_moves(struct mu_core *core)
 {
     for (uint32_t i = 0; i < core->state.flights_count; i++) {
         move_say(core, &core->state.flights[i]);
@@ -267,9 +267,9 @@ mu_local_say_moves(struct mu_core *core)
 static struct mu_core_exec *
 exec_find(struct mu_core *core, uint64_t exec_id)
 {
-    for (size_t i = 0; i < core->execs.count; i++) {
-        if (core->execs.items[i].exec_id == exec_id) {
-            return &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        if (core->execution.execs.items[i].exec_id == exec_id) {
+            return &core->execution.execs.items[i];
         }
     }
     return NULL;
@@ -281,9 +281,9 @@ exec_add(struct mu_core *core, enum mu_core_exec_kind kind)
     struct mu_core_exec *exec = exec_find(core, 0);
 
     if (!exec) {
-        exec = mu_vec_add(&core->local_arena, &core->execs);
+        exec = mu_vec_add(&core->execution.arena, &core->execution.execs);
     }
-    *exec = (struct mu_core_exec){.exec_id = core->next_exec_id++,
+    *exec = (struct mu_core_exec){.exec_id = core->execution.next_exec_id++,
                                   .kind = kind,
                                   .began = core->now};
     return exec;
@@ -420,8 +420,8 @@ static void
 result_owe(struct mu_core *core, struct mu_body_result *result)
 {
     struct mu_core_owed *owed =
-        mu_transfer_owe(core, MU_MSG_RESULT, MU_LANE_RESULT,
-                        mu_body_encode(&core->scratch, mu_body_result, result));
+        mu_outbox_owe(core, MU_MSG_RESULT, MU_LANE_RESULT,
+                      mu_body_encode(&core->scratch, mu_body_result, result));
 
     owed->op_id = result->op_id;
 }
@@ -457,7 +457,7 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
         return;
     }
     if (!is_lease_fresh(core) || !way_clear(core, flight)) {
-        *mu_vec_add(&core->local_arena, &core->deferred) = op_id;
+        *mu_vec_add(&core->execution.arena, &core->execution.deferred) = op_id;
         return;
     }
     if (!mu_safety_may_begin(&core->state, flight)) {
@@ -497,16 +497,16 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
 }
 
 void
-mu_local_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id)
+mu_execution_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id)
 {
     const struct mu_state_flight *flight =
         mu_state_get_flight(&core->state, op_id);
 
-    for (size_t i = 0; flight && i < core->unheard.count; i++) {
-        if (core->unheard.items[i] == op_id &&
+    for (size_t i = 0; flight && i < core->execution.unheard.count; i++) {
+        if (core->execution.unheard.items[i] == op_id &&
             is_move_to(core, flight, node_id)) {
-            core->unheard.items[i] =
-                core->unheard.items[--core->unheard.count];
+            core->execution.unheard.items[i] =
+                core->execution.unheard.items[--core->execution.unheard.count];
             launch(core, op_id, false);
             return;
         }
@@ -553,9 +553,9 @@ is_look(const struct mu_core_exec *exec)
 static struct mu_core_move *
 move_find(const struct mu_core *core, const char *resource)
 {
-    for (size_t i = 0; i < core->moved.count; i++) {
-        if (strcmp(core->moved.items[i].resource, resource) == 0) {
-            return &core->moved.items[i];
+    for (size_t i = 0; i < core->execution.moved.count; i++) {
+        if (strcmp(core->execution.moved.items[i].resource, resource) == 0) {
+            return &core->execution.moved.items[i];
         }
     }
     return NULL;
@@ -604,13 +604,13 @@ flight_result(struct mu_core *core, const struct mu_core_exec *exec,
 }
 
 void
-mu_local_check_moves(struct mu_core *core)
+mu_execution_check_moves(struct mu_core *core)
 {
     size_t kept = 0;
 
-    for (size_t i = 0; i < core->unheard.count; i++) {
+    for (size_t i = 0; i < core->execution.unheard.count; i++) {
         const struct mu_state_flight *flight =
-            mu_state_get_flight(&core->state, core->unheard.items[i]);
+            mu_state_get_flight(&core->state, core->execution.unheard.items[i]);
         const struct mu_state_node *target =
             flight ? mu_state_find_node_by_name(&core->state,
                                                 flight->migrate_target)
@@ -618,7 +618,7 @@ mu_local_check_moves(struct mu_core *core)
         struct mu_core_exec exec = {0};
 
         if (target && mu_state_find_member(&core->state, target->id)) {
-            core->unheard.items[kept++] = core->unheard.items[i];
+            core->execution.unheard.items[kept++] = core->execution.unheard.items[i];
         } else if (flight) {
             exec.op_id = flight->op_id;
             text_copy(exec.resource, sizeof(exec.resource), flight->resource);
@@ -631,13 +631,13 @@ mu_local_check_moves(struct mu_core *core)
                                              "move began"});
         }
     }
-    core->unheard.count = kept;
+    core->execution.unheard.count = kept;
 }
 
 /* A live move that only its source knows of could arrive where nobody looks, should
  * the source be lost: it begins when its target knows, too. */
 void
-mu_local_launch(struct mu_core *core, uint64_t op_id)
+mu_execution_launch(struct mu_core *core, uint64_t op_id)
 {
     const struct mu_state_flight *flight =
         mu_state_get_flight(&core->state, op_id);
@@ -645,7 +645,7 @@ mu_local_launch(struct mu_core *core, uint64_t op_id)
     if (flight && flight->node_id == core->node_id &&
         flight->task == MU_TASK_MIGRATE_TO &&
         mu_state_level(&core->state) >= 2) {
-        *mu_vec_add(&core->local_arena, &core->unheard) = op_id;
+        *mu_vec_add(&core->execution.arena, &core->execution.unheard) = op_id;
         return;
     }
     if (flight) {
@@ -663,8 +663,8 @@ is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
     uint32_t count = 0;
 
     *ret_is_begun = false;
-    for (size_t i = 0; i < core->execs.count; i++) {
-        const struct mu_core_exec *exec = &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        const struct mu_core_exec *exec = &core->execution.execs.items[i];
 
         if (exec->exec_id != 0 && exec->kind == MU_CORE_EXEC_FENCE &&
             strcmp(exec->resource, fence->device) == 0) {
@@ -677,7 +677,7 @@ is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
 }
 
 void
-mu_local_fence(struct mu_core *core, uint64_t op_id)
+mu_execution_fence(struct mu_core *core, uint64_t op_id)
 {
     struct mu_state_fence *fence = mu_state_get_fence(&core->state, op_id);
     const struct mu_state_node *target;
@@ -697,7 +697,7 @@ mu_local_fence(struct mu_core *core, uint64_t op_id)
         return; /* It was said again while it waited. */
     }
     if (is_busy || !is_lease_fresh(core)) {
-        *mu_vec_add(&core->local_arena, &core->deferred) = op_id;
+        *mu_vec_add(&core->execution.arena, &core->execution.deferred) = op_id;
         return;
     }
     target = mu_state_find_node(&core->state, fence->target_id);
@@ -715,10 +715,10 @@ mu_local_fence(struct mu_core *core, uint64_t op_id)
 }
 
 void
-mu_local_cancel(struct mu_core *core, uint64_t op_id)
+mu_execution_cancel(struct mu_core *core, uint64_t op_id)
 {
-    for (size_t i = 0; i < core->execs.count; i++) {
-        struct mu_core_exec *exec = &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        struct mu_core_exec *exec = &core->execution.execs.items[i];
 
         if (exec->exec_id != 0 && exec->op_id == op_id) {
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;
@@ -728,7 +728,7 @@ mu_local_cancel(struct mu_core *core, uint64_t op_id)
 }
 
 void
-mu_local_run_unplanned(struct mu_core *core, const char *resource, const char *op_name)
+mu_execution_run_unplanned(struct mu_core *core, const char *resource, const char *op_name)
 {
     struct mu_core_exec *exec = exec_add(core, MU_CORE_EXEC_END);
 
@@ -741,8 +741,8 @@ static struct mu_core_recurring *
 recurring_find(struct mu_core *core, const char *resource, const char *op_name,
                int64_t interval_ms)
 {
-    for (size_t i = 0; i < core->recurring.count; i++) {
-        struct mu_core_recurring *recurring = &core->recurring.items[i];
+    for (size_t i = 0; i < core->execution.recurring.count; i++) {
+        struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (recurring->resource[0] && recurring->interval_ms == interval_ms &&
             strcmp(recurring->resource, resource) == 0 &&
@@ -818,7 +818,7 @@ recurring_result(struct mu_core *core, const struct mu_core_exec *exec,
         return; /* The news is on its way. */
     }
     recurring->reported = core->now;
-    (void)mu_transfer_send(
+    (void)mu_outbox_send(
         core, MU_MSG_RECURRING, MU_LANE_RESULT,
         mu_body_encode(&core->scratch, mu_body_recurring, &news));
 }
@@ -840,7 +840,7 @@ probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
 }
 
 void
-mu_local_result(struct mu_core *core, const struct mu_event_op_result *event)
+mu_execution_result(struct mu_core *core, const struct mu_event_op_result *event)
 {
     struct mu_core_exec *found = exec_find(core, event->exec_id);
     struct mu_core_exec exec;
@@ -862,10 +862,10 @@ mu_local_result(struct mu_core *core, const struct mu_event_op_result *event)
 }
 
 void
-mu_local_disown(struct mu_core *core)
+mu_execution_disown(struct mu_core *core)
 {
-    for (size_t i = 0; i < core->execs.count; i++) {
-        struct mu_core_exec *exec = &core->execs.items[i];
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        struct mu_core_exec *exec = &core->execution.execs.items[i];
 
         /* A shot that has not been fired yet, or is on its way, was decided by
          * a state that counts no more: the next one decides anew. So it does
@@ -875,16 +875,16 @@ mu_local_disown(struct mu_core *core)
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;
         }
         if (exec->exec_id != 0 && strcmp(exec->op_name, "migrate_to") == 0) {
-            mu_local_note_move(core, exec->resource);
+            mu_execution_note_move(core, exec->resource);
         }
         exec->op_id = 0;
     }
-    for (size_t i = 0; i < core->moved.count; i++) {
-        core->moved.items[i].is_told = false;
+    for (size_t i = 0; i < core->execution.moved.count; i++) {
+        core->execution.moved.items[i].is_told = false;
     }
-    core->deferred.count = 0;
-    core->unheard.count = 0;
-    core->is_recurring_stale = true;
+    core->execution.deferred.count = 0;
+    core->execution.unheard.count = 0;
+    core->execution.is_recurring_stale = true;
 }
 
 /* The first run of all was the operation that the plan asked for. From then on
@@ -903,13 +903,13 @@ recurring_add(struct mu_core *core, const struct mu_state_history *row)
         recurring->is_wanted = true;
         return;
     }
-    for (size_t i = 0; i < core->recurring.count && !recurring; i++) {
-        if (!core->recurring.items[i].resource[0]) {
-            recurring = &core->recurring.items[i];
+    for (size_t i = 0; i < core->execution.recurring.count && !recurring; i++) {
+        if (!core->execution.recurring.items[i].resource[0]) {
+            recurring = &core->execution.recurring.items[i];
         }
     }
     if (!recurring) {
-        recurring = mu_vec_add(&core->local_arena, &core->recurring);
+        recurring = mu_vec_add(&core->execution.arena, &core->execution.recurring);
     }
     *recurring = (struct mu_core_recurring){.interval_ms = row->interval_ms,
                                             .is_wanted = true};
@@ -935,9 +935,9 @@ recurring_refresh(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    core->is_recurring_stale = false;
-    for (size_t i = 0; i < core->recurring.count; i++) {
-        core->recurring.items[i].is_wanted = false;
+    core->execution.is_recurring_stale = false;
+    for (size_t i = 0; i < core->execution.recurring.count; i++) {
+        core->execution.recurring.items[i].is_wanted = false;
     }
     for (uint32_t i = 0; i < state->histories_count; i++) {
         const struct mu_state_history *row = &state->histories[i];
@@ -946,8 +946,8 @@ recurring_refresh(struct mu_core *core)
             recurring_add(core, row);
         }
     }
-    for (size_t i = 0; i < core->recurring.count; i++) {
-        struct mu_core_recurring *recurring = &core->recurring.items[i];
+    for (size_t i = 0; i < core->execution.recurring.count; i++) {
+        struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (!recurring->is_wanted) {
             recurring->resource[0] = '\0';
@@ -1073,32 +1073,32 @@ recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
 }
 
 void
-mu_local_consider(struct mu_core *core)
+mu_execution_consider(struct mu_core *core)
 {
-    if (core->is_fenced) {
+    if (core->execution.is_fenced) {
         return; /* What we run is being ended, not looked after. */
     }
-    if (core->is_recurring_stale) {
+    if (core->execution.is_recurring_stale) {
         recurring_refresh(core);
     }
-    if (core->deferred.count > 0 && mu_local_may_begin(core)) {
-        size_t count = core->deferred.count;
+    if (core->execution.deferred.count > 0 && mu_execution_may_begin(core)) {
+        size_t count = core->execution.deferred.count;
 
         for (size_t i = 0; i < count; i++) {
-            uint64_t op_id = core->deferred.items[i];
+            uint64_t op_id = core->execution.deferred.items[i];
 
             /* Each asks again whether it is still wanted: the target of a fencing may
              * have come back meanwhile, or somebody else have switched it. */
             launch(core, op_id, false);
-            mu_local_fence(core, op_id);
+            mu_execution_fence(core, op_id);
         }
         /* Some were put off again, and stand behind. */
-        core->deferred.count -= count;
-        memmove(core->deferred.items, core->deferred.items + count,
-                core->deferred.count * sizeof(*core->deferred.items));
+        core->execution.deferred.count -= count;
+        memmove(core->execution.deferred.items, core->execution.deferred.items + count,
+                core->execution.deferred.count * sizeof(*core->execution.deferred.items));
     }
-    for (size_t i = 0; i < core->recurring.count; i++) {
-        struct mu_core_recurring *recurring = &core->recurring.items[i];
+    for (size_t i = 0; i < core->execution.recurring.count; i++) {
+        struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (mu_no_primary_is_due(core, recurring)) {
             recurring->is_to_choose = false;
@@ -1112,10 +1112,10 @@ mu_local_consider(struct mu_core *core)
 }
 
 void
-mu_local_check(struct mu_core *core, const char *resource)
+mu_execution_check(struct mu_core *core, const char *resource)
 {
-    for (size_t i = 0; i < core->recurring.count; i++) {
-        struct mu_core_recurring *recurring = &core->recurring.items[i];
+    for (size_t i = 0; i < core->execution.recurring.count; i++) {
+        struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (strcmp(recurring->resource, resource) == 0 &&
             strcmp(recurring->op_name, "monitor") == 0) {
@@ -1127,19 +1127,19 @@ mu_local_check(struct mu_core *core, const char *resource)
 }
 
 struct mu_instant
-mu_local_deadline(const struct mu_core *core)
+mu_execution_deadline(const struct mu_core *core)
 {
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
-    for (size_t i = 0; !core->is_fenced && i < core->recurring.count; i++) {
-        const struct mu_core_recurring *recurring = &core->recurring.items[i];
+    for (size_t i = 0; !core->execution.is_fenced && i < core->execution.recurring.count; i++) {
+        const struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (recurring->resource[0]) {
             deadline = mu_instant_min(deadline, recurring->due);
         }
     }
-    for (size_t i = 0; core->deferred.count > 0 && i < core->execs.count; i++) {
-        const struct mu_core_exec *exec = &core->execs.items[i];
+    for (size_t i = 0; core->execution.deferred.count > 0 && i < core->execution.execs.count; i++) {
+        const struct mu_core_exec *exec = &core->execution.execs.items[i];
 
         if (is_monitor_of(exec, exec->resource) &&
             !mu_instant_is_due(yields_at(core, exec), core->now)) {
@@ -1153,13 +1153,13 @@ mu_local_deadline(const struct mu_core *core)
  * what a later one finds running elsewhere. Our own word comes behind them all: any,
  * or one that promises no epoch and so changes nothing. */
 bool
-mu_local_may_begin(struct mu_core *core)
+mu_execution_may_begin(struct mu_core *core)
 {
     struct mu_body_promised nothing = {0};
 
-    if (core->is_behind && core->behind_sequence == 0 &&
+    if (core->execution.is_behind && core->execution.behind_sequence == 0 &&
         core->phase == MU_CORE_ACTIVE) {
-        (void)mu_transfer_send(
+        (void)mu_outbox_send(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,
             mu_body_encode(&core->scratch, mu_body_promised, &nothing));
     }
@@ -1167,10 +1167,10 @@ mu_local_may_begin(struct mu_core *core)
 }
 
 void
-mu_local_note_move(struct mu_core *core, const char *resource)
+mu_execution_note_move(struct mu_core *core, const char *resource)
 {
     if (!move_find(core, resource)) {
-        mu_vec_add(&core->boot_arena, &core->moved)->resource =
+        mu_vec_add(&core->boot_arena, &core->execution.moved)->resource =
             mu_arena_strdup(&core->boot_arena, resource);
     }
 }

@@ -15,22 +15,22 @@ static const size_t BYTES_PER_MS = 1000;
 static const int64_t ANSWER_MS = 10000;
 
 uint64_t
-mu_transfer_send(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
-                 struct mu_span body)
+mu_outbox_send(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
+               struct mu_span body)
 {
-    uint64_t sequence = ++core->next_sequence;
+    uint64_t sequence = ++core->outbox.next_sequence;
     size_t offset = 0;
 
-    mu_assert(core->has_ring);
+    mu_assert(core->membership.has_ring);
     mu_assert(body.size <= MU_LONG_SIZE_MAX);
-    if (core->behind_sequence == 0) {
-        core->behind_sequence = sequence;
+    if (core->execution.behind_sequence == 0) {
+        core->execution.behind_sequence = sequence;
     }
     do {
         size_t size = body.size - offset;
         struct mu_msg msg = {.type = type,
-                             .ring_node = core->ring.node,
-                             .ring_seq = core->ring.seq,
+                             .ring_node = core->membership.ring.node,
+                             .ring_seq = core->membership.ring.seq,
                              .incarnation = core->incarnation,
                              .sequence = sequence,
                              .total = (uint32_t)body.size,
@@ -44,8 +44,8 @@ mu_transfer_send(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
             msg.body = (struct mu_span){body.data + offset, size};
         }
         effect->send.lane = lane;
-        effect->send.ring.node = core->ring.node;
-        effect->send.ring.seq = core->ring.seq;
+        effect->send.ring.node = core->membership.ring.node;
+        effect->send.ring.seq = core->membership.ring.seq;
         effect->send.bytes = mu_msg_encode(&msg, &core->scratch);
         offset += size;
     } while (offset < body.size);
@@ -61,7 +61,7 @@ partial_get(struct mu_core *core, uint32_t node_id, const struct mu_msg *msg)
     bool is_idle = true;
 
     for (size_t i = 0; i < MU_NODES_COUNT_MAX; i++) {
-        struct mu_core_partial *partial = &core->partials[i];
+        struct mu_core_partial *partial = &core->outbox.partials[i];
 
         if (partial->sequence == 0) {
             unused = unused ? unused : partial;
@@ -77,15 +77,15 @@ partial_get(struct mu_core *core, uint32_t node_id, const struct mu_msg *msg)
         return NULL;
     }
     if (is_idle) {
-        mu_arena_reset(&core->partial_arena);
+        mu_arena_reset(&core->outbox.partial_arena);
     }
     *unused = (struct mu_core_partial){
         .node_id = node_id,
         .sequence = msg->sequence,
         .type = msg->type,
-        .doors_count = core->doors.count,
+        .doors_count = core->outbox.doors.count,
         .total = msg->total,
-        .data = mu_arena_new(&core->partial_arena, unsigned char, msg->total),
+        .data = mu_arena_new(&core->outbox.partial_arena, unsigned char, msg->total),
     };
     return unused;
 }
@@ -101,7 +101,7 @@ message_collect(struct mu_core *core, uint32_t node_id,
     *ret_message = (struct mu_core_held){.type = msg->type,
                                          .node_id = node_id,
                                          .incarnation = msg->incarnation,
-                                         .doors_count = core->doors.count,
+                                         .doors_count = core->outbox.doors.count,
                                          .body = msg->body};
     if (msg->offset == 0 && msg->body.size == msg->total) {
         return true;
@@ -127,14 +127,14 @@ message_hold(struct mu_core *core, const struct mu_core_held *message)
 {
     struct mu_core_held *held;
 
-    if (core->held_arena.used + message->body.size > MU_LONG_SIZE_MAX / 2) {
+    if (core->outbox.held_arena.used + message->body.size > MU_LONG_SIZE_MAX / 2) {
         mu_view_rejoin(core, "too much has happened while the state was on its "
                              "way");
         return;
     }
-    held = mu_vec_add(&core->held_arena, &core->held);
+    held = mu_vec_add(&core->outbox.held_arena, &core->outbox.held);
     *held = *message;
-    held->body.data = mu_arena_copy(&core->held_arena, message->body.data,
+    held->body.data = mu_arena_copy(&core->outbox.held_arena, message->body.data,
                                     message->body.size);
 }
 
@@ -160,18 +160,18 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
     if (message->type == MU_MSG_SYNCED &&
         mu_body_decode(&core->scratch, message->body, mu_body_synced, &synced) &&
         (synced.view & MU_SYNCED_MOVE) != 0) {
-        mu_local_hear_move(core, message->node_id,
-                           synced.view & ~MU_SYNCED_MOVE);
+        mu_execution_hear_move(core, message->node_id,
+                               synced.view & ~MU_SYNCED_MOVE);
         return;
     }
     if (message->type == MU_MSG_TICK) {
         if (mu_body_decode(&core->scratch, message->body, mu_body_tick,
                            &tick)) {
-            mu_coordinate_tick(core, &tick);
+            mu_coordination_tick(core, &tick);
         }
     } else {
         core->is_changed = true;
-        core->is_recurring_stale = true;
+        core->execution.is_recurring_stale = true;
     }
     mu_core_settle_outcomes(core, &apply);
 }
@@ -208,7 +208,7 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_JOBS:
         break;
     }
-    if (!core->is_decided) {
+    if (!core->membership.is_decided) {
         return;
     }
     if (core->phase == MU_CORE_SYNCING) {
@@ -223,15 +223,15 @@ outbox_tidy(struct mu_core *core)
 {
     size_t kept = 0;
 
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        if (!core->outbox.items[i].is_done) {
-            core->outbox.items[kept++] = core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        if (!core->outbox.entries.items[i].is_done) {
+            core->outbox.entries.items[kept++] = core->outbox.entries.items[i];
         }
     }
-    core->outbox.count = kept;
-    if (kept == 0 && core->outbox_arena.used > 0) {
-        memset(&core->outbox, 0, sizeof(core->outbox));
-        mu_arena_reset(&core->outbox_arena);
+    core->outbox.entries.count = kept;
+    if (kept == 0 && core->outbox.arena.used > 0) {
+        memset(&core->outbox.entries, 0, sizeof(core->outbox.entries));
+        mu_arena_reset(&core->outbox.arena);
     }
 }
 
@@ -240,14 +240,14 @@ outbox_tidy(struct mu_core *core)
 static void
 owed_settle(struct mu_core *core, uint64_t sequence)
 {
-    if (sequence == core->decide_sequence) {
-        core->decide_sequence = 0;
+    if (sequence == core->coordination.decide_sequence) {
+        core->coordination.decide_sequence = 0;
     }
-    if (sequence == core->pick_sequence) {
-        core->pick_sequence = 0;
+    if (sequence == core->jobs.pick_sequence) {
+        core->jobs.pick_sequence = 0;
     }
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         if (owed->sequence != sequence || core->phase != MU_CORE_ACTIVE) {
             continue;
@@ -260,15 +260,15 @@ owed_settle(struct mu_core *core, uint64_t sequence)
 }
 
 void
-mu_transfer_receive(struct mu_core *core, const struct mu_event_message *event)
+mu_outbox_receive(struct mu_core *core, const struct mu_event_message *event)
 {
     struct mu_msg msg;
     struct mu_core_held message;
 
-    if (!core->has_ring || mu_msg_decode(event->bytes, &msg) < 0) {
+    if (!core->membership.has_ring || mu_msg_decode(event->bytes, &msg) < 0) {
         return;
     }
-    if (msg.ring_node != core->ring.node || msg.ring_seq != core->ring.seq) {
+    if (msg.ring_node != core->membership.ring.node || msg.ring_seq != core->membership.ring.seq) {
         return; /* Of another ring: perhaps not everybody gets it. */
     }
     if (!message_collect(core, event->node_id, &msg, &message)) {
@@ -276,38 +276,38 @@ mu_transfer_receive(struct mu_core *core, const struct mu_event_message *event)
     }
     if (msg.incarnation == core->incarnation &&
         event->node_id == core->node_id) {
-        core->own_sequence = msg.sequence;
-        if (core->behind_sequence != 0 && msg.sequence >= core->behind_sequence) {
-            core->is_behind = false;
+        core->outbox.own_sequence = msg.sequence;
+        if (core->execution.behind_sequence != 0 && msg.sequence >= core->execution.behind_sequence) {
+            core->execution.is_behind = false;
         }
     }
     message_dispatch(core, event->pid, msg.sequence, &message);
-    if (core->own_sequence != 0) {
-        core->own_sequence = 0;
+    if (core->outbox.own_sequence != 0) {
+        core->outbox.own_sequence = 0;
         owed_settle(core, msg.sequence);
     }
 }
 
 void
-mu_transfer_reset(struct mu_core *core)
+mu_outbox_reset(struct mu_core *core)
 {
-    memset(core->partials, 0, sizeof(core->partials));
-    mu_arena_reset(&core->partial_arena);
+    memset(core->outbox.partials, 0, sizeof(core->outbox.partials));
+    mu_arena_reset(&core->outbox.partial_arena);
 }
 
 void
-mu_transfer_replay(struct mu_core *core, size_t door)
+mu_outbox_replay(struct mu_core *core, size_t door)
 {
-    for (size_t i = core->doors.items[door].held_count; i < core->held.count;
+    for (size_t i = core->outbox.doors.items[door].held_count; i < core->outbox.held.count;
          i++) {
         /* The members have dropped what was under way when the view came. */
-        if (core->held.items[i].doors_count > door) {
-            message_apply(core, &core->held.items[i]);
+        if (core->outbox.held.items[i].doors_count > door) {
+            message_apply(core, &core->outbox.held.items[i]);
         }
     }
-    memset(&core->doors, 0, sizeof(core->doors));
-    memset(&core->held, 0, sizeof(core->held));
-    mu_arena_reset(&core->held_arena);
+    memset(&core->outbox.doors, 0, sizeof(core->outbox.doors));
+    memset(&core->outbox.held, 0, sizeof(core->outbox.held));
+    mu_arena_reset(&core->outbox.held_arena);
 }
 
 /* What is kept is whole: what is in force may be another configuration by the time
@@ -320,21 +320,21 @@ owed_send(struct mu_core *core, struct mu_core_owed *owed)
     if (owed->type == MU_MSG_CONFIG) {
         body = mu_difference_encode(&core->state, body, &core->scratch);
     }
-    owed->sequence = mu_transfer_send(core, owed->type, owed->lane, body);
+    owed->sequence = mu_outbox_send(core, owed->type, owed->lane, body);
 }
 
 struct mu_core_owed *
-mu_transfer_owe(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
-                struct mu_span body)
+mu_outbox_owe(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
+              struct mu_span body)
 {
     struct mu_core_owed *owed;
 
     outbox_tidy(core);
-    owed = mu_vec_add(&core->outbox_arena, &core->outbox);
+    owed = mu_vec_add(&core->outbox.arena, &core->outbox.entries);
     owed->type = type;
     owed->lane = lane;
     owed->body = (struct mu_span){
-        mu_arena_copy(&core->outbox_arena, body.data, body.size), body.size};
+        mu_arena_copy(&core->outbox.arena, body.data, body.size), body.size};
     owed->deadline = MU_INSTANT_NEVER;
     owed->sent = core->now;
     if (core->phase == MU_CORE_ACTIVE) {
@@ -352,10 +352,10 @@ patience_ms(const struct mu_core_owed *owed)
 }
 
 void
-mu_transfer_resend(struct mu_core *core, bool is_all)
+mu_outbox_resend(struct mu_core *core, bool is_all)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         if (owed->is_done || core->phase != MU_CORE_ACTIVE ||
             mu_client_is_outdated(core, owed)) {
@@ -372,22 +372,22 @@ mu_transfer_resend(struct mu_core *core, bool is_all)
 }
 
 void
-mu_transfer_forget_results(struct mu_core *core)
+mu_outbox_forget_results(struct mu_core *core)
 {
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        if (!core->outbox.items[i].is_request) {
-            core->outbox.items[i].is_done = true;
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        if (!core->outbox.entries.items[i].is_request) {
+            core->outbox.entries.items[i].is_done = true;
         }
     }
 }
 
 struct mu_instant
-mu_transfer_deadline(const struct mu_core *core)
+mu_outbox_deadline(const struct mu_core *core)
 {
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
-    for (size_t i = 0; i < core->outbox.count; i++) {
-        const struct mu_core_owed *owed = &core->outbox.items[i];
+    for (size_t i = 0; i < core->outbox.entries.count; i++) {
+        const struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
         if (owed->is_done) {
             continue;
@@ -402,7 +402,7 @@ mu_transfer_deadline(const struct mu_core *core)
         }
     }
     if (core->phase == MU_CORE_SYNCING) {
-        deadline = mu_instant_min(deadline, core->sync_deadline);
+        deadline = mu_instant_min(deadline, core->outbox.sync_deadline);
     }
     return deadline;
 }

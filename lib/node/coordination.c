@@ -28,10 +28,10 @@ static const int64_t CLUSTER_SHUTDOWN_MS = 10000;
 static const int64_t CLOCK_AHEAD_MS = 60000;
 
 int64_t
-mu_coordinate_wall_ms(const struct mu_core *core)
+mu_coordination_wall_ms(const struct mu_core *core)
 {
     int64_t agreed_ms =
-        core->state.wall_ms + (core->now.ms - core->lease.ms);
+        core->state.wall_ms + (core->now.ms - core->execution.lease.ms);
 
     return core->phase == MU_CORE_ACTIVE && core->state.wall_ms != 0 &&
                    core->wall_ms - agreed_ms > CLOCK_AHEAD_MS
@@ -45,18 +45,18 @@ mu_coordinate_wall_ms(const struct mu_core *core)
 static void
 clock_check(struct mu_core *core)
 {
-    if (!core->is_clock_doubted &&
-        mu_coordinate_wall_ms(core) != core->wall_ms &&
+    if (!core->coordination.is_clock_doubted &&
+        mu_coordination_wall_ms(core) != core->wall_ms &&
         mu_view_has_successor(core)) {
-        core->is_clock_doubted = true;
-        core->tick_sent = (struct mu_instant){core->now.ms - TICK_MS};
+        core->coordination.is_clock_doubted = true;
+        core->coordination.tick_sent = (struct mu_instant){core->now.ms - TICK_MS};
     }
 }
 
 static bool
 is_coordinator(const struct mu_core *core)
 {
-    return core->phase == MU_CORE_ACTIVE && core->is_decided &&
+    return core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
            mu_view_coordinator(core) == core->node_id;
 }
 
@@ -84,7 +84,7 @@ cluster_deadline_ms(const struct mu_core *core)
 static int64_t
 cluster_now_ms(const struct mu_core *core)
 {
-    return core->state.time_ms + (core->now.ms - core->lease.ms);
+    return core->state.time_ms + (core->now.ms - core->execution.lease.ms);
 }
 
 /* The coordinator's time zone is that of the cluster: rules with hours in them
@@ -99,7 +99,7 @@ has_other_zone(const struct mu_core *core)
 static void
 tick_consider(struct mu_core *core)
 {
-    int64_t since_ms = core->now.ms - core->tick_sent.ms;
+    int64_t since_ms = core->now.ms - core->coordination.tick_sent.ms;
     int64_t due_ms = cluster_deadline_ms(core);
     struct mu_body_tick tick;
 
@@ -110,13 +110,13 @@ tick_consider(struct mu_core *core)
     }
     tick = (struct mu_body_tick){.time_ms = cluster_now_ms(core),
                                  .wall_ms = core->wall_ms,
-                                 .digest_position = core->check_position,
-                                 .digest_high = core->check_digest.high,
-                                 .digest_low = core->check_digest.low,
+                                 .digest_position = core->coordination.check_position,
+                                 .digest_high = core->coordination.check_digest.high,
+                                 .digest_low = core->coordination.check_digest.low,
                                  .has_zone = has_other_zone(core),
                                  .zone = core->zone};
-    core->tick_sent = core->now;
-    (void)mu_transfer_send(
+    core->coordination.tick_sent = core->now;
+    (void)mu_outbox_send(
         core, MU_MSG_TICK, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_tick, &tick));
 }
@@ -145,8 +145,8 @@ static bool
 is_torn(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    bool is_contested = core->ring_contested.ms != 0 &&
-                        core->ring_begun.ms - core->ring_contested.ms < TORN_MS;
+    bool is_contested = core->membership.ring_contested.ms != 0 &&
+                        core->membership.ring_begun.ms - core->membership.ring_contested.ms < TORN_MS;
     uint32_t lost = 0;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -171,8 +171,8 @@ rejoin_wait_ms(const struct mu_core *core)
     bool is_linked = false;
     int64_t wait_ms = 0;
 
-    for (uint32_t i = 0; i < core->hellos_count; i++) {
-        is_linked |= core->hellos[i].body.has_linked_peer;
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        is_linked |= core->membership.hellos[i].body.has_linked_peer;
     }
     for (uint32_t i = 0; is_linked && i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
@@ -201,16 +201,16 @@ merge_awaited(const struct mu_core *core)
                                         : options->quorum_policy != MU_QUORUM_IGNORE &&
                                               options->quorum_policy != MU_QUORUM_FREEZE;
 
-    if (!state->is_quorate && core->is_unblocked) {
-        return mu_instant_after(core->quorum_lost, UNBLOCK_MS);
+    if (!state->is_quorate && core->force.is_unblocked) {
+        return mu_instant_after(core->membership.quorum_lost, UNBLOCK_MS);
     }
     if (rejoin_ms > 0) {
         return mu_instant_after(core->now, rejoin_ms);
     }
     if (!is_harmful || !options->fencing_enabled) {
-        return core->ring_begun;
+        return core->membership.ring_begun;
     }
-    return state->is_quorate ? mu_instant_after(core->ring_begun, MU_VIEW_MERGE_MS)
+    return state->is_quorate ? mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS)
                              : mu_view_quorum_awaited(core);
 }
 
@@ -242,19 +242,19 @@ is_plan_due(const struct mu_core *core)
     bool is_finished =
         mu_runner_is_finished(state) && state->actions_count > 0;
 
-    if (!state->config || core->decide_sequence != 0 ||
+    if (!state->config || core->coordination.decide_sequence != 0 ||
         is_waiting_for_nodes(state) || has_other_zone(core) ||
         is_cluster_shutdown_partial(core) ||
         !mu_instant_is_due(merge_awaited(core), core->now)) {
         return false;
     }
-    if (core->plan_hold.ms != INT64_MAX &&
-        core->plan_version == state->version &&
-        !mu_instant_is_due(core->plan_hold, core->now)) {
+    if (core->coordination.plan_hold.ms != INT64_MAX &&
+        core->coordination.plan_version == state->version &&
+        !mu_instant_is_due(core->coordination.plan_hold, core->now)) {
         return false;
     }
     return is_outdated || is_finished ||
-           mu_instant_is_due(core->plan_next_change, core->now);
+           mu_instant_is_due(core->coordination.plan_next_change, core->now);
 }
 
 /* Leaves everything as it is when 'plan' would only undo what the last one did, and be
@@ -266,11 +266,11 @@ circle_leave(struct mu_core *core, const struct mu_snapshot *snapshot,
 {
     const char *disturbed;
 
-    if (core->plan_version != core->state.version ||
+    if (core->coordination.plan_version != core->state.version ||
         !mu_runner_is_finished(&core->state)) {
         return plan;
     }
-    plan = mu_converge_plan(&core->plan_arena, snapshot, plan, &disturbed);
+    plan = mu_converge_plan(&core->coordination.plan_arena, snapshot, plan, &disturbed);
     if (disturbed) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
                       "%s would be stopped and started again and again: it is left as "
@@ -353,11 +353,11 @@ decide_make(struct mu_core *core, const struct mu_snapshot *snapshot,
     if (!mu_plan_is_empty(plan)) {
         decide.actions_count = plan->actions_count;
     }
-    decide.actions = mu_arena_new(&core->plan_arena, struct mu_state_action,
+    decide.actions = mu_arena_new(&core->coordination.plan_arena, struct mu_state_action,
                                   decide.actions_count + 1);
     for (uint32_t i = 0; i < decide.actions_count; i++) {
         action_fill(&core->state, snapshot, &plan->actions[i],
-                    &core->plan_arena, &decide.actions[i]);
+                    &core->coordination.plan_arena, &decide.actions[i]);
         fence_cause_add(plan, &plan->actions[i], &decide.actions[i]);
     }
     return decide;
@@ -372,7 +372,7 @@ plan_digest(struct mu_core *core, const struct mu_body_decide *decide)
     struct mu_body_decide bare = {.version = decide->version};
     struct mu_span bytes;
 
-    bare.actions = mu_arena_new(&core->plan_arena, struct mu_state_action,
+    bare.actions = mu_arena_new(&core->coordination.plan_arena, struct mu_state_action,
                                 decide->actions_count + 1);
     for (uint32_t i = 0; i < decide->actions_count; i++) {
         if (decide->actions[i].task != MU_TASK_NOTIFY &&
@@ -385,7 +385,7 @@ plan_digest(struct mu_core *core, const struct mu_body_decide *decide)
             action->meta_count = 0;
         }
     }
-    bytes = mu_body_encode(&core->plan_arena, mu_body_decide, &bare);
+    bytes = mu_body_encode(&core->coordination.plan_arena, mu_body_decide, &bare);
     return mu_digest_of(bytes.data, bytes.size);
 }
 
@@ -401,80 +401,80 @@ plan_make(struct mu_core *core)
     struct mu_digest digest;
     int64_t hold_ms = 1000;
 
-    mu_arena_reset(&core->plan_arena);
+    mu_arena_reset(&core->coordination.plan_arena);
     snapshot =
-        mu_core_make_snapshot(core, &core->plan_arena, core->wall_ms);
+        mu_core_make_snapshot(core, &core->coordination.plan_arena, core->wall_ms);
     mu_assert(snapshot);
-    plan = mu_sched_plan(&core->plan_arena, snapshot, 0);
+    plan = mu_sched_plan(&core->coordination.plan_arena, snapshot, 0);
     plan = circle_leave(core, snapshot, plan);
-    plan = mu_probe_gate_order(&core->plan_arena, snapshot, plan);
-    plan = mu_start_delay_apply(&core->plan_arena, snapshot, plan);
+    plan = mu_probe_gate_order(&core->coordination.plan_arena, snapshot, plan);
+    plan = mu_start_delay_apply(&core->coordination.plan_arena, snapshot, plan);
     decide = decide_make(core, snapshot, plan);
-    core->plan_next_change =
+    core->coordination.plan_next_change =
         plan->next_change_ms == INT64_MAX
             ? MU_INSTANT_NEVER
             : mu_instant_after(core->now,
                                plan->next_change_ms > core->wall_ms
                                    ? plan->next_change_ms - core->wall_ms
                                    : 1000);
-    body = mu_body_encode(&core->plan_arena, mu_body_decide, &decide);
+    body = mu_body_encode(&core->coordination.plan_arena, mu_body_decide, &decide);
     digest = plan_digest(core, &decide);
-    if (core->plan_version == core->state.version &&
-        mu_digest_is_equal(digest, core->plan_digest)) {
-        for (uint32_t i = 0; i < core->plan_repeats && hold_ms < HOLD_MS_MAX;
+    if (core->coordination.plan_version == core->state.version &&
+        mu_digest_is_equal(digest, core->coordination.plan_digest)) {
+        for (uint32_t i = 0; i < core->coordination.plan_repeats && hold_ms < HOLD_MS_MAX;
              i++) {
             hold_ms *= 2;
         }
-        if (core->plan_repeats == 1 && decide.actions_count > 0) {
+        if (core->coordination.plan_repeats == 1 && decide.actions_count > 0) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_PLAN,
                           "the same plan came out again: it does not get "
                           "anywhere; it is tried again in %lld s",
                           (long long)(hold_ms / 1000));
         }
-        core->plan_repeats++;
-        core->plan_hold = mu_instant_after(core->now, hold_ms);
-        if (core->plan_repeats == 1) {
+        core->coordination.plan_repeats++;
+        core->coordination.plan_hold = mu_instant_after(core->now, hold_ms);
+        if (core->coordination.plan_repeats == 1) {
             return; /* First wait, then try. */
         }
     } else {
-        core->plan_repeats = 0;
-        core->plan_hold = MU_INSTANT_NEVER;
+        core->coordination.plan_repeats = 0;
+        core->coordination.plan_hold = MU_INSTANT_NEVER;
     }
-    core->plan_version = core->state.version;
-    core->plan_digest = digest;
-    core->decide_sent = core->now;
-    core->decide_sequence =
-        mu_transfer_send(core, MU_MSG_DECIDE, MU_LANE_DECIDE, body);
-    mu_arena_reset(&core->plan_arena);
+    core->coordination.plan_version = core->state.version;
+    core->coordination.plan_digest = digest;
+    core->coordination.decide_sent = core->now;
+    core->coordination.decide_sequence =
+        mu_outbox_send(core, MU_MSG_DECIDE, MU_LANE_DECIDE, body);
+    mu_arena_reset(&core->coordination.plan_arena);
 }
 
 void
-mu_coordinate_consider(struct mu_core *core)
+mu_coordination_consider(struct mu_core *core)
 {
     if (!is_coordinator(core)) {
-        core->is_clock_doubted = false;
+        core->coordination.is_clock_doubted = false;
         return;
     }
     clock_check(core);
     tick_consider(core);
-    if (core->is_clock_doubted) {
+    if (core->coordination.is_clock_doubted) {
         return;
     }
     mu_expiry_consider(core);
-    if (core->decide_sequence != 0 &&
-        core->now.ms - core->decide_sent.ms >= DECIDE_LOST_MS) {
-        core->decide_sequence = 0; /* Corosync can lose what it accepted, */
-        core->plan_version = 0;    /* and that is no plan that comes again. */
+    if (core->coordination.decide_sequence != 0 &&
+        core->now.ms - core->coordination.decide_sent.ms >= DECIDE_LOST_MS) {
+        core->coordination.decide_sequence = 0; /* Corosync can lose what it accepted, */
+        core->coordination.plan_version = 0;    /* and that is no plan that comes again. */
     }
     if (!mu_rename_consider(core) && is_plan_due(core)) {
         plan_make(core);
-    } else if (mu_instant_is_due(core->plan_hold, core->now)) {
-        core->plan_hold = MU_INSTANT_NEVER; /* Nothing to be held back. */
+    } else if (mu_instant_is_due(core->coordination.plan_hold, core->now)) {
+        core->coordination.plan_hold = MU_INSTANT_NEVER; /* Nothing to be held back. */
     }
 }
 
 struct mu_instant
-mu_coordinate_deadline(const struct mu_core *core)
+mu_coordination_deadline(const struct mu_core *core)
 {
     struct mu_instant deadline;
     int64_t due_ms;
@@ -483,25 +483,25 @@ mu_coordinate_deadline(const struct mu_core *core)
         return MU_INSTANT_NEVER;
     }
     deadline = mu_instant_after(
-        core->tick_sent, has_other_zone(core) ? TICK_MS_MIN : TICK_MS);
+        core->coordination.tick_sent, has_other_zone(core) ? TICK_MS_MIN : TICK_MS);
     due_ms = cluster_deadline_ms(core);
     if (due_ms != INT64_MAX) {
         struct mu_instant due =
             mu_instant_after(core->now, due_ms - cluster_now_ms(core));
         struct mu_instant soonest =
-            mu_instant_after(core->tick_sent, TICK_MS_MIN);
+            mu_instant_after(core->coordination.tick_sent, TICK_MS_MIN);
 
         deadline =
             mu_instant_min(deadline, due.ms > soonest.ms ? due : soonest);
     }
-    if (core->is_clock_doubted) {
+    if (core->coordination.is_clock_doubted) {
         return deadline; /* Nothing else is looked at until that is settled. */
     }
-    deadline = mu_instant_min(deadline, core->ending_due);
-    deadline = mu_instant_min(deadline, core->plan_hold);
-    if (core->decide_sequence != 0) {
+    deadline = mu_instant_min(deadline, core->expiry.due);
+    deadline = mu_instant_min(deadline, core->coordination.plan_hold);
+    if (core->coordination.decide_sequence != 0) {
         return mu_instant_min(
-            deadline, mu_instant_after(core->decide_sent, DECIDE_LOST_MS));
+            deadline, mu_instant_after(core->coordination.decide_sent, DECIDE_LOST_MS));
     }
     if (!core->state.config || is_waiting_for_nodes(&core->state) ||
         has_other_zone(core) || is_cluster_shutdown_partial(core)) {
@@ -510,53 +510,53 @@ mu_coordinate_deadline(const struct mu_core *core)
     if (!mu_instant_is_due(merge_awaited(core), core->now)) {
         return mu_instant_min(deadline, merge_awaited(core));
     }
-    if (core->plan_hold.ms != INT64_MAX &&
-        core->plan_version == core->state.version) {
+    if (core->coordination.plan_hold.ms != INT64_MAX &&
+        core->coordination.plan_version == core->state.version) {
         return deadline; /* Held back: no rule's time comes before that. */
     }
-    return mu_instant_min(deadline, core->plan_next_change);
+    return mu_instant_min(deadline, core->coordination.plan_next_change);
 }
 
 void
-mu_coordinate_tick(struct mu_core *core, const struct mu_body_tick *body)
+mu_coordination_tick(struct mu_core *core, const struct mu_body_tick *body)
 {
     const struct mu_state *state = &core->state;
     const struct mu_digest theirs = {body->digest_high, body->digest_low};
 
-    core->lease = core->now;
-    if (core->is_clock_doubted && is_coordinator(core) &&
+    core->execution.lease = core->now;
+    if (core->coordination.is_clock_doubted && is_coordinator(core) &&
         core->wall_ms - body->wall_ms < CLOCK_AHEAD_MS) {
         mu_view_rejoin(core, "the clock of this node is ahead of the cluster's "
                              "time: another node is to coordinate");
         return;
     }
     if (body->digest_position != 0 &&
-        body->digest_position == core->check_position &&
-        !mu_digest_is_equal(theirs, core->check_digest)) {
+        body->digest_position == core->coordination.check_position &&
+        !mu_digest_is_equal(theirs, core->coordination.check_digest)) {
         mu_view_rejoin(core, "this node's state differs from the "
                              "coordinator's");
         return;
     }
-    if (state->time_ms - core->check_time_ms >= CHECK_MS ||
-        core->check_position == 0) {
-        core->check_time_ms = state->time_ms;
-        core->check_position = state->position;
-        core->check_digest = mu_state_digest(state, &core->scratch);
+    if (state->time_ms - core->coordination.check_time_ms >= CHECK_MS ||
+        core->coordination.check_position == 0) {
+        core->coordination.check_time_ms = state->time_ms;
+        core->coordination.check_position = state->position;
+        core->coordination.check_digest = mu_state_digest(state, &core->scratch);
     }
 }
 
 void
-mu_coordinate_reset(struct mu_core *core)
+mu_coordination_reset(struct mu_core *core)
 {
-    core->decide_sequence = 0;
-    core->is_clock_doubted = false;
-    core->plan_hold = MU_INSTANT_NEVER;
-    core->plan_repeats = 0;
-    core->plan_next_change = MU_INSTANT_NEVER;
-    core->check_position = 0;
-    core->check_time_ms = 0;
-    core->ending_hold = (struct mu_instant){0};
-    core->ending_due = MU_INSTANT_NEVER;
-    core->ending_seen = 0;
-    core->ending_config = 0;
+    core->coordination.decide_sequence = 0;
+    core->coordination.is_clock_doubted = false;
+    core->coordination.plan_hold = MU_INSTANT_NEVER;
+    core->coordination.plan_repeats = 0;
+    core->coordination.plan_next_change = MU_INSTANT_NEVER;
+    core->coordination.check_position = 0;
+    core->coordination.check_time_ms = 0;
+    core->expiry.hold = (struct mu_instant){0};
+    core->expiry.due = MU_INSTANT_NEVER;
+    core->expiry.seen = 0;
+    core->expiry.config = 0;
 }
