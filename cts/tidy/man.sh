@@ -90,7 +90,7 @@ sed -n -e 's/^ *{"\([a-z_]*\)", offsetof.*/\1/p' \
 demand settings muster.conf.5 '^\.It .*[ "]?' ''
 
 for page in "$top"/man/*.[1-9]; do
-    grep -rqF "man/${page##*/}" "$top"/*/*.am ||
+    grep -rqF "man/${page##*/}" "$top"/*/*.am "$top"/daemon/*/*.am ||
         say "${page##*/}: is not installed"
     if command -v mandoc >/dev/null; then
         # Pages that refer to each other are not installed yet.

@@ -22,7 +22,9 @@ is_after_header() {
     return 1
 }
 
-for object in $(find lib -name '*.o' 2>/dev/null | sort); do
+# The public library has names of its own, which libmuster.map lists.
+for object in $(find lib -name '*.o' ! -name '*-client.o' ! -path '*/examples/*' \
+    2>/dev/null | sort); do
     seen=yes
     file=$(basename "$object" .o)
     file=${file##*-} # Objects of a program are called PROGRAM-FILE.
