@@ -24,7 +24,6 @@ enum {
     DRILLS_SEED = 600000000, /* Each drill has DRILL_SEEDS of them. */
     DRILL_SEEDS = 100000000,
     UPGRADES_SEED = 1000000000,
-    LEVEL_MIN = 2, /* Level 1 chooses states by rules that lose changes. */
 };
 
 static uint32_t
@@ -188,7 +187,7 @@ upgrades_init(struct mu_sim *sim)
     uint32_t level;
 
     mu_prng_init(&prng, sim->options.seed);
-    level = (uint32_t)mu_sim_world_draw(&prng, LEVEL_MIN, MU_FEATURE_LEVEL - 1);
+    level = (uint32_t)mu_sim_world_draw(&prng, MU_FEATURE_LEVEL_MIN, MU_FEATURE_LEVEL - 1);
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         sim->nodes[node].feature_level = level;
         mu_sim_world_after(&sim->world,

@@ -69,6 +69,7 @@ setup(void)
     for (uint32_t i = 0; i < 3; i++) {
         state.members[i].node_id = i + 1;
         state.members[i].processors = 2;
+        state.members[i].feature_level = MU_FEATURE_LEVEL_MIN;
     }
     state.is_quorate = true;
     ck_assert_int_eq(mu_state_set_config(&state, xml, NULL), 0);
@@ -412,9 +413,6 @@ START_TEST(damped_attributes_count_together)
     uint64_t version;
     struct mu_span bytes;
 
-    for (uint32_t i = 0; i < 3; i++) {
-        state.members[i].feature_level = 2;
-    }
     attribute_ask(&apply, "a", "1000", 0);
     attribute_ask(&apply, "b", "1000", 0);
     ck_assert_str_eq(mu_state_get_attribute(&state.nodes[0], "gateway"),
@@ -434,19 +432,6 @@ START_TEST(damped_attributes_count_together)
     ck_assert_str_eq(mu_state_get_attribute(&state.nodes[0], "gateway"), "0");
     ck_assert_str_eq(mu_state_get_attribute(&state.nodes[1], "gateway"), "0");
     ck_assert_uint_eq(state.version, version + 1);
-}
-END_TEST
-
-/* Members of level 1 know of no waiting: there it counts at once. */
-START_TEST(nothing_waits_where_a_member_does_not_know_how)
-{
-    struct mu_apply apply = apply_make();
-
-    for (uint32_t i = 0; i < 3; i++) {
-        state.members[i].feature_level = 1;
-    }
-    attribute_ask(&apply, "a", "0", 5000);
-    ck_assert_str_eq(mu_state_get_attribute(&state.nodes[0], "gateway"), "0");
 }
 END_TEST
 
@@ -559,22 +544,11 @@ START_TEST(a_dead_executor_is_replaced)
 }
 END_TEST
 
-static void
-level_set(uint32_t level)
+/* A digest reuses the digests of unchanged parts, and still sees every change. */
+START_TEST(the_digest_covers_every_part)
 {
-    for (uint32_t i = 0; i < state.members_count; i++) {
-        state.members[i].feature_level = level;
-    }
-}
-
-/* While others are upgraded, a member of the version before compares the digest of the
- * whole state as it is sent. Later ones remember parts, and see every change of them. */
-START_TEST(digests_are_those_of_the_lowest_level)
-{
-    struct mu_span bytes;
     struct mu_digest digest;
 
-    level_set(4);
     digest = mu_state_digest(&state, &scratch);
     state.time_ms++;
     ck_assert(!mu_digest_is_equal(mu_state_digest(&state, &scratch), digest));
@@ -589,10 +563,6 @@ START_TEST(digests_are_those_of_the_lowest_level)
             (struct mu_span){(const unsigned char *)"<configuration/>", 16}, NULL),
         0);
     ck_assert(!mu_digest_is_equal(mu_state_digest(&state, &scratch), digest));
-    state.members[2].feature_level = 3;
-    bytes = mu_state_encode(&state, &scratch);
-    ck_assert(mu_digest_is_equal(mu_state_digest(&state, &scratch),
-                                 mu_digest_of(bytes.data, bytes.size)));
 }
 END_TEST
 
@@ -637,32 +607,20 @@ is_proposed(const char *xml)
            memcmp(state.proposal.xml.data, xml, strlen(xml)) == 0;
 }
 
-/* A difference is about one configuration. Where another one has come into force, or a
- * member that cannot read it has joined, nobody takes it, and its sender begins anew. */
+/* A difference is about one configuration. Where another one has come into force,
+ * nobody takes it, and its sender begins anew. */
 START_TEST(a_difference_is_taken_as_it_was_meant_or_not_at_all)
 {
     static const char other[] = "<configuration><crm_config/></configuration>";
     char *wanted = mu_arena_strndup(&scratch, config_xml, sizeof(config_xml) - 1);
     struct mu_apply apply = apply_make();
     struct mu_span message;
-    struct mu_span whole;
-    uint32_t outcomes;
 
     memcpy(strstr(wanted, "port-b"), "port-x", 6);
-    level_set(3);
     state.is_complete = true;
-    whole = config_message(1, wanted);
-    level_set(4);
     message = config_message(1, wanted);
-    ck_assert_uint_lt(message.size, whole.size);
+    ck_assert_uint_lt(message.size, strlen(wanted));
 
-    level_set(3);
-    outcomes = (uint32_t)apply.outcomes.count;
-    mu_apply_message(&apply, MU_MSG_CONFIG, message);
-    ck_assert(!state.proposal.is_present);
-    ck_assert_uint_eq(apply.outcomes.count, outcomes);
-
-    level_set(4);
     ck_assert_int_eq(
         mu_state_set_config(
             &state,
@@ -702,7 +660,6 @@ START_TEST(a_changed_value_costs_its_resource)
 
     mu_arena_init(&draft.arena, 1 << 26);
     apply.draft = &draft;
-    level_set(4);
     state.is_complete = true;
     for (unsigned i = 0; i < CHANGES_COUNT; i++) {
         char *wanted = mu_arena_strndup(&scratch, config_xml, sizeof(config_xml) - 1);
@@ -742,7 +699,9 @@ START_TEST(a_banned_node_never_runs_the_device)
         {"a", 3, "f1"}, {"c", 1, "f1"}, {"A c", 1, "f2"}, {"", 1, "f1"}};
     struct mu_apply apply = apply_make();
 
-    level_set(2);
+    /* The target has left the view: a member could fence itself. */
+    state.members[1] = state.members[2];
+    state.members_count = 2;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct mu_text_buffer xml;
         const struct mu_state_fence *fence;
@@ -893,7 +852,6 @@ START_TEST(a_banned_node_is_let_in_by_another)
     struct mu_apply apply = apply_make();
     const struct mu_state_fence *fence;
 
-    level_set(2);
     fencing_configure(true, NULL,
                       "<constraints><rsc_location id=\"l\" rsc=\"f1\" "
                       "node=\"b\" score=\"-INFINITY\"/></constraints>");
@@ -912,7 +870,6 @@ START_TEST(every_node_gets_its_turn_at_a_device)
     const struct mu_state_fence *fence;
     bool has_tried[4] = {false};
 
-    level_set(2);
     fencing_configure(false, &(struct mu_pair){"pcmk_reboot_retries", "1"},
                       "");
     state.nodes[1].state = MU_NODE_STATE_UNCLEAN;
@@ -945,7 +902,6 @@ START_TEST(a_start_that_waits_for_a_fencing_is_not_late)
     const struct mu_state_fence *fence;
     struct mu_state_flight *flight = mu_state_add_flight(&state, 5);
 
-    level_set(2);
     flight->node_id = 1;
     flight->resource = "f1";
     flight->deadline_ms = 50000;
@@ -969,7 +925,6 @@ START_TEST(a_fencing_waits_for_its_turn_at_the_device)
     } cases[] = {{"1", true}, {"0", true}, {"2", false}, {"-1", false}};
     struct mu_apply apply = apply_make();
 
-    level_set(2);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         int64_t first_ms;
         const struct mu_state_fence *second;
@@ -994,7 +949,6 @@ START_TEST(only_a_node_that_is_ended_is_given_a_delay)
     struct mu_state_fence fence = {.target_id = 2, .attempt = 1};
     struct mu_fence_attempt attempt;
 
-    level_set(2);
     fencing_configure(true, &(struct mu_pair){"pcmk_delay_base", "b:5s;c:7s"},
                       "");
     fence.action = "on";
@@ -1078,18 +1032,16 @@ END_TEST
 
 static const struct {
     const char *option;
-    uint32_t level;
     uint32_t nodes_count; /* The actions go to so many nodes in turn. */
     enum mu_task task;
     uint32_t running;     /* Of four, when they have run for a minute. */
 } limits[] = {
-    {"batch-limit=\"2\"", 2, 2, MU_TASK_START, 2},
-    {"batch-limit=\"2\"", 1, 2, MU_TASK_START, 4}, /* As release 0.1 has it. */
-    {"node-action-limit=\"1\"", 2, 2, MU_TASK_START, 2},
-    {"node-action-limit=\"0\"", 2, 1, MU_TASK_START, 4},
-    {"migration-limit=\"1\"", 2, 1, MU_TASK_MIGRATE_TO, 1},
-    {"migration-limit=\"1\"", 2, 1, MU_TASK_STOP, 4},
-    {"migration-limit=\"-1\"", 2, 1, MU_TASK_MIGRATE_TO, 4},
+    {"batch-limit=\"2\"", 2, MU_TASK_START, 2},
+    {"node-action-limit=\"1\"", 2, MU_TASK_START, 2},
+    {"node-action-limit=\"0\"", 1, MU_TASK_START, 4},
+    {"migration-limit=\"1\"", 1, MU_TASK_MIGRATE_TO, 1},
+    {"migration-limit=\"1\"", 1, MU_TASK_STOP, 4},
+    {"migration-limit=\"-1\"", 1, MU_TASK_MIGRATE_TO, 4},
 };
 
 /* A limit that was set holds for as long as operations run; the one that holds
@@ -1118,7 +1070,6 @@ START_TEST(limits_count_what_runs)
                             NULL),
         0);
     for (uint32_t i = 0; i < 4; i++) {
-        state.members[i % 3].feature_level = limits[_i].level;
         record(1, names[i], "monitor", 7);
         record(2, names[i], "monitor", 7);
         record(3, names[i], "monitor", 7);
@@ -1332,9 +1283,6 @@ START_TEST(who_could_not_store_a_change_may_do_so_later)
     struct mu_state_proposal *proposal = &state.proposal;
     struct mu_body_stored stored = {.index = 1, .reason = "it is full"};
 
-    for (uint32_t i = 0; i < 3; i++) {
-        state.members[i].feature_level = 2;
-    }
     *proposal = mu_state_no_proposal();
     proposal->is_present = true;
     proposal->index = 1;
@@ -1428,9 +1376,6 @@ node_added(void)
 
 START_TEST(a_node_that_is_added_is_waited_for_and_not_shot)
 {
-    for (uint32_t i = 0; i < 3; i++) {
-        state.members[i].feature_level = 2;
-    }
     ck_assert_int_eq(node_added()->state, MU_NODE_STATE_DOWN);
 }
 END_TEST
@@ -1454,10 +1399,9 @@ main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, what_was_in_force_opens_with_its_faults);
     tcase_add_test(tcase, damped_attributes_count_together);
-    tcase_add_test(tcase, nothing_waits_where_a_member_does_not_know_how);
     tcase_add_test(tcase, encoding_and_decoding_again_gives_the_same_bytes);
     tcase_add_test(tcase, each_node_has_its_own_place_in_the_configuration);
-    tcase_add_test(tcase, digests_are_those_of_the_lowest_level);
+    tcase_add_test(tcase, the_digest_covers_every_part);
     tcase_add_test(tcase, a_difference_is_taken_as_it_was_meant_or_not_at_all);
     tcase_add_test(tcase, a_changed_value_costs_its_resource);
     tcase_add_test(tcase, sec_a_damaged_snapshot_is_refused_or_harmless);

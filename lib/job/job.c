@@ -65,16 +65,6 @@ job_change(const struct mu_jobs *jobs, uint64_t id)
     return job;
 }
 
-void
-mu_job_table_forget_refusals(struct mu_jobs *jobs)
-{
-    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
-        if (jobs->jobs[i].refused_count > 0) {
-            job_change(jobs, jobs->jobs[i].id)->refused_count = 0;
-        }
-    }
-}
-
 static struct mu_job_run *
 run_get(const struct mu_jobs *jobs, uint64_t number)
 {

@@ -217,8 +217,7 @@ enum mu_job_entry_type {
     MU_JOB_ENTRY_END,    /* The node: run 'number' ended 'how', with 'rc'. */
     MU_JOB_ENTRY_LOST,   /* The coordinator: life 'life' of 'node_id' is over. */
     MU_JOB_ENTRY_EXPIRE, /* The coordinator: 'id' was not begun in time. */
-    MU_JOB_ENTRY_LEVEL_3, /* From here on only where all members speak that level. */
-    MU_JOB_ENTRY_GIVE_UP = MU_JOB_ENTRY_LEVEL_3, /* The coordinator: no node is left that could run 'id'. */
+    MU_JOB_ENTRY_GIVE_UP, /* The coordinator: no node is left that could run 'id'. */
     MU_JOB_ENTRY_FORGET, /* The coordinator: there is no schedule 'text' any more, whose
                             newest due time was 'due_ms'. */
     MU_JOB_ENTRY_TYPES_COUNT,
@@ -285,9 +284,6 @@ void mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs);
 /* What came later: which nodes have refused them. It follows the table. */
 void mu_job_table_visit_refused(struct mu_archive *archive, struct mu_jobs *jobs);
 void mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry);
-
-/* Every node may be tried again. */
-void mu_job_table_forget_refusals(struct mu_jobs *jobs);
 
 /* Returns the digest of all that the two visit. Rows remember theirs: only those that
  * have changed cost anything. */

@@ -64,8 +64,7 @@ config_encode(struct mu_core *core, const struct mu_event_request *event)
 static struct mu_span
 request_encode(struct mu_core *core, const struct mu_event_request *event)
 {
-    struct mu_body_request request = mu_body_request_make(
-        event, mu_state_level(&core->state), core->wall_ms);
+    struct mu_body_request request = mu_body_request_make(event, core->wall_ms);
 
     return mu_body_encode(&core->scratch, mu_body_request, &request);
 }
@@ -119,12 +118,6 @@ mu_client_request(struct mu_core *core, const struct mu_event_request *event)
     if (core->is_shutting && mu_view_has_successor(core) && !is_kept_by_agent(core)) {
         reply_add(core, event->client, event->request, -EPROTO,
                   "this node is about to leave the cluster; ask another one");
-        return;
-    }
-    if (event->type == MU_REQUEST_CLEANUP && event->name &&
-        mu_state_level(&core->state) < 2) {
-        reply_add(core, event->client, event->request, -EPROTO,
-                  "fencings can be forgotten once all nodes have this version");
         return;
     }
     if (event->type == MU_REQUEST_FORCE_START) {
@@ -319,8 +312,7 @@ mu_client_shutdown(struct mu_core *core)
     struct mu_config_options options;
     struct mu_core_owed *owed;
 
-    if (core->phase == MU_CORE_ACTIVE && node &&
-        (config || mu_state_level(&core->state) >= 2)) {
+    if (core->phase == MU_CORE_ACTIVE && node) {
         mu_config_options_at(config ? config : &nothing, core->wall_ms, &options,
                              NULL);
         leave.node = node->name;

@@ -92,8 +92,7 @@ cluster_now_ms(const struct mu_core *core)
 static bool
 has_other_zone(const struct mu_core *core)
 {
-    return !mu_zone_is_equal(&core->zone, &core->state.zone) &&
-           mu_state_level(&core->state) >= 2;
+    return !mu_zone_is_equal(&core->zone, &core->state.zone);
 }
 
 static void

@@ -520,8 +520,6 @@ struct mu_instant mu_outbox_deadline(const struct mu_core *core);
 /* storage.c: what the disk promises. */
 void mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot);
 void mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello);
-/* Whether the disk knows of jobs. */
-bool mu_storage_has_jobs(const struct mu_core *core);
 /* Starts the state from the disk's configuration. */
 void mu_storage_load(struct mu_core *core);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says

@@ -248,8 +248,7 @@ move_say(struct mu_core *core, const struct mu_state_flight *flight)
 {
     struct mu_body_synced synced = {MU_SYNCED_MOVE | flight->op_id};
 
-    if (mu_state_level(&core->state) >= 2 &&
-        is_move_to(core, flight, core->node_id)) {
+    if (is_move_to(core, flight, core->node_id)) {
         (void)mu_outbox_owe(
             core, MU_MSG_SYNCED, MU_LANE_RESULT,
             mu_body_encode(&core->scratch, mu_body_synced, &synced));
@@ -513,8 +512,7 @@ mu_execution_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id)
     }
 }
 
-/* Digests of what the resource has just been run with. Members of level 1 could
- * not read them. */
+/* Digests of what the resource has just been run with. */
 static struct mu_state_parts
 parts_make(struct mu_core *core, const struct mu_core_exec *exec,
            const struct mu_event_op_result *event)
@@ -525,7 +523,7 @@ parts_make(struct mu_core *core, const struct mu_core_exec *exec,
     struct mu_params params = {0};
     char digest[MU_DIGEST_TEXT_SIZE];
 
-    if (!memory || exec->interval_ms > 0 || mu_state_level(&core->state) < 2) {
+    if (!memory || exec->interval_ms > 0) {
         return parts;
     }
     params.params = memory->pairs;
@@ -571,10 +569,9 @@ move_tell(struct mu_core *core, const struct mu_core_exec *exec)
     const struct mu_state *state = &core->state;
     struct mu_core_move *move = move_find(core, exec->resource);
     bool is_telling =
-        mu_state_level(state) >= 7 &&
-                mu_state_find_primitive(state->config, exec->resource) == MU_CONFIG_NONE
+        mu_state_find_primitive(state->config, exec->resource) == MU_CONFIG_NONE
             ? exec->interval_ms == 0
-            : mu_state_level(state) >= 2 && is_look(exec);
+            : is_look(exec);
 
     if (!move || move->is_told || !is_telling) {
         return false;
@@ -643,8 +640,7 @@ mu_execution_launch(struct mu_core *core, uint64_t op_id)
         mu_state_get_flight(&core->state, op_id);
 
     if (flight && flight->node_id == core->node_id &&
-        flight->task == MU_TASK_MIGRATE_TO &&
-        mu_state_level(&core->state) >= 2) {
+        flight->task == MU_TASK_MIGRATE_TO) {
         *mu_vec_add(&core->execution.arena, &core->execution.unheard) = op_id;
         return;
     }

@@ -84,9 +84,7 @@ mu_gather_hello(struct mu_core *core)
         hello.state_epoch = core->state.epoch;
         hello.state_view =
             core->state.view |
-            (core->state.is_quorate || mu_state_level(&core->state) < 4
-                 ? 0
-                 : MU_HELLO_NO_QUORUM);
+            (core->state.is_quorate ? 0 : MU_HELLO_NO_QUORUM);
         hello.position = core->state.position;
         hello.state_index = state_index(&core->state);
         hello.is_outvoted = core->membership.is_outvoted;
@@ -200,8 +198,7 @@ index_in_force(const struct mu_core *core)
 }
 
 static bool
-hello_is_newer(const struct mu_body_hello *a, const struct mu_body_hello *b,
-               uint32_t level)
+hello_is_newer(const struct mu_body_hello *a, const struct mu_body_hello *b)
 {
     if (a->state_epoch != b->state_epoch) {
         return a->state_epoch > b->state_epoch;
@@ -212,12 +209,11 @@ hello_is_newer(const struct mu_body_hello *a, const struct mu_body_hello *b,
         uint64_t index = a->state_index & ~MU_HELLO_PROPOSED;
         uint64_t other = b->state_index & ~MU_HELLO_PROPOSED;
 
-        return index > other || (level >= 3 && index == other &&
-                                 (a->state_index & MU_HELLO_PROPOSED) == 0);
+        return index > other || (index == other && (a->state_index & MU_HELLO_PROPOSED) == 0);
     }
     /* A view without quorum keeps the epoch. Who had none to the last, or went on
      * alone for a moment and has counted further, knows less than those who stayed. */
-    if (a->state_view != b->state_view && level >= 2) {
+    if (a->state_view != b->state_view) {
         return a->state_view < b->state_view;
     }
     return a->position > b->position;
@@ -231,8 +227,7 @@ static bool
 disk_is_newer(const struct mu_body_hello *disk, const struct mu_body_hello *hot,
               uint32_t level)
 {
-    uint64_t known = level >= 2 ? mu_state_epoch_known(hot->state_epoch)
-                                : hot->state_epoch;
+    uint64_t known = mu_state_epoch_known(hot->state_epoch);
     uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
     bool is_proposed = hot->state_index != index;
 
@@ -313,8 +308,7 @@ is_newest_here(const struct mu_core *core)
         return true;
     }
     if (promise->body.promised_epoch == 0 ||
-        (!has_majority && hellos_level(core) >= 4 &&
-         are_few(core, promise->body.promised_count))) {
+        (!has_majority && are_few(core, promise->body.promised_count))) {
         return false; /* So few could change nothing, and know of no change. */
     }
     for (uint32_t i = 0; i < promise->body.promised_count; i++) {
@@ -356,7 +350,7 @@ source_choose(const struct mu_core *core)
     const struct mu_core_hello *hot = NULL;
     const struct mu_core_hello *disk = NULL;
     uint32_t level = hellos_level(core);
-    uint64_t index = level >= 2 ? index_in_force(core) : 0;
+    uint64_t index = index_in_force(core);
     bool is_forced = is_anybody_forced(core);
 
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
@@ -366,9 +360,8 @@ source_choose(const struct mu_core *core)
          * many epochs it has begun since. */
         if (at->body.is_hot &&
             (at->body.state_index & ~MU_HELLO_PROPOSED) >= index &&
-            (!hot || hello_is_newer(&at->body, &hot->body, level) ||
-             (!hello_is_newer(&hot->body, &at->body, level) &&
-              at->node_id < hot->node_id))) {
+            (!hot || hello_is_newer(&at->body, &hot->body) ||
+             (!hello_is_newer(&hot->body, &at->body) && at->node_id < hot->node_id))) {
             hot = at;
         }
         if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(at, disk))) {
@@ -409,7 +402,7 @@ view_first_send(struct mu_core *core, struct choice choice)
         .is_cold = choice.is_cold,
         .previous = choice.is_cold ? 0 : own->state_view & ~MU_HELLO_NO_QUORUM,
         .number = 1,
-        .was_away = !choice.is_cold && core->membership.was_away && hellos_level(core) >= 7,
+        .was_away = !choice.is_cold && core->membership.was_away,
     };
     uint64_t epoch_max = 0;
 
@@ -570,7 +563,6 @@ mu_gather_is_overtaken(const struct mu_core *core)
                                       .state_index = state_index(state)};
 
     if (core->phase != MU_CORE_ACTIVE || !core->membership.is_quorate ||
-        mu_state_level(state) < 2 ||
         (state->is_quorate && !are_few(core, state->members_count))) {
         return false;
     }

@@ -45,10 +45,6 @@ request_refuse(const struct mu_core *core, const struct mu_job_entry *entry,
     if (core->is_shutting) {
         return "this node is about to leave the cluster; ask another one";
     }
-    if (core->phase == MU_CORE_ACTIVE && mu_job_scene_obstacle(&core->state)) {
-        *ret_error = -EOPNOTSUPP;
-        return mu_job_scene_obstacle(&core->state);
-    }
     *ret_error =
         entry->type == MU_JOB_ENTRY_SUBMIT ? mu_job_check(&entry->job, err) : 0;
     return *ret_error == 0 ? NULL : err->text;
@@ -457,7 +453,6 @@ pick_consider(struct mu_core *core)
     for (uint32_t i = 0; i < picked_count && i < ENTRIES_MAX; i++) {
         entries[count++] = picked[i];
     }
-    count = mu_job_scene_understood(&core->state, entries, count);
     if (count > 0) {
         core->jobs.pick_sequence = mu_outbox_send(core, MU_MSG_JOBS, MU_LANE_DECIDE,
                                                   entries_encode(core, entries, count));

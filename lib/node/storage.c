@@ -216,12 +216,6 @@ mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
     }
 }
 
-bool
-mu_storage_has_jobs(const struct mu_core *core)
-{
-    return core->storage.record.has_jobs || core->storage.record.steps.count > 0;
-}
-
 /* The epoch for which the newest configuration on disk speaks. */
 static uint64_t
 rank_epoch(const struct mu_core *core)

@@ -551,7 +551,7 @@ snapshot_send(struct mu_core *core)
     struct mu_body_snapshot snapshot = {
         .view = core->state.view,
         .state = mu_state_encode(&core->state, &core->scratch),
-        .sequence = mu_state_level(&core->state) >= 2 ? core->outbox.own_sequence : 0};
+        .sequence = core->outbox.own_sequence};
 
     (void)mu_outbox_send(
         core, MU_MSG_SNAPSHOT, MU_LANE_BULK,
@@ -701,7 +701,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
 
 /* Returns which of the views that let us in 'snapshot' of 'node_id' belongs to;
  * their count when it is none, or when one has followed that: its state comes,
- * too. Level 1 names the number alone, and the first of equal ones counts. */
+ * too. */
 static size_t
 door_find(const struct mu_core *core, uint32_t node_id,
           const struct mu_body_snapshot *snapshot)
@@ -711,11 +711,8 @@ door_find(const struct mu_core *core, uint32_t node_id,
     size_t found = count;
 
     for (size_t i = 0; i < count; i++) {
-        bool is_new = found == count || doors[i].previous != doors[found].previous;
-
         if (doors[i].source_id == node_id && doors[i].number == snapshot->view &&
-            (snapshot->sequence == 0 ? is_new
-                                     : doors[i].sequence == snapshot->sequence)) {
+            doors[i].sequence == snapshot->sequence) {
             found = i;
         }
     }
@@ -1137,8 +1134,7 @@ mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
             mu_state_epoch_generation(epoch)) {
         return false;
     }
-    return hello->body.feature_level >= 2 ||
-           (core->state.jobs.decided == 0 && !mu_storage_has_jobs(core));
+    return hello->body.feature_level >= MU_FEATURE_LEVEL_MIN;
 }
 
 /* Who is being shot right now must not come in: the shot would hit the new

@@ -121,7 +121,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     state->wall_ms = body->wall_ms;
     state->is_config_waiting = false; /* It would have come by now. */
     mu_apply_jobs_propose(apply);
-    if (body->has_zone && mu_state_level(state) >= 2) {
+    if (body->has_zone) {
         mu_state_set_zone(state, &body->zone);
         mu_apply_touch(apply);
     }
@@ -289,7 +289,7 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
 
     mu_fence_end_unfencing(apply, node->id);
     /* Where nobody saw it go, its moves are still in flight. */
-    for (uint32_t k = 0; mu_state_level(state) >= 5 && k < state->flights_count; k++) {
+    for (uint32_t k = 0; k < state->flights_count; k++) {
         if (state->flights[k].node_id == node->id &&
             state->flights[k].task == MU_TASK_MIGRATE_TO) {
             mu_apply_move_lost(state, &state->flights[k]);

@@ -137,8 +137,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     struct mu_span kept = kept_take(state, body);
     int r;
 
-    if ((body->is_difference && mu_state_level(state) < MU_BODY_DIFFERENCE_LEVEL) ||
-        (body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE)) {
+    if (body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE) {
         return; /* A member that joined meanwhile cannot read it. It is sent again. */
     }
     if (mu_state_find_request(state, apply->sender_incarnation,
@@ -224,9 +223,7 @@ mu_apply_stored(struct mu_apply *apply, const struct mu_body_stored *body)
         if (proposal->acked_count < MU_NODES_COUNT_MAX) {
             proposal->acked[proposal->acked_count++] = apply->sender_id;
         }
-        if (mu_state_level(state) >= 2) {
-            refusal_take_back(proposal, apply->sender_id);
-        }
+        refusal_take_back(proposal, apply->sender_id);
     } else if (!ids_have(proposal->refused, proposal->refused_count,
                          apply->sender_id)) {
         proposal->refused[proposal->refused_count++] = apply->sender_id;
@@ -289,10 +286,6 @@ is_impossible(const struct mu_state *state)
     const struct mu_state_proposal *proposal = &state->proposal;
     uint32_t possible = 0;
 
-    if (mu_state_level(state) < 2) {
-        return state->members_count - proposal->refused_count <
-               votes_needed(state);
-    }
     for (uint32_t i = 0; i < proposal->asked_count; i++) {
         possible += ids_have(proposal->refused, proposal->refused_count,
                              proposal->asked[i])
@@ -332,10 +325,6 @@ proposal_refuse(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
 
-    if (mu_state_level(state) < 2) {
-        proposal_reject(apply);
-        return;
-    }
     state->proposal.is_refused = true;
     mu_apply_epoch_begin(state, mu_state_epoch_after(state->epoch));
 }

@@ -131,9 +131,6 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     struct mu_state *state = apply->state;
 
-    if (mu_state_level(state) < 2) {
-        return;
-    }
     for (uint32_t i = 0; i < body->entries_count; i++) {
         struct mu_job_entry entry = body->entries[i];
         struct mu_errbuf err = {.text = ""};
@@ -173,7 +170,7 @@ mu_apply_jobs_propose(struct mu_apply *apply)
 
     if (state->job_entries_count == 0 || state->proposal.is_present ||
         state->is_config_waiting || !state->is_complete ||
-        mu_apply_is_fencing_only(state) || mu_state_level(state) < 2) {
+        mu_apply_is_fencing_only(state)) {
         return;
     }
     batch.body.entries = mu_arena_new(apply->scratch, struct mu_job_entry,

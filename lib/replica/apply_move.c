@@ -78,7 +78,7 @@ record_find(const struct mu_state *state, uint32_t target_id, const char *resour
         .node_id = target_id, .resource = resource, .slot = MU_SLOT_LAST};
     const struct mu_state_history *row = mu_state_find_history(state, &key);
 
-    for (uint32_t i = 0; !row && mu_state_level(state) >= 7 && i < state->nodes_count; i++) {
+    for (uint32_t i = 0; !row && i < state->nodes_count; i++) {
         key.node_id = state->nodes[i].id;
         row = mu_state_find_history(state, &key);
     }
@@ -128,9 +128,7 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
         if (move.node_id != node->id ||
             (resource && strcmp(move.resource, resource) != 0)) {
             state->moves[kept++] = move;
-        } else if (there && (there->task == MU_TASK_MONITOR ||
-                             (is_removed(state, move.resource) &&
-                              mu_state_level(state) >= 7))) {
+        } else if (there && (there->task == MU_TASK_MONITOR || is_removed(state, move.resource))) {
             /* It may have looked, or stopped it, too early: that does not count. */
             move.node_id = move.target_id;
             state->moves[kept++] = move;

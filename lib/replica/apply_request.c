@@ -61,7 +61,7 @@ has_failed(const struct mu_state *state, const struct mu_state_node *node,
         const struct mu_state_history *row = &state->histories[i];
 
         if (row->node_id == node->id && strcmp(row->resource, resource) == 0 &&
-            mu_evidence_is_failure(state, row)) {
+            mu_evidence_is_failure(row)) {
             return true;
         }
     }
@@ -83,8 +83,7 @@ way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
             strcmp(flight->resource, about->resource) != 0) {
             continue;
         }
-        if (mu_state_level(state) < 7 ||
-            (flight->task != MU_TASK_NOTIFY && flight->interval_ms == 0)) {
+        if (flight->task != MU_TASK_NOTIFY && flight->interval_ms == 0) {
             return false;
         }
         if (flight->interval_ms > 0) {
@@ -111,22 +110,20 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         return false;
     }
     /* Nobody is there who would look again what runs on. */
-    if (mu_state_is_left_alone(node) && mu_state_level(state) >= 4 &&
+    if (mu_state_is_left_alone(node) &&
         mu_safety_hold(state, node, resource) != MU_HOLD_NO) {
         return false;
     }
     if (!way_clear(apply, &filter)) {
         filter.failures_only = true;
-        return mu_state_level(state) >= 7 && mu_state_forget(state, &filter) > 0;
+        return mu_state_forget(state, &filter) > 0;
     }
     if (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
         mu_safety_hold(state, node, resource) == MU_HOLD_YES) {
         return has_failed(state, node, resource) &&
                mu_removed_retry(state, node->id, filter.resource);
     }
-    if (mu_state_level(state) >= 6) {
-        (void)mu_apply_moves_doubt(state, node, filter.resource);
-    }
+    (void)mu_apply_moves_doubt(state, node, filter.resource);
     return mu_state_forget(state, &filter) > 0;
 }
 
@@ -225,8 +222,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     bool is_changed = false;
     int r;
 
-    if (strcmp(body->name, MU_CLEANUP_FENCING) == 0 &&
-        mu_state_level(state) >= 2) {
+    if (strcmp(body->name, MU_CLEANUP_FENCING) == 0) {
         fences_forget(apply, body->node);
         return 0;
     }
@@ -296,7 +292,7 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
         return -EBADMSG;
     }
     node = mu_state_get_node(state, found->id);
-    if (body->delay_ms > 0 && !is_shutdown && mu_state_level(state) >= 2) {
+    if (body->delay_ms > 0 && !is_shutdown) {
         mu_dampen_put(state, node, body);
         return 0;
     }
@@ -309,7 +305,7 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
         node->state == MU_NODE_STATE_ACTIVE) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_LEAVING,
                             "it was asked to stop");
-        if (!state->config && mu_state_level(state) >= 2) {
+        if (!state->config) {
             struct mu_errbuf ignored;
 
             /* Nothing is configured, so nothing is planned that would let it go. */
@@ -431,14 +427,8 @@ ticket_do(struct mu_apply *apply, const struct mu_body_request *body,
         mu_errbuf_set(err, "ticket \"%.40s\": not a name", body->name);
         return -EBADMSG;
     }
-    if (mu_state_level(state) < 2 && strpbrk(body->value, "\n=-")) {
-        mu_errbuf_set(err, "ticket \"%s\": it keeps attributes once all nodes "
-                           "have this version",
-                      body->name);
-        return -EBADMSG;
-    }
     ticket = ticket_find(state, body->name);
-    if (mu_state_level(state) >= 2 && strcmp(body->value, "forget") == 0) {
+    if (strcmp(body->value, "forget") == 0) {
         ticket_forget(state, ticket);
         mu_apply_touch(apply);
         return 0;

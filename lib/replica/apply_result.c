@@ -53,15 +53,12 @@ params_write(struct mu_state *state, struct mu_state_history *row,
     const struct mu_state_parts *parts = &body->parts;
 
     row->params_digest = mu_state_text(state, body->params_digest);
-    row->parts = mu_state_no_parts();
-    if (mu_state_level(state) >= 2) {
-        row->parts = (struct mu_state_parts){
-            .restart_params = mu_state_text(state, parts->restart_params),
-            .restart_digest = mu_state_text(state, parts->restart_digest),
-            .private_params = mu_state_text(state, parts->private_params),
-            .nonprivate_digest =
-                mu_state_text(state, parts->nonprivate_digest)};
-    }
+    row->parts = (struct mu_state_parts){
+        .restart_params = mu_state_text(state, parts->restart_params),
+        .restart_digest = mu_state_text(state, parts->restart_digest),
+        .private_params = mu_state_text(state, parts->private_params),
+        .nonprivate_digest =
+            mu_state_text(state, parts->nonprivate_digest)};
 }
 
 static void
@@ -272,7 +269,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_fence_result(apply, body);
         return;
     }
-    if (body->rc == MU_RESULT_NOT_BEGUN && mu_state_level(state) >= 6) {
+    if (body->rc == MU_RESULT_NOT_BEGUN) {
         mu_state_remove_flight(state, body->op_id);
         mu_apply_touch(apply);
         return;

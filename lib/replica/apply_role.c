@@ -56,9 +56,6 @@ mu_apply_roles_moved(struct mu_apply *apply)
     const struct mu_config *config = state->config;
     struct mu_overrides overrides = mu_override_list(apply->scratch, config);
 
-    if (mu_state_level(state) < 2) {
-        return;
-    }
     for (uint32_t i = 0; i < overrides.count; i++) {
         const struct mu_override *one = &overrides.items[i];
         const struct mu_state_node *node =

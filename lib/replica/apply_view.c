@@ -39,7 +39,7 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
 {
     struct mu_state *state = apply->state;
     /* Who is added to a cluster that lives has run nothing of it. */
-    bool is_living = state->nodes_count > 0 && mu_state_level(state) >= 2;
+    bool is_living = state->nodes_count > 0;
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < view->nodelist_count; i++) {
@@ -131,12 +131,10 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
     bool is_new_boot = strcmp(node->boot_id, member->boot_id) != 0;
     /* All that is recorded of it is what was removed before it came. */
     bool is_unseen = node->boot_id[0] == '\0' &&
-                     node->state != MU_NODE_STATE_DOWN &&
-                     mu_state_level(state) >= 2;
+                     node->state != MU_NODE_STATE_DOWN;
 
     if (node->was_fenced && node->state == MU_NODE_STATE_DOWN && !is_new_boot &&
-        node->incarnation == member->incarnation &&
-        mu_state_level(state) >= 2) {
+        node->incarnation == member->incarnation) {
         return; /* Cut off, it has run on: it ends itself now. */
     }
     if (node->state == MU_NODE_STATE_PENDING &&
@@ -144,11 +142,9 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         return; /* Still on its way; it gets the state once more. */
     }
     if (is_new_boot) {
-        bool is_proof = !is_unseen || mu_state_level(state) < 4;
-
-        mu_fence_end(apply, node->id, is_proof,
-                     is_proof ? "it came back with a new boot identity"
-                              : "it is here, and was not seen before");
+        mu_fence_end(apply, node->id, !is_unseen,
+                     is_unseen ? "it is here, and was not seen before"
+                               : "it came back with a new boot identity");
         if (!is_unseen) {
             mu_apply_node_forget(apply, node);
         }
@@ -169,9 +165,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
     mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING,
                         is_new_boot ? "it joins after a boot"
                                     : "its daemon joins again");
-    node->grace_until_ms = is_new_boot || mu_state_level(state) < 2
-                               ? 0
-                               : state->time_ms + MU_STATE_GRACE_MS;
+    node->grace_until_ms = is_new_boot ? 0 : state->time_ms + MU_STATE_GRACE_MS;
 }
 
 static void
@@ -212,36 +206,15 @@ others_doubt(struct mu_state *state)
     }
 }
 
-/* What a member did not speak before this view, or does not speak now, is in nobody's
- * state: who joins got none of it, and all would differ once everybody speaks it. */
+/* Clears what the level of the members does not encode: a joiner has not received it, so
+ * the replicas would differ once the level rises. */
 static void
-level_settle(struct mu_apply *apply, uint32_t level_before)
+level_settle(struct mu_state *state)
 {
-    struct mu_state *state = apply->state;
-    uint32_t level = mu_state_level(state);
-
-    if (level < 2) {
-        mu_state_set_zone(state, &(struct mu_zone){0}); /* All they know. */
-        for (uint32_t i = 0; i < state->histories_count; i++) {
-            state->histories[i].parts = mu_state_no_parts();
+    if (mu_state_level(state) < MU_FEATURE_FENCE_CAUSE) {
+        for (uint32_t i = 0; i < state->fences_count; i++) {
+            state->fences[i].cause = "";
         }
-    }
-    if (level < 3 || level_before < 3) {
-        mu_job_table_forget_refusals(&state->jobs);
-        state->removed_count = 0;
-        state->removed_index = 0;
-    }
-    for (uint32_t i = 0; level < 6 && i < state->histories_count; i++) {
-        state->histories[i].was_promoted = false;
-    }
-    for (uint32_t i = 0; level < 7 && i < state->nodes_count; i++) {
-        state->nodes[i].is_unheard = false;
-    }
-    for (uint32_t i = 0; level < MU_FEATURE_FENCE_CAUSE && i < state->fences_count; i++) {
-        state->fences[i].cause = "";
-    }
-    if (level >= 3 && level_before < 3) {
-        mu_removed_load(state, apply->scratch);
     }
 }
 
@@ -312,7 +285,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     if (view->was_away) {
         others_doubt(state);
     }
-    level_settle(apply, level_before);
+    level_settle(state);
     proposal_interrupt(state, view, level_before);
     mu_apply_ask_members(state, is_new_epoch);
     mu_fence_reassign(apply);

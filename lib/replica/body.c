@@ -275,8 +275,7 @@ mu_body_config_make(const struct mu_event_request *event)
 }
 
 struct mu_body_request
-mu_body_request_make(const struct mu_event_request *event, uint32_t level,
-                     int64_t wall_ms)
+mu_body_request_make(const struct mu_event_request *event, int64_t wall_ms)
 {
     return (struct mu_body_request){
         .request = event->request,
@@ -290,7 +289,7 @@ mu_body_request_make(const struct mu_event_request *event, uint32_t level,
         .has_value = event->value != NULL,
         .is_all = event->is_all,
         .wall_ms = wall_ms,
-        .delay_ms = level >= 2 ? event->delay_ms : 0,
+        .delay_ms = event->delay_ms,
     };
 }
 

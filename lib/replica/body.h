@@ -14,11 +14,8 @@
 #include "wire/archive.h"
 #include "wire/msg.h"
 
-/* In place of an exit code, from level 6 on: its node gives an operation back. */
+/* In place of an exit code: its node gives an operation back. */
 enum { MU_RESULT_NOT_BEGUN = -1000 };
-
-/* From this level on a CONFIG may hold a difference. */
-enum { MU_BODY_DIFFERENCE_LEVEL = 4 };
 
 struct mu_body_node { /* Of a nodelist. */
     uint32_t id;
@@ -79,8 +76,7 @@ struct mu_body_view {
     uint32_t nodelist_count;
     uint32_t *ring_nodes; /* Nodes in the ring, with or without a daemon. */
     uint32_t ring_nodes_count;
-    bool was_away; /* The source, from the group: others may have gone on without it.
-                      From level 7 on. */
+    bool was_away; /* The source, from the group: others may have gone on without it. */
 };
 
 struct mu_body_exclude {
@@ -92,7 +88,7 @@ struct mu_body_exclude {
 struct mu_body_snapshot {
     uint64_t view;
     struct mu_span state;
-    uint64_t sequence; /* Of the message with the view; 0: level 1. */
+    uint64_t sequence; /* Of the message with the view. */
 };
 
 /* In place of a view: the number of a live move to the sender, who knows of it. */
@@ -154,7 +150,7 @@ struct mu_body_result {
     int64_t wall_ms;  /* When it ended. */
     const char *reason;
     const char *params_digest;
-    struct mu_state_parts parts; /* From level 2 on. */
+    struct mu_state_parts parts;
     bool has_moved; /* Likewise: before this look, a live move from here has
                        ended of which the state does not know. */
 };
@@ -182,7 +178,7 @@ struct mu_body_request {
     bool has_value;
     bool is_all;
     int64_t wall_ms;
-    int64_t delay_ms; /* ATTRIBUTE, from level 2 on: it counts after that. */
+    int64_t delay_ms; /* ATTRIBUTE: it counts after that. */
 };
 
 struct mu_body_jobs {
@@ -212,10 +208,9 @@ void mu_body_jobs(struct mu_archive *archive, struct mu_body_jobs *body);
 /* Returns the message for the configuration that a client wants. */
 struct mu_body_config mu_body_config_make(const struct mu_event_request *event);
 
-/* Likewise for whatever else it asks for, among members of 'level'. */
+/* Likewise for whatever else it asks for. */
 struct mu_body_request
-mu_body_request_make(const struct mu_event_request *event, uint32_t level,
-                     int64_t wall_ms);
+mu_body_request_make(const struct mu_event_request *event, int64_t wall_ms);
 
 /* Visits digests of parts of the parameters; shared with the state. */
 void mu_body_parts(struct mu_archive *archive, struct mu_state_parts *parts);

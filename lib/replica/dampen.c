@@ -80,9 +80,6 @@ mu_dampen_tick(struct mu_apply *apply)
     bool is_changed = false;
     uint32_t kept = 0;
 
-    if (mu_state_level(state) < 2) {
-        state->damped_count = 0; /* Not all members know of them. */
-    }
     for (uint32_t i = 0; i < state->damped_count; i++) {
         const struct mu_state_damped one = state->damped[i];
         struct mu_state_node *node = mu_state_get_node(state, one.node_id);

@@ -13,7 +13,7 @@ mu_difference_encode(const struct mu_state *state, struct mu_span body,
     struct mu_body_config config = {0};
     struct mu_span delta;
 
-    if (mu_state_level(state) < MU_BODY_DIFFERENCE_LEVEL || state->config_xml.size == 0 ||
+    if (state->config_xml.size == 0 ||
         !mu_body_decode(scratch, body, mu_body_config, &config)) {
         return body;
     }

@@ -30,8 +30,7 @@ is_ignored(const struct mu_state *state, const struct mu_state_history *row)
     struct mu_params params;
     struct mu_arena arena;
 
-    if (context.resource == MU_CONFIG_NONE || mu_state_level(state) < 6 ||
-        row->status == MU_OP_STATUS_NOT_INSTALLED) {
+    if (context.resource == MU_CONFIG_NONE || row->status == MU_OP_STATUS_NOT_INSTALLED) {
         return false;
     }
     mu_arena_init(&arena, PARAMS_SIZE_MAX);
@@ -50,10 +49,10 @@ has_succeeded(const struct mu_state_history *row)
 /* An agent that is missing, or refuses its parameters, runs nothing. No plan stops it
  * there: a doubt would last for ever. */
 static bool
-has_found_nothing(const struct mu_state *state, const struct mu_state_history *probe)
+has_found_nothing(const struct mu_state_history *probe)
 {
     return probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED ||
-           (probe->rc == MU_RC_INVALID_PARAM && mu_state_level(state) >= 6);
+           probe->rc == MU_RC_INVALID_PARAM;
 }
 
 /* When in doubt it runs: a failed start may have left something behind. */
@@ -69,7 +68,7 @@ mu_evidence_hold(const struct mu_state *state, const struct mu_state_history *ro
                    : MU_HOLD_YES;
     }
     return row->status == MU_OP_STATUS_NOT_INSTALLED ||
-                   (is_op(row, "monitor") && has_found_nothing(state, row))
+                   (is_op(row, "monitor") && has_found_nothing(row))
                ? MU_HOLD_NO
                : MU_HOLD_YES;
 }
@@ -118,9 +117,6 @@ mu_evidence_may_be_promoted(const struct mu_state *state,
     if (is_op(row, "promote") || (is_op(row, "monitor") && says_promoted(row))) {
         return true; /* Whatever a monitor says: each plan demotes it first. */
     }
-    if (mu_state_level(state) < 6) {
-        return is_op(row, "demote") && !has_succeeded(row);
-    }
     look = later_look(state, row);
     if (look) {
         return says_promoted(look);
@@ -133,7 +129,7 @@ mu_evidence_may_be_promoted(const struct mu_state *state,
 }
 
 bool
-mu_evidence_is_failure(const struct mu_state *state, const struct mu_state_history *row)
+mu_evidence_is_failure(const struct mu_state_history *row)
 {
     const struct mu_status_op op = {.task = mu_names_op_task(row->op_name),
                                     .rc = row->rc,
@@ -142,7 +138,7 @@ mu_evidence_is_failure(const struct mu_state *state, const struct mu_state_histo
 
     return row->slot == MU_SLOT_FAILURE ||
            (row->slot == MU_SLOT_LAST && row->status != MU_OP_STATUS_PENDING &&
-            mu_status_mark(&op).is_failure && mu_state_level(state) >= 6);
+            mu_status_mark(&op).is_failure);
 }
 
 void
@@ -210,7 +206,7 @@ mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
     bool is_unproven = false;
     struct mu_state_history *row;
 
-    if (key->slot == MU_SLOT_LAST && mu_state_level(state) >= 6) {
+    if (key->slot == MU_SLOT_LAST) {
         const struct mu_state_history *before = mu_state_find_history(state, key);
 
         was_promoted = before && mu_evidence_may_be_promoted(state, before) &&

@@ -29,8 +29,7 @@ bool mu_evidence_may_be_promoted(const struct mu_state *state,
 
 /* Tells whether a row of any slot records a failure. One that has expired stays on record
  * as the newest operation, and may still block its resource. */
-bool mu_evidence_is_failure(const struct mu_state *state,
-                            const struct mu_state_history *row);
+bool mu_evidence_is_failure(const struct mu_state_history *row);
 
 /* Marks a row as a presumption that no agent has confirmed; tells whether it is one. */
 void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);

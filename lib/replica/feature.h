@@ -10,6 +10,8 @@
 enum {
     /* The level that this version supports. */
     MU_FEATURE_LEVEL = 8,
+    /* The level of release 0.2, the oldest partner in a mixed cluster. */
+    MU_FEATURE_LEVEL_MIN = 7,
     /* A fencing records why it was needed. */
     MU_FEATURE_FENCE_CAUSE = 8,
     /* A minority can be forced to go on; conflicting configurations are kept. */

@@ -82,7 +82,7 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
     }
     pause_ms = pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX;
     fence->rounds++;
-    if (mu_state_level(apply->state) >= 2 && apply->state->config &&
+    if (apply->state->config &&
         fence->rounds >= apply->state->config->options.fencing_attempts_max &&
         pause_ms < apply->state->config->options.recheck_interval_ms) {
         pause_ms = apply->state->config->options.recheck_interval_ms;
@@ -114,9 +114,6 @@ is_banned(const struct mu_state *state, uint32_t index, uint32_t node_id,
 {
     struct mu_params_context device = device_of(state, index);
 
-    if (mu_state_level(state) < 2) {
-        return false;
-    }
     device.node = mu_state_node_status(state, node_id, arena);
     return mu_device_is_banned(&device);
 }
@@ -139,8 +136,7 @@ may_execute(const struct mu_state *state, const struct mu_state_fence *fence,
 {
     return node->state == MU_NODE_STATE_ACTIVE ||
            node->state == MU_NODE_STATE_LEAVING ||
-           (mu_state_level(state) >= 3 && node->id == fence->target_id &&
-            mu_state_find_member(state, node->id));
+           (node->id == fence->target_id && mu_state_find_member(state, node->id));
 }
 
 /* Returns how often a device is tried in a round. */
@@ -171,7 +167,7 @@ executor_choose(const struct mu_state *state,
 {
     uint32_t candidates[MU_NODES_COUNT_MAX];
     uint32_t device = step->device;
-    uint64_t before = 0; /* Tries in earlier rounds. */
+    uint64_t before; /* Tries in earlier rounds. */
     uint32_t count = 0;
     const char *id = state->config->resources[device].id;
     uint32_t self = 0;
@@ -206,9 +202,7 @@ executor_choose(const struct mu_state *state,
     if (count == 0) {
         return self;
     }
-    if (mu_state_level(state) >= 2) {
-        before = (uint64_t)fence->rounds * tries_max(state, step, arena);
-    }
+    before = (uint64_t)fence->rounds * tries_max(state, step, arena);
     return candidates[(before + fence->tries) % count];
 }
 
@@ -245,15 +239,8 @@ levels_find(const struct mu_state *state, const struct mu_state_node *target,
     for (uint32_t number = 1; number <= MU_FENCING_LEVEL_MAX; number++) {
         for (uint32_t i = 0; i < config->levels_count; i++) {
             const struct mu_config_level *level = &config->levels[i];
-            const char *value =
-                level->target_attribute
-                    ? mu_state_get_attribute(target, level->target_attribute)
-                    : NULL;
 
-            if (level->level == number &&
-                (mu_state_level(state) >= 2
-                     ? first && mu_device_level_belongs(level, first)
-                     : mu_device_level_is_for(level, target->name, value))) {
+            if (level->level == number && first && mu_device_level_belongs(level, first)) {
                 levels[count++] = level;
             }
         }
@@ -367,7 +354,7 @@ attempt_wait_ms(const struct mu_state *state,
             busy_ms = left_ms > busy_ms ? left_ms : busy_ms;
         }
     }
-    return mu_state_level(state) >= 2 && others >= limit ? busy_ms : 0;
+    return others >= limit ? busy_ms : 0;
 }
 
 /* A look at the device that is under way there waits until it is free again: it is
@@ -489,8 +476,7 @@ end_date(struct mu_apply *apply, const struct mu_body_result *body)
     struct mu_state_fence *fence =
         mu_state_get_fence(apply->state, body->op_id);
 
-    if (fence && fence->state == MU_FENCE_DONE &&
-        mu_state_level(apply->state) >= 2) {
+    if (fence && fence->state == MU_FENCE_DONE) {
         fence->ended_wall_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
     }
 }
@@ -527,9 +513,7 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
     outcome->op_id = fence->op_id;
     fence->state = is_done ? MU_FENCE_DONE : MU_FENCE_CANCELLED;
     fence->ended_wall_ms = state->wall_ms;
-    if (mu_state_level(state) >= 7) {
-        fence->due_ms = 0;
-    }
+    fence->due_ms = 0;
     action_index = fence->action_index;
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_FENCE, &about,
                    "fencing (%s) of %s has ended: %s", fence->action,
@@ -650,7 +634,7 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
     if (fence) {
         fence_end(apply, fence, is_down, how);
     }
-    if (is_shooting && mu_state_level(apply->state) >= 7) {
+    if (is_shooting) {
         fence->due_ms = apply->state->time_ms + LATE_MS;
     }
 }
@@ -700,7 +684,7 @@ mu_fence_late_ms(const struct mu_state *state, uint32_t target_id)
             late_ms = left_ms;
         }
     }
-    return mu_state_level(state) >= 7 ? late_ms : 0;
+    return late_ms;
 }
 
 void
@@ -853,11 +837,10 @@ attempt_delay_ms(const struct mu_state *state,
     int64_t base_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_base", name);
     int64_t max_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_max", name);
 
-    if (fence->attempt > 1 ||
-        (mu_state_level(state) >= 2 && strcmp(fence->action, "on") == 0)) {
+    if (fence->attempt > 1 || strcmp(fence->action, "on") == 0) {
         return 0; /* Nobody shoots back at who lets a node in. */
     }
-    if (max_ms > 0 && max_ms < base_ms && mu_state_level(state) >= 5) {
+    if (max_ms > 0 && max_ms < base_ms) {
         base_ms = max_ms;
     }
     if (max_ms > base_ms) {
@@ -903,7 +886,7 @@ mu_fence_describe(const struct mu_state *state,
         int64_t off_ms =
             device_param_ms(state, step->device, "pcmk_off_timeout", 0);
 
-        if (off_ms > 0 && mu_state_level(state) >= 2) {
+        if (off_ms > 0) {
             ret_attempt->answer_ms += off_ms;
         }
     }
@@ -916,8 +899,7 @@ mu_fence_busy_ms(const struct mu_state *state, uint32_t node_id,
 {
     int64_t busy_ms = 0;
 
-    for (uint32_t i = 0;
-         mu_state_level(state) >= 2 && i < state->fences_count; i++) {
+    for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
         int64_t left_ms = fence->due_ms - state->time_ms;
 

@@ -365,28 +365,3 @@ mu_job_scene_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena
     return scene;
 }
 
-const char *
-mu_job_scene_obstacle(const struct mu_state *state)
-{
-    return mu_state_level(state) >= 2
-               ? NULL
-               : "some node of the cluster has a version that knows no jobs; update "
-                 "all of them first";
-}
-
-uint32_t
-mu_job_scene_understood(const struct mu_state *state, struct mu_job_entry *entries,
-                        uint32_t count)
-{
-    uint32_t kept = 0;
-
-    if (mu_state_level(state) >= 3) {
-        return count;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (entries[i].type < MU_JOB_ENTRY_LEVEL_3) {
-            entries[kept++] = entries[i];
-        }
-    }
-    return kept;
-}

@@ -15,13 +15,6 @@
 struct mu_job_scene mu_job_scene_make(const struct mu_state *state, int64_t wall_ms,
                                   struct mu_arena *arena);
 
-/* Returns why this cluster can have no jobs, or null. */
-const char *mu_job_scene_obstacle(const struct mu_state *state);
-
-/* Keeps those of 'entries' that every member can read. Returns how many. */
-uint32_t mu_job_scene_understood(const struct mu_state *state, struct mu_job_entry *entries,
-                            uint32_t count);
-
 /* Tells whether nothing can run any more of what was begun on the node with 'node_id'
  * in its life 'life': it was fenced, has booted anew, or has left in order. */
 bool mu_job_scene_is_over(const struct mu_state *state, uint32_t node_id, uint64_t life);

@@ -48,10 +48,10 @@ mu_removed_list(struct mu_arena *arena, const struct mu_config *config)
 /* Of a node that nobody has seen since this state began nothing is known: its
  * daemon, as all others, may only have been started again. */
 static bool
-may_run(const struct mu_state *state, const struct mu_state_node *node)
+may_run(const struct mu_state_node *node)
 {
     if (node->state == MU_NODE_STATE_UNKNOWN) {
-        return mu_state_level(state) >= 2;
+        return true;
     }
     return node->state != MU_NODE_STATE_DOWN && node->has_run;
 }
@@ -73,8 +73,7 @@ is_known(const struct mu_state *state, const struct mu_state_node *node,
 {
     bool is_running = row && row->rc == 0 && strcmp(row->op_name, "stop") != 0;
 
-    return row && (is_running || mu_state_level(state) < 3 ||
-                   mu_state_find_member(state, node->id));
+    return row && (is_running || mu_state_find_member(state, node->id));
 }
 
 static bool
@@ -250,7 +249,7 @@ expect(struct origin *origin, struct mu_state *state,
         struct mu_state_history row = key_of(removed, node);
         const struct mu_state_history *last = mu_state_find_history(state, &row);
 
-        if (may_run(state, node) && !is_known(state, node, last)) {
+        if (may_run(node) && !is_known(state, node, last)) {
             presume(origin, state, node, removed, last);
         }
     }
@@ -363,7 +362,7 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
     }
     mu_arena_done(&origin.arena);
     presumptions_withdraw(state);
-    if (mu_state_level(state) < 3 || gone.count + state->removed_count == 0) {
+    if (gone.count + state->removed_count == 0) {
         return;
     }
     list.items = mu_arena_new(state->arena, struct mu_state_removed,

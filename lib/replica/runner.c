@@ -10,7 +10,7 @@
 #include "replica/removed.h"
 #include "replica/safety.h"
 
-/* What level 1 has for cluster-delay. */
+/* Stands in for cluster-delay while there is no configuration. */
 static const int64_t RESULT_SLACK_MS = 30000;
 
 /* How long an operation counts for the limits of parallel work. */
@@ -84,9 +84,7 @@ struct load {
 static int64_t
 slack_ms(const struct mu_state *state)
 {
-    return state->config && mu_state_level(state) >= 2
-               ? state->config->options.cluster_delay_ms
-               : RESULT_SLACK_MS;
+    return state->config ? state->config->options.cluster_delay_ms : RESULT_SLACK_MS;
 }
 
 /* Returns the cluster time at which an operation was released. */
@@ -113,19 +111,17 @@ gives_way(const struct mu_state *state, const struct mu_state_flight *flight,
                    action->task == MU_TASK_DEMOTE);
 
     return is_yielding && flight->node_id == action->node_id &&
-           strcmp(flight->resource, action->resource) == 0 &&
-           mu_state_level(state) >= 2;
+           strcmp(flight->resource, action->resource) == 0;
 }
 
 /* A limit that somebody has set counts an operation for as long as it runs. The
  * one that holds by itself only keeps bursts off the processors: what has been
  * under way for a while waits for something else, and must not make the
- * recovery of others wait with it. Level 1 knows only that. */
+ * recovery of others wait with it. */
 static struct load
 load_measure(const struct mu_state *state, const struct mu_state_action *action,
              const struct mu_config_options *options)
 {
-    bool is_set = mu_state_level(state) >= 2;
     struct load load = {0};
 
     for (uint32_t i = 0; i < state->flights_count; i++) {
@@ -133,10 +129,9 @@ load_measure(const struct mu_state *state, const struct mu_state_action *action,
         bool is_fresh =
             released_ms(state, flight) + FRESH_MS > state->time_ms;
 
-        load.in_batch += is_fresh || is_set ? 1 : 0;
+        load.in_batch++;
         if (flight->node_id == action->node_id) {
-            load.on_node +=
-                is_fresh || (is_set && options->node_action_limit > 0) ? 1 : 0;
+            load.on_node += is_fresh || options->node_action_limit > 0 ? 1 : 0;
             load.is_busy |= strcmp(flight->resource, action->resource) == 0 &&
                             !gives_way(state, flight, action);
         }
@@ -200,7 +195,6 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
         return LIMIT_FULL;
     }
     if (action->task == MU_TASK_MIGRATE_TO && options->migration_limit > 0 &&
-        mu_state_level(state) >= 2 &&
         (has_moves(state, mu_state_get_meta(action, "migrate_source"),
                    options->migration_limit) ||
          has_moves(state, mu_state_get_meta(action, "migrate_target"),
@@ -230,8 +224,7 @@ is_of_same(const struct mu_state_action *a, const struct mu_state_action *b)
 static bool
 is_watched_until_later(const struct mu_state *state, uint32_t cancel)
 {
-    for (uint32_t i = state->successors_start[cancel];
-         mu_state_level(state) >= 4 && i < state->successors_start[cancel + 1];
+    for (uint32_t i = state->successors_start[cancel]; i < state->successors_start[cancel + 1];
          i++) {
         const struct mu_state_action *next =
             &state->actions[state->successors[i]];
@@ -360,7 +353,7 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
         .node_id = action->node_id, .resource = action->resource, .slot = MU_SLOT_LAST};
     const struct mu_state_history *last = mu_state_find_history(state, &key);
 
-    if (last && mu_evidence_is_failure(state, last) &&
+    if (last && mu_evidence_is_failure(last) &&
         mu_evidence_hold(state, last) == MU_HOLD_YES &&
         mu_state_find_primitive(state->config, action->resource) == MU_CONFIG_NONE) {
         (void)mu_removed_retry(state, action->node_id, action->resource);

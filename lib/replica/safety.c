@@ -515,8 +515,7 @@ mu_safety_may_begin(const struct mu_state *state, const struct mu_state_flight *
                                            .node_id = flight->node_id};
     struct mu_errbuf err;
 
-    if (!state->config || state->config->options.fencing_enabled ||
-        mu_state_level(state) < 6) {
+    if (!state->config || state->config->options.fencing_enabled) {
         return true;
     }
     return flight->task == MU_TASK_PROMOTE
@@ -568,7 +567,6 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
         if (resource->kind == MU_RESOURCE_PRIMITIVE &&
             resource->agent_class != MU_AGENT_FENCE &&
             mu_safety_is_probed_everywhere(config, i) &&
-            (mu_state_level(state) >= 4 || is_managed(state, resource->id)) &&
             !is_looked_for(state, node, resource->id)) {
             return resource->id;
         }
@@ -606,7 +604,7 @@ mu_safety_may_leave(const struct mu_state *state,
             return false;
         }
     }
-    if (is_in_maintenance(state, node) && (!unseen || mu_state_level(state) < 4)) {
+    if (is_in_maintenance(state, node) && !unseen) {
         return true; /* People look after what runs there. */
     }
     if (mu_safety_has_runs(state, node->id) && are_runs_awaited(state)) {

@@ -53,8 +53,7 @@ struct mu_state_node {
     bool has_run;           /* Something may have been started there since it
                                was last known to run nothing. */
     bool was_fenced;        /* DOWN because of a fencing. */
-    bool is_unheard;        /* LOST_GRACE, from level 7 on: it may have done more
-                               than is recorded. */
+    bool is_unheard;        /* LOST_GRACE: it may have done more than is recorded. */
     struct mu_pair *attributes; /* Transient, sorted by name. */
     uint32_t attributes_count;
 };
@@ -68,7 +67,7 @@ enum mu_slot {
 
 /* Digests of some of the parameters, each with the names of those that it
  * covers, or leaves out: they tell later what kind of change there was. Texts are
- * empty when nothing is known, and as long as a member speaks level 1. */
+ * empty when nothing is known. */
 struct mu_state_parts {
     const char *restart_params; /* As in mu_reload. */
     const char *restart_digest;
@@ -96,8 +95,8 @@ struct mu_state_history {
     const char *params_digest; /* 32 hex digits, or empty. */
     const char *migrate_source; /* Empty except for migrations. */
     const char *migrate_target;
-    struct mu_state_parts parts; /* From level 2 on, LAST only. */
-    bool was_promoted; /* Or may have been, before this. From level 6 on, LAST only. */
+    struct mu_state_parts parts; /* LAST only. */
+    bool was_promoted; /* Or may have been, before this. LAST only. */
 };
 
 /* An agent's operation that has been released and has not answered. */
@@ -146,7 +145,7 @@ struct mu_state_fence {
     uint32_t tries;        /* Of this step. */
     uint32_t rounds;       /* How often all steps have failed. */
     int64_t due_ms;        /* Cluster time of the next try, or of giving up on
-                              the running one. Once it has ended, from level 7 on:
+                              the running one. Once it has ended:
                               until when a shot may still come; or 0. */
     int64_t delay_ms;      /* To wait before the first try. */
     int64_t asked_wall_ms;
@@ -313,7 +312,7 @@ struct mu_state {
     int64_t time_ms;          /* Cluster time: moves with TICK only. */
     int64_t wall_ms;          /* Wall clock of the newest TICK or VIEW. */
     int64_t quorate_since_ms; /* Cluster time since when quorate. */
-    struct mu_zone zone;      /* The coordinator's, since level 2; else UTC. */
+    struct mu_zone zone;      /* The coordinator's. */
 
     /* The configuration: content, and its place in the history. */
     struct mu_span config_xml; /* A <configuration> element. */
@@ -337,16 +336,15 @@ struct mu_state {
     uint32_t flights_capacity;
     struct mu_state_fence *fences;
     uint32_t fences_count;
-    struct mu_status_ticket *tickets; /* Sorted by id; their attributes from
-                                         level 2 on. */
+    struct mu_status_ticket *tickets; /* Sorted by id. */
     uint32_t tickets_count;
     struct mu_state_lock *locks;
     uint32_t locks_count;
     struct mu_state_move *moves; /* As they were lost. */
     uint32_t moves_count;
-    struct mu_state_damped *damped; /* From level 2 on; in any order. */
+    struct mu_state_damped *damped; /* In any order. */
     uint32_t damped_count;
-    struct mu_state_removed *removed; /* See removed.h; from level 3 on. */
+    struct mu_state_removed *removed; /* See removed.h. */
     uint32_t removed_count;
     uint64_t removed_index; /* The newest configuration that has removed any. */
     struct mu_state_duration *durations;
@@ -355,7 +353,7 @@ struct mu_state {
     struct mu_state_request *requests; /* The newest ones, oldest first. */
     uint32_t requests_count;
 
-    /* Jobs, from level 2 on. Whatever happens to them, 'version' stays. */
+    /* Jobs. Whatever happens to them, 'version' stays. */
     struct mu_jobs jobs;
     struct mu_state_job_entry *job_entries; /* Oldest first. */
     uint32_t job_entries_count;
@@ -602,7 +600,7 @@ uint64_t mu_state_epoch_generation(uint64_t epoch);
 /* The epoch up to which a state knows what was acknowledged. */
 uint64_t mu_state_epoch_known(uint64_t epoch);
 
-/* Returns the digest of the whole state. From level 4 on, what has not changed since the
+/* Returns the digest of the whole state. What has not changed since the
  * last time costs nothing: the configuration, and each job. */
 struct mu_digest mu_state_digest(const struct mu_state *state,
                                  struct mu_arena *scratch);

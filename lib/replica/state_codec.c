@@ -357,10 +357,9 @@ visit_jobs(struct mu_archive *archive, struct mu_state *state)
     mu_job_table_visit(archive, &state->jobs);
 }
 
-/* What level 2 has added. Where a member does not speak it, each value is what
- * mu_state_init() made it. */
+/* Members that follow the tables: their place in the encoding is fixed by release 0.2. */
 static void
-visit_level_2(struct mu_archive *archive, struct mu_state *state)
+visit_appendix(struct mu_archive *archive, struct mu_state *state)
 {
     struct mu_state_proposal *proposal = &state->proposal;
     uint32_t ignored;
@@ -407,22 +406,14 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
                visit_request);
     MU_ARCHIVE_ROWS(archive, state->actions, state->actions_count, ignored,
                mu_body_action);
-    if (is_own || mu_state_level(state) >= 2) {
-        visit_level_2(archive, state);
+    visit_appendix(archive, state);
+    mu_job_table_visit_refused(archive, &state->jobs);
+    visit_removed(archive, state);
+    for (uint32_t i = 0; i < state->histories_count; i++) {
+        mu_archive_bool(archive, &state->histories[i].was_promoted);
     }
-    if (is_own || mu_state_level(state) >= 3) {
-        mu_job_table_visit_refused(archive, &state->jobs);
-        visit_removed(archive, state);
-    }
-    if (is_own || mu_state_level(state) >= 6) {
-        for (uint32_t i = 0; i < state->histories_count; i++) {
-            mu_archive_bool(archive, &state->histories[i].was_promoted);
-        }
-    }
-    if (is_own || mu_state_level(state) >= 7) {
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            mu_archive_bool(archive, &state->nodes[i].is_unheard);
-        }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        mu_archive_bool(archive, &state->nodes[i].is_unheard);
     }
     if (is_own || mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
         for (uint32_t i = 0; i < state->fences_count; i++) {
@@ -531,10 +522,6 @@ mu_state_digest(const struct mu_state *state, struct mu_arena *scratch)
     struct mu_digest digest;
     struct mu_span bytes;
 
-    if (mu_state_level(state) < 4) {
-        bytes = state_write(&rest, scratch);
-        return mu_digest_of(bytes.data, bytes.size);
-    }
     digest = mu_digest_join(state->config_digest,
                             mu_job_table_digest(&state->jobs, scratch));
     rest.config_xml = (struct mu_span){0};

@@ -106,8 +106,7 @@ mu_state_dump_change(struct mu_state *state,
                      const struct mu_event_request *request, int64_t wall_ms,
                      struct mu_arena *scratch, const char **ret_text)
 {
-    const struct mu_body_request body =
-        mu_body_request_make(request, mu_state_level(state), wall_ms);
+    const struct mu_body_request body = mu_body_request_make(request, wall_ms);
     struct mu_apply apply = {.state = state, .scratch = scratch};
     const struct mu_outcome *answer;
 
@@ -134,12 +133,8 @@ mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entr
                              .scratch = scratch,
                              .sender_incarnation = entry->incarnation};
     struct mu_job_entry wanted = *entry;
-    const char *obstacle = mu_job_scene_obstacle(state);
     const struct mu_outcome *answer;
 
-    if (obstacle) {
-        return (struct mu_job_answer){.error = -EOPNOTSUPP, .text = obstacle};
-    }
     wanted.request = entry->request ? entry->request : 1; /* Else nobody hears. */
     (void)mu_body_encode(scratch, mu_job_entry_visit, &wanted); /* No text is null now. */
     others_settle(state, scratch);
@@ -164,8 +159,6 @@ mu_state_dump_begin_jobs(struct mu_state *state, int64_t wall_ms, struct mu_aren
             scene.nodes[i].is_leaving = false; /* Runs have a while to end. */
         }
         body.entries_count = mu_job_pick(&scene, scratch, PICKS_MAX, &body.entries);
-        body.entries_count =
-            mu_job_scene_understood(state, body.entries, body.entries_count);
         if (body.entries_count == 0) {
             return;
         }

@@ -33,7 +33,7 @@ enum mu_msg_type {
     MU_MSG_RESULT,   /* An operation or a fencing has ended. */
     MU_MSG_RECURRING, /* A recurring monitor sees something new. */
     MU_MSG_REQUEST,  /* A change of status that a client asked for. */
-    MU_MSG_JOBS,     /* Steps in the lives of jobs; from level 2 on. */
+    MU_MSG_JOBS,     /* Steps in the lives of jobs. */
 };
 
 #define MU_MSG_TYPES_COUNT (MU_MSG_JOBS + 1)
