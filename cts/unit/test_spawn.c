@@ -104,6 +104,12 @@ START_TEST(environment_directory_and_descriptors)
     spawn.options.stdin_fd = MU_SPAWN_NULL;
     spawn.envp = envp;
     ck_assert_str_eq(output_of(&spawn), "this /dev\n");
+    spawn.envp = mu_spawn_environment(&arena, envp);
+    ck_assert_str_eq(output_of(&spawn), "this ours /dev\n");
+    envp[0] = mu_arena_strdup(&arena, "OURS=replaced");
+    spawn.envp = mu_spawn_environment(&arena, envp);
+    spawn.argv = (const char *const[]){"printenv", "OURS", NULL};
+    ck_assert_str_eq(output_of(&spawn), "replaced\n");
 }
 END_TEST
 
@@ -185,6 +191,21 @@ START_TEST(timeout_kills_the_process_group)
 }
 END_TEST
 
+START_TEST(foreground_program_receives_the_interrupt)
+{
+    /* The program signals once this process ignores SIGINT. */
+    const struct mu_spawn spawn = {
+        .argv = SHELL("until grep -q '^SigIgn.*[2367abef]$' /proc/$PPID/status; do :; done;"
+                      "kill -INT $PPID $$")};
+    int result;
+
+    (void)signal(SIGINT, SIG_DFL);
+    result = mu_spawn_foreground(&spawn);
+    ck_assert(result > 0 && WIFSIGNALED(result) && WTERMSIG(result) == SIGINT);
+    ck_assert(signal(SIGINT, SIG_DFL) == SIG_DFL);
+}
+END_TEST
+
 START_TEST(capture_has_limits)
 {
     struct mu_spawn spawn = {.argv = SHELL("echo 123456789")};
@@ -249,6 +270,7 @@ main(void)
     tcase_add_test(cases, mask_is_cleared_and_ignored_signals_are_optional);
     tcase_add_test(cases, user_is_switched_or_the_launch_fails);
     tcase_add_test(cases, timeout_kills_the_process_group);
+    tcase_add_test(cases, foreground_program_receives_the_interrupt);
     tcase_add_test(cases, capture_has_limits);
     tcase_add_test(cases, worker_has_its_options_and_timeout);
     suite_add_tcase(suite, cases);

@@ -5,12 +5,10 @@
 
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
-#include <signal.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "sys/log.h"
+#include "sys/spawn.h"
 
 static cs_error_t
 key_set(const char *key, const void *value, size_t size,
@@ -85,26 +83,14 @@ mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
 static bool
 device_restart(void)
 {
-    char shell[] = "/bin/sh";
-    char option[] = "-c";
-    char script[] = "{ systemctl reset-failed corosync-qdevice; "
-                    "systemctl restart --no-block corosync-qdevice; } &";
-    posix_spawnattr_t attributes;
-    sigset_t none;
-    pid_t child;
-    int error;
+    static const char script[] = "{ systemctl reset-failed corosync-qdevice; "
+                                 "systemctl restart --no-block corosync-qdevice; } &";
+    const struct mu_spawn spawn = {
+        .argv = (const char *const[]){"/bin/sh", "-c", script, NULL}};
 
-    if (access("/run/systemd/system", F_OK) < 0) {
-        return false;
-    }
-    (void)sigemptyset(&none);
-    (void)posix_spawnattr_init(&attributes);
-    (void)posix_spawnattr_setsigmask(&attributes, &none);
-    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    error = posix_spawn(&child, shell, NULL, &attributes,
-                        (char *[]){shell, option, script, NULL}, environ);
-    (void)posix_spawnattr_destroy(&attributes);
-    return !error && waitpid(child, NULL, 0) == child;
+    /* The shell exits at once. */
+    return access("/run/systemd/system", F_OK) == 0 &&
+           mu_spawn_run(&spawn, MU_SPAWN_NO_TIMEOUT) >= 0;
 }
 
 void

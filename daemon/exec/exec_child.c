@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -11,16 +10,12 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/spawn.h"
 
-enum { STACK_SIZE = 64 << 10, PATH_SIZE_MAX = 512 };
-
-/* The child shares our memory until it becomes the agent: nothing in it may
- * be watched over as if it were an ordinary function. */
-#define SHARES_MEMORY __attribute__((no_sanitize("address"), noinline))
+enum { PATH_SIZE_MAX = 512 };
 
 /* Ends of the pipes and the standard input, while a child is being made. */
 struct plumbing {
@@ -37,7 +32,6 @@ struct birth {
     char record_path[PATH_SIZE_MAX];
     char record_text[MU_EXEC_RECORD_SIZE_MAX];
     char *record_pid; /* Where its number goes in the text. */
-    int error;        /* Set by the child when it fails. */
 };
 
 /* What the child reads lies in memory as a whole, so that nobody has to feed
@@ -120,23 +114,9 @@ birth_prepare(struct birth *birth)
                                  &birth->record_pid);
 }
 
-SHARES_MEMORY static void
-signals_reset(bool is_sigpipe_ignored)
-{
-    struct sigaction action = {.sa_handler = SIG_DFL};
-
-    for (int i = 1; i < NSIG; i++) {
-        (void)sigaction(i, &action, NULL); /* Some cannot be changed. */
-    }
-    if (is_sigpipe_ignored) {
-        action.sa_handler = SIG_IGN;
-        (void)sigaction(SIGPIPE, &action, NULL);
-    }
-}
-
 /* Without its record the agent runs all the same: it is only lost if the
  * daemon dies meanwhile. */
-SHARES_MEMORY static void
+static void
 record_write(struct birth *birth)
 {
     uint32_t pid = (uint32_t)syscall(SYS_getpid);
@@ -158,7 +138,7 @@ record_write(struct birth *birth)
 
 /* The daemon may be protected from the kernel's killer; a service that eats
  * all memory must not be. */
-SHARES_MEMORY static void
+static void
 oom_score_reset(void)
 {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -171,92 +151,56 @@ oom_score_reset(void)
     }
 }
 
-/* By system calls of our own: those of the C library would look for threads of the
- * daemon, whose memory this is. */
-SHARES_MEMORY static bool
-user_become(const struct mu_exec_child_user *user)
+/* Runs in the child, on the daemon's memory. */
+static int
+child_prepare(void *context)
 {
-    return !user || (syscall(SYS_setgroups, 1, &user->gid) == 0 &&
-                     syscall(SYS_setresgid, user->gid, user->gid, user->gid) ==
-                         0 &&
-                     syscall(SYS_setresuid, user->uid, user->uid, user->uid) ==
-                         0);
-}
+    struct birth *birth = context;
 
-/* Returns only when it fails. */
-SHARES_MEMORY static int
-birth_steps(struct birth *birth)
-{
-    const struct mu_agent_command *command = birth->plan->command;
-    sigset_t none;
-
-    signals_reset(birth->plan->is_sigpipe_ignored);
-    if (setsid() < 0 || dup2(birth->plumbing.input, 0) < 0 ||
-        dup2(birth->plumbing.out[1], 1) < 0 ||
-        dup2(birth->plumbing.err[1], 2) < 0) {
-        return -errno;
+    if (birth->plan->is_sigpipe_ignored) {
+        (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
     }
     record_write(birth);
     oom_score_reset();
     /* Pacemaker's: services may enter what agents make, and only root's group reads it. */
     (void)umask(026);
-    /* Libraries do not mark all their descriptors. */
-    (void)syscall(SYS_close_range, 3U, ~0U, 0U);
-    if (chdir(birth->plan->work_folder) < 0 ||
-        !user_become(birth->plan->user)) {
-        return -errno;
-    }
-    (void)sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)execve(command->path, command->argv, command->envp);
-    return -errno;
+    return 0;
 }
 
-SHARES_MEMORY static int
-birth_run(void *user)
-{
-    struct birth *birth = user;
-
-    birth->error = birth_steps(birth);
-    _exit(127);
-}
-
-/* One stack for all: the daemon sleeps until the child is done with it. */
 static int
 birth_give(struct birth *birth, struct mu_exec_child *ret_child)
 {
-    static alignas(16) unsigned char stack[STACK_SIZE];
-    sigset_t all;
-    sigset_t before;
+    const struct mu_exec_child_plan *plan = birth->plan;
+    const struct mu_spawn_user user = {.uid = plan->user ? plan->user->uid : 0,
+                                       .gid = plan->user ? plan->user->gid : 0};
+    const struct mu_spawn spawn = {
+        .path = plan->command->path,
+        .argv = mu_spawn_argv(plan->command->argv),
+        .envp = plan->command->envp,
+        .options = {.resets_signals = true,
+                    .group = MU_SPAWN_NEW_SESSION,
+                    .stdin_fd = birth->plumbing.input,
+                    .stdout_fd = birth->plumbing.out[1],
+                    .stderr_fd = birth->plumbing.err[1],
+                    .prepare = child_prepare,
+                    .context = birth,
+                    .closes_fds = true, /* Libraries do not mark all their descriptors. */
+                    .directory = plan->work_folder,
+                    .user = plan->user ? &user : NULL}};
     int pidfd = -1;
-    pid_t pid;
-    int rc = 0;
+    pid_t pid = mu_spawn_start(&spawn, &pidfd);
 
-    /* A handler of ours must not run in the child, on our memory. */
-    (void)sigfillset(&all);
-    (void)sigprocmask(SIG_SETMASK, &all, &before);
-    pid = clone(birth_run, stack + sizeof(stack),
-                CLONE_VM | CLONE_VFORK | CLONE_PIDFD | SIGCHLD, birth, &pidfd);
     if (pid < 0) {
-        rc = -errno;
-    }
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
-    if (rc == 0 && birth->error < 0) {
-        rc = birth->error;
-        (void)waitpid(pid, NULL, 0);
-        (void)close(pidfd);
         (void)unlink(birth->record_path);
+        return pid;
     }
-    if (rc == 0) {
-        *ret_child =
-            (struct mu_exec_child){.pid = pid,
-                                   .pidfd = pidfd,
-                                   .stdout_fd = birth->plumbing.out[0],
-                                   .stderr_fd = birth->plumbing.err[0]};
-        birth->plumbing.out[0] = -1;
-        birth->plumbing.err[0] = -1;
-    }
-    return rc;
+    *ret_child = (struct mu_exec_child){.pid = pid,
+                                        .pidfd = pidfd,
+                                        .stdout_fd = birth->plumbing.out[0],
+                                        .stderr_fd = birth->plumbing.err[0]};
+    birth->plumbing.out[0] = -1;
+    birth->plumbing.err[0] = -1;
+    return 0;
 }
 
 static void
@@ -298,7 +242,5 @@ mu_exec_child_start(const struct mu_exec_child_plan *plan,
 int
 mu_exec_child_pidfd(pid_t pid)
 {
-    int fd = (int)syscall(SYS_pidfd_open, pid, 0);
-
-    return fd < 0 ? -errno : fd;
+    return mu_spawn_pidfd(pid);
 }

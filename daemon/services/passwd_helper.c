@@ -19,7 +19,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 struct gid_set {
@@ -168,7 +167,6 @@ main(int argc, char **argv)
     FILE *list;
     uid_t uid;
 
-    (void)syscall(SYS_close_range, 3U, ~0U, 0U);
     list = open_memstream(&groups, &size);
     if (argc < 3 || !list) {
         (void)fputs("usage: muster-passwd UID GID... (musterd runs it)\n", stderr);

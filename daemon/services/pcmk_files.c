@@ -7,9 +7,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,6 +19,7 @@
 #include "sys/clock.h"
 #include "sys/log.h"
 #include "sys/pcmk_disk.h"
+#include "sys/spawn.h"
 #include "wire/msg.h"
 
 enum {
@@ -91,12 +89,6 @@ writer_run(const struct mu_pcmk_files *files, bool is_input)
     struct mu_span xml = {0};
     struct mu_arena arena;
 
-    (void)prctl(PR_SET_NAME, "muster-files");
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    (void)syscall(SYS_close_range, STDERR_FILENO + 1U, ~0U, 0U);
-    (void)signal(SIGALRM, SIG_DFL);
-    (void)alarm(WRITER_SECONDS_MAX);
-    (void)setpriority(PRIO_PROCESS, 0, WRITER_PRIORITY);
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (is_input) {
         sight.snapshot =
@@ -147,13 +139,18 @@ timer_arm(struct mu_pcmk_files *files)
 static void
 writer_start(struct mu_pcmk_files *files, size_t writer)
 {
-    pid_t pid = fork();
+    pid_t pid = mu_spawn_fork(&(struct mu_spawn_worker){
+        .name = "muster-files",
+        .timeout_s = WRITER_SECONDS_MAX,
+        .options = {.closes_fds = true,
+                    .niceness = WRITER_PRIORITY,
+                    .parent_death_signal = SIGKILL}});
 
     if (pid == 0) {
         _exit(writer_run(files, writer != CIB_WRITER));
     }
     if (pid < 0) {
-        result_log(files, writer, errno);
+        result_log(files, writer, -pid);
         return;
     }
     files->writers[writer] = pid;

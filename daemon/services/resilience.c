@@ -10,21 +10,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "sys/clock.h"
 #include "sys/log.h"
+#include "sys/spawn.h"
 #include "whatif/verdict.h"
 
 enum {
     CHILD_SECONDS_MAX = 120,
     REST_FACTOR = 20, /* A child rests so many times longer than it ran. */
-    ANSWER_FD = 3,    /* In the child. */
     REAP_MS = 100,    /* It has answered: is it gone? */
     LOWEST_PRIORITY = 19,
     REFRESH_COST_MAX = 5000, /* Nodes cubed times resources. */
@@ -88,7 +85,7 @@ answer_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 /* The child of a daemon that others watch: it must not hold its sockets open,
  * nor outlive it, nor take time from it. */
 static void
-child_run(const struct mu_resilience *outlook)
+child_run(const struct mu_resilience *outlook, int answer_fd)
 {
     const struct sched_param none = {.sched_priority = 0};
     const struct mu_snapshot *snapshot;
@@ -96,17 +93,12 @@ child_run(const struct mu_resilience *outlook)
     struct mu_resilience_answer answer;
     struct mu_arena arena;
 
-    (void)syscall(SYS_close_range, ANSWER_FD + 1U, ~0U, 0U);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    (void)signal(SIGALRM, SIG_DFL);
-    (void)alarm(CHILD_SECONDS_MAX);
-    (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
     (void)sched_setscheduler(0, SCHED_IDLE, &none);
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     snapshot = outlook->config.snapshot(outlook->config.user, &arena, &facts);
     if (snapshot) {
         answer_make(&arena, snapshot, &facts, &answer);
-        (void)!write(ANSWER_FD, &answer, sizeof(answer)); /* Below PIPE_BUF: atomic. */
+        (void)!write(answer_fd, &answer, sizeof(answer)); /* Below PIPE_BUF: atomic. */
     }
 }
 
@@ -156,17 +148,18 @@ child_start(struct mu_resilience *outlook)
     if (pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) < 0) {
         return -errno;
     }
-    outlook->pid = fork();
+    outlook->pid = mu_spawn_fork(&(struct mu_spawn_worker){
+        .name = "muster-outlook", /* So that pidof finds only the daemon. */
+        .timeout_s = CHILD_SECONDS_MAX,
+        .options = {.closes_fds = true,
+                    .kept_fd = pipe_fds[1],
+                    .niceness = LOWEST_PRIORITY,
+                    .parent_death_signal = SIGKILL}});
     if (outlook->pid == 0) {
-        /* Who looks for the daemon by its name is to find one. */
-        (void)prctl(PR_SET_NAME, "muster-outlook");
-        if (dup2(pipe_fds[1], ANSWER_FD) < 0 && pipe_fds[1] != ANSWER_FD) {
-            _exit(EXIT_FAILURE);
-        }
-        child_run(outlook);
+        child_run(outlook, pipe_fds[1]);
         _exit(EXIT_SUCCESS);
     }
-    error = outlook->pid < 0 ? -errno : 0;
+    error = outlook->pid < 0 ? outlook->pid : 0;
     (void)close(pipe_fds[1]);
     outlook->fd = pipe_fds[0];
     if (!error) {

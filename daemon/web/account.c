@@ -13,13 +13,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "client/muster_ipc.h"
 #include "daemon/api/ipc_peer.h"
 #include "sys/clock.h"
+#include "sys/spawn.h"
 
 enum {
     REFUSAL_MS = 3000,
@@ -157,16 +157,15 @@ find_own_rights(void)
 static enum rights
 find_rights(struct mu_web_account *account)
 {
-    pid_t pid = fork();
-    int status = 0;
+    pid_t pid = mu_spawn_fork(&(struct mu_spawn_worker){.timeout_s = CHECK_S});
+    int status;
 
     if (pid == 0) {
-        (void)alarm(CHECK_S);
         _exit(mu_web_account_become(account) ? (int)find_own_rights() : RIGHTS_NONE);
     }
-    return pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status)
-               ? (enum rights)WEXITSTATUS(status)
-               : RIGHTS_NONE;
+    status = mu_spawn_exit_status(mu_spawn_wait(pid, MU_SPAWN_NO_TIMEOUT));
+    return status == RIGHTS_SOME || status == RIGHTS_UNKNOWN ? (enum rights)status
+                                                             : RIGHTS_NONE;
 }
 
 /* ---- Login and session -------------------------------------------------------------- */

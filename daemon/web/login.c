@@ -15,7 +15,6 @@
 #include <errno.h>
 #include <jansson.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +28,7 @@
 #include "daemon/web/action.h"
 #include "daemon/web/run.h"
 #include "sys/frame.h"
+#include "sys/spawn.h"
 
 enum {
     LOGIN_S = 60,      /* For the name, the password and PAM. */
@@ -275,7 +275,7 @@ main(int argc, char **argv)
             break;
         }
         (void)alarm(0);
-        if (fd >= 0 && fork() == 0) {
+        if (fd >= 0 && mu_spawn_fork(&(struct mu_spawn_worker){0}) == 0) {
             _exit(mu_web_account_become(&account) ? serve(fd) : 1);
         }
         if (fd >= 0) {

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -14,6 +13,7 @@
 #include "base/text.h"
 #include "sys/clock.h"
 #include "sys/passwd.h"
+#include "sys/spawn.h"
 
 enum {
     ENTRIES_COUNT = 64,
@@ -112,21 +112,22 @@ static int
 helper_spawn(struct entry *entry, int output_fd)
 {
     char **argv = mu_arena_new(&entry->arena, char *, entry->ids.gids_count + 3);
-    posix_spawn_file_actions_t files;
-    int error;
+    const struct mu_spawn spawn = {.path = MU_PASSWD_PROGRAM,
+                                   .argv = mu_spawn_argv(argv),
+                                   .options = {.stdout_fd = output_fd, .closes_fds = true}};
+    pid_t pid;
 
     argv[0] = mu_arena_strdup(&entry->arena, "muster-passwd");
     argv[1] = mu_text_make(&entry->arena, "%u", entry->ids.uid);
     for (size_t i = 0; i < entry->ids.gids_count; i++) {
         argv[i + 2] = mu_text_make(&entry->arena, "%u", entry->ids.gids[i]);
     }
-    (void)posix_spawn_file_actions_init(&files);
-    error = posix_spawn_file_actions_adddup2(&files, output_fd, STDOUT_FILENO);
-    if (!error) {
-        error = posix_spawn(&entry->pid, MU_PASSWD_PROGRAM, &files, NULL, argv, environ);
+    pid = mu_spawn_start(&spawn, NULL);
+    if (pid < 0) {
+        return pid;
     }
-    (void)posix_spawn_file_actions_destroy(&files);
-    return -error;
+    entry->pid = pid;
+    return 0;
 }
 
 static int

@@ -11,13 +11,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "sys/passwd.h"
+#include "sys/spawn.h"
 
-enum { NAME_SIZE = 64, CHECKPOINTS_COUNT = 100, EXIT_NO_PROGRAM = 127 };
+enum { NAME_SIZE = 64, CHECKPOINTS_COUNT = 100 };
 
 static const char cib_name[] = "cib.xml";
 static const char found_name[] = "cib.xml.found";
@@ -117,23 +117,18 @@ compressed_write(int fd, struct mu_span content)
 {
     int input = memfd_create("pe-input", MFD_CLOEXEC);
     int error = input < 0 ? -errno : all_write(input, content);
-    pid_t child = error ? -1 : fork();
-    int status = 0;
+    const struct mu_spawn spawn = {.argv = (const char *const[]){"bzip2", "-1", NULL},
+                                   .options = {.stdin_fd = input, .stdout_fd = fd}};
 
-    if (child == 0) {
-        if (lseek(input, 0, SEEK_SET) == 0 && dup2(input, STDIN_FILENO) >= 0 &&
-            dup2(fd, STDOUT_FILENO) >= 0) {
-            (void)execlp("bzip2", "bzip2", "-1", NULL);
-        }
-        _exit(EXIT_NO_PROGRAM);
-    }
-    if (!error && (child < 0 || waitpid(child, &status, 0) < 0)) {
-        error = -errno;
+    /* The worker that calls this has a timeout. */
+    if (!error && (lseek(input, 0, SEEK_SET) < 0 ||
+                   mu_spawn_run(&spawn, MU_SPAWN_NO_TIMEOUT) != 0)) {
+        error = -ENOEXEC;
     }
     if (input >= 0) {
         (void)close(input);
     }
-    return error ? error : status != 0 ? -ENOEXEC : 0;
+    return error;
 }
 
 /* hacluster can write the directory, so no existing name is opened. */

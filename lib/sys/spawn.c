@@ -155,23 +155,45 @@ child_run(void *context)
 
 /* ---- In the parent ------------------------------------------------------------------ */
 
-/* execvpe() may copy the argument vector to the stack. */
 static size_t
-stack_size_for(const char *const *argv)
+strings_count(const char *const *strings)
 {
     size_t count = 0;
 
-    while (argv[count]) {
+    while (strings && strings[count]) {
         count++;
     }
-    return STACK_SIZE * (2 + count * sizeof(*argv) / STACK_SIZE);
+    return count;
+}
+
+char **
+mu_spawn_environment(struct mu_arena *arena, char *const *variables)
+{
+    size_t count = strings_count(mu_spawn_argv(environ));
+    char **envp =
+        mu_arena_new(arena, char *, count + strings_count(mu_spawn_argv(variables)) + 1);
+
+    for (size_t i = 0; i < count; i++) {
+        envp[i] = environ[i];
+    }
+    for (; *variables; variables++) {
+        size_t length = strcspn(*variables, "=") + 1;
+        char **slot = envp;
+
+        while (*slot && strncmp(*slot, *variables, length) != 0) {
+            slot++;
+        }
+        *slot = *variables;
+    }
+    return envp;
 }
 
 pid_t
 mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd)
 {
     struct launch launch = {.spawn = spawn};
-    size_t size = stack_size_for(spawn->argv);
+    /* execvpe() may copy the argument vector to the stack. */
+    size_t size = STACK_SIZE * (2 + strings_count(spawn->argv) * sizeof(char *) / STACK_SIZE);
     char *stack = mmap(NULL, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
     int flags = CLONE_VM | CLONE_VFORK | SIGCHLD | (ret_pidfd ? CLONE_PIDFD : 0);
@@ -309,6 +331,23 @@ int
 mu_spawn_run(const struct mu_spawn *spawn, int64_t timeout_ms)
 {
     return mu_spawn_wait(mu_spawn_start(spawn, NULL), timeout_ms);
+}
+
+int
+mu_spawn_foreground(const struct mu_spawn *spawn)
+{
+    const struct sigaction ignore = {.sa_handler = SIG_IGN};
+    struct sigaction interrupt;
+    struct sigaction quit;
+    pid_t pid = mu_spawn_start(spawn, NULL);
+    int result;
+
+    (void)sigaction(SIGINT, &ignore, &interrupt);
+    (void)sigaction(SIGQUIT, &ignore, &quit);
+    result = mu_spawn_wait(pid, MU_SPAWN_NO_TIMEOUT);
+    (void)sigaction(SIGINT, &interrupt, NULL);
+    (void)sigaction(SIGQUIT, &quit, NULL);
+    return result;
 }
 
 /* Reads until the end of the file, the size limit or the deadline. */

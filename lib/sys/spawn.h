@@ -6,7 +6,7 @@
  *
  * A program is launched without copying the caller's memory, with an empty signal
  * mask, and a failure to execute it is returned to the caller. Standard output is
- * flushed first. All functions are thread-safe. A zeroed option changes nothing:
+ * flushed first. Threads may call it. A zeroed option changes nothing:
  * the child inherits that property.
  *
  * A "wait status" is the value of waitpid(2), never negative; 0 is success. */
@@ -16,6 +16,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "base/arena.h"
 #include "base/attr.h"
 #include "base/text.h"
 
@@ -54,6 +55,11 @@ struct mu_spawn_options {
     int parent_death_signal; /* Received when the calling thread exits. */
 };
 
+/* Initializers for a process that outlives its caller. */
+#define MU_SPAWN_DETACHED                                                              \
+    .group = MU_SPAWN_NEW_SESSION, .stdin_fd = MU_SPAWN_NULL,                          \
+    .stdout_fd = MU_SPAWN_NULL, .stderr_fd = MU_SPAWN_NULL
+
 /* A program to launch. Everything is borrowed for the call. */
 struct mu_spawn {
     const char *path;        /* Default: argv[0]. Without a slash, PATH is searched. */
@@ -76,6 +82,10 @@ mu_spawn_argv(char *const *argv)
     return (const char *const *)argv;
 }
 
+/* Returns the caller's environment with 'variables' (NAME=VALUE, null-terminated) set
+ * in order. The strings are borrowed. */
+char **mu_spawn_environment(struct mu_arena *arena, char *const *variables);
+
 /* Launches a program, which the caller must reap. 'ret_pidfd' is optional. Returns
  * the process ID, or a negative errno (such as -ENOENT) and leaves no process. */
 MU_NODISCARD pid_t mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd);
@@ -92,6 +102,10 @@ int mu_spawn_wait(pid_t pid, int64_t timeout_ms);
 
 /* Launches a program and waits for it; see the two functions above. */
 MU_NODISCARD int mu_spawn_run(const struct mu_spawn *spawn, int64_t timeout_ms);
+
+/* As mu_spawn_run() without a timeout, for a program that uses the terminal. The caller
+ * ignores SIGINT and SIGQUIT meanwhile, as with system(3). Not thread-safe. */
+MU_NODISCARD int mu_spawn_foreground(const struct mu_spawn *spawn);
 
 struct mu_spawn_limits {
     int64_t timeout_ms; /* Required. */

@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/spawn.h"
 #include "tools/common/field.h"
 #include "tools/common/read_cib.h"
 
@@ -153,18 +153,15 @@ worker_start(const struct mu_audit *audit, unsigned kinds,
     if (ret_worker->fd < 0) {
         return -errno;
     }
-    ret_worker->pid = fork();
+    ret_worker->pid = mu_spawn_fork(&(struct mu_spawn_worker){
+        .timeout_s = WORKER_SECONDS_MAX, .options.parent_death_signal = SIGKILL});
     if (ret_worker->pid < 0) {
-        int error = errno;
-
         (void)close(ret_worker->fd);
-        return -error;
+        return ret_worker->pid;
     }
     if (ret_worker->pid > 0) {
         return 0;
     }
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    (void)alarm(WORKER_SECONDS_MAX); /* Ends the process. */
     out = fdopen(ret_worker->fd, "w");
     if (!out) {
         _exit(EXIT_FAILURE);

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "crm/crm.h"
+#include "sys/spawn.h"
 #include "tools/common/agents.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/xml_merge.h"
@@ -85,13 +85,13 @@ run_program(struct mu_tool *tool, const char *command)
     const char *line;
     int status;
 
-    (void)fflush(stdout);
     /* With JSON the output is collected, but an editor needs the terminal. */
     if (tool->is_json && isatty(STDIN_FILENO)) {
         redirection = "exec >&0 2>&0; ";
     }
     line = mu_text_make(&tool->arena, "%s%s", redirection, command);
-    status = system(line); /* NOLINT: it is what people ask for. */
+    status = mu_spawn_foreground(&(struct mu_spawn){
+        .path = "/bin/sh", .argv = (const char *const[]){"sh", "-c", line, NULL}});
     if (status != 0) {
         return mu_tool_fail(tool,
                             "%.*s: ended with an error; nothing has changed",

@@ -7,11 +7,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/spawn.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 
@@ -205,24 +204,21 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
          .is_echoed = is_text && !tool->is_yes && isatty(STDIN_FILENO)},
         {.pipe = {-1, -1}, .is_echoed = true}};
     void (*before)(int);
-    pid_t child = -1;
     int status = 0;
-    int error;
+    pid_t child;
 
-    (void)fflush(stdout);
-    if (pipe(streams[OUT].pipe) == 0 && pipe(streams[ERR].pipe) == 0) {
-        child = fork();
+    if (pipe(streams[OUT].pipe) < 0 || pipe(streams[ERR].pipe) < 0) {
+        child = -errno;
+    } else {
+        child = mu_spawn_fork(&(struct mu_spawn_worker){
+            .options = {.stdout_fd = streams[OUT].pipe[1],
+                        .stderr_fd = streams[ERR].pipe[1],
+                        .parent_death_signal = is_text ? 0 : SIGTERM}});
     }
-    error = errno;
     if (child == 0) {
-        (void)dup2(streams[OUT].pipe[1], STDOUT_FILENO);
-        (void)dup2(streams[ERR].pipe[1], STDERR_FILENO);
         for (size_t i = 0; i < STREAMS_COUNT; i++) {
             (void)close(streams[i].pipe[0]);
             (void)close(streams[i].pipe[1]);
-        }
-        if (!is_text) {
-            (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
         }
         tool->is_json = !is_text;
         tool->is_color = false;
@@ -240,14 +236,13 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
     }
     (void)close(streams[OUT].pipe[0]);
     (void)close(streams[ERR].pipe[0]);
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
+    status = mu_spawn_exit_status(mu_spawn_wait(child, MU_SPAWN_NO_TIMEOUT));
     (void)signal(SIGINT, before);
     if (child < 0) {
         return mu_tool_fail(tool, "cannot start a process: %s",
-                            strerror(error));
+                            strerror(-child));
     }
-    status = WIFEXITED(status) ? WEXITSTATUS(status) : MU_TOOL_FAILED;
+    status = status < 0 ? MU_TOOL_FAILED : status;
     (is_text ? result_print : output_print)(tool, streams, status);
     return status;
 }

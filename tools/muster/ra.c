@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "doc/doc.h"
 #include "model/names.h"
+#include "sys/spawn.h"
 #include "tools/common/agents.h"
 #include "tools/common/output.h"
 #include "tools/common/table.h"
@@ -300,13 +300,30 @@ mu_muster_ra_info(struct mu_tool *tool, int argc, char **argv)
     return MU_TOOL_OK;
 }
 
+/* Returns this process's environment with the agent's parameters, given as NAME=VALUE. */
+static char **
+validate_environment(struct mu_arena *arena, int count, char **parameters)
+{
+    char **variables = mu_arena_new(arena, char *, (size_t)count + 4);
+    size_t used = 0;
+
+    variables[used++] = mu_text_make(arena, "OCF_ROOT=%s", mu_agents_ocf_root());
+    variables[used++] = mu_arena_strdup(arena, "OCF_RESOURCE_INSTANCE=validate");
+    variables[used++] = mu_arena_strdup(arena, "OCF_RESKEY_crm_feature_set=3.16.1");
+    for (int i = 0; i < count; i++) {
+        if (strchr(parameters[i], '=')) {
+            variables[used++] = mu_text_make(arena, "OCF_RESKEY_%s", parameters[i]);
+        }
+    }
+    return mu_spawn_environment(arena, variables);
+}
+
 int
 mu_muster_ra_validate(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_agents_name name;
     const char *path;
-    int status = 0;
-    pid_t child;
+    int status;
 
     if (argc == 0 || !mu_agents_parse(&tool->arena, argv[0], &name)) {
         return mu_tool_usage(tool, "name an agent, and its parameters as "
@@ -324,32 +341,16 @@ mu_muster_ra_validate(struct mu_tool *tool, int argc, char **argv)
                             "see: %s ra list ocf",
                             argv[0], tool->program);
     }
-    (void)fflush(stdout);
-    child = fork();
-    if (child == 0) {
-        (void)setenv("OCF_ROOT", mu_agents_ocf_root(), 1);
-        (void)setenv("OCF_RESOURCE_INSTANCE", "validate", 1);
-        (void)setenv("OCF_RESKEY_crm_feature_set", "3.16.1", 1);
-        for (int i = 1; i < argc; i++) {
-            const char *value = strchr(argv[i], '=');
-
-            if (value) {
-                (void)setenv(mu_text_make(&tool->arena, "OCF_RESKEY_%.*s",
-                                          (int)(value - argv[i]), argv[i]),
-                             value + 1, 1);
-            }
-        }
-        (void)execl(path, path, "validate-all", (char *)NULL);
-        _exit(127);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (child < 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+    status = mu_spawn_run(
+        &(struct mu_spawn){.argv = (const char *const[]){path, "validate-all", NULL},
+                           .envp = validate_environment(&tool->arena, argc - 1, argv + 1)},
+        MU_SPAWN_NO_TIMEOUT);
+    if (status != 0) {
         return mu_tool_fail(tool,
                             "%s: its agent does not take these "
                             "parameters (result %d)",
                             argv[0],
-                            WIFEXITED(status) ? WEXITSTATUS(status) : -1);
+                            status < 0 ? 127 : mu_spawn_exit_status(status));
     }
     mu_tool_say(tool, "%s: its agent takes these parameters", argv[0]);
     return MU_TOOL_OK;

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "sys/spawn.h"
 #include "tools/common/client.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/output.h"
@@ -21,9 +21,8 @@ service_control(struct mu_tool *tool, int argc, char **argv)
 {
     const char *verb = tool->datum;
     bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
-    int status = 0;
+    const char *const systemctl[] = {"systemctl", verb, "musterd", NULL};
     int code = MU_TOOL_OK;
-    pid_t child;
 
     if (mu_tool_take_option(&argc, argv, "--all", NULL)) {
         return mu_muster_setup_program(tool, argc, argv);
@@ -44,15 +43,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
         mu_output_format("systemctl %s musterd\n", verb);
         return MU_TOOL_OK;
     }
-    (void)fflush(stdout);
-    child = fork();
-    if (child == 0) {
-        (void)execlp("systemctl", "systemctl", verb, "musterd", (char *)NULL);
-        _exit(127);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (child < 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+    if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {
         return mu_tool_fail(tool,
                             "systemctl %s musterd failed; look at: systemctl "
                             "status musterd",

@@ -3,7 +3,6 @@
  * tools/setup/setup.h. */
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/spawn.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
 
@@ -40,10 +40,8 @@ program_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *program = program_find(tool);
     char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 11);
-    void (*before)(int) = signal(SIGINT, SIG_IGN);
-    int status = 0;
     int count = 0;
-    pid_t child;
+    int status;
 
     words[count++] = mu_arena_strdup(&tool->arena, "muster-setup");
     words[count++] = mu_arena_strdup(&tool->arena, tool->datum);
@@ -73,22 +71,14 @@ program_run(struct mu_tool *tool, int argc, char **argv)
         words[count++] = mu_text_make(&tool->arena, "--timeout=%lldms",
                                       (long long)tool->timeout_ms);
     }
-    (void)fflush(stdout);
-    child = fork();
-    if (child == 0) {
-        (void)signal(SIGINT, SIG_DFL);
-        (void)execv(program, words);
-        _exit(127);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    (void)signal(SIGINT, before);
-    if (child > 0 && WIFSIGNALED(status)) {
+    status = mu_spawn_foreground(
+        &(struct mu_spawn){.path = program, .argv = mu_spawn_argv(words)});
+    if (status >= 0 && WIFSIGNALED(status)) {
         return mu_tool_fail(tool,
                             "%s was killed by signal %d; run this command again",
                             program, WTERMSIG(status));
     }
-    if (child < 0 || WEXITSTATUS(status) == 127) {
+    if (status < 0 || WEXITSTATUS(status) == 127) {
         return mu_tool_fail(tool, "%s cannot be run; install the package again",
                             program);
     }

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/spawn.h"
 #include "tools/common/cib_file.h"
 #include "tools/common/classic_run.h"
 #include "tools/pcmk/pcmk.h"
@@ -33,24 +33,17 @@ page_make(const char *path)
 _Noreturn static void
 keep(struct mu_tool *tool, const struct mu_classic_call *call, int lock)
 {
-    int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-    (void)setsid();
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO && nowhere >= 0; fd++) {
-        (void)dup2(nowhere, fd);
-    }
     for (;;) {
         pid_t child;
 
         (void)poll(NULL, 0, (int)call->interval_ms);
-        child = fork();
+        child = mu_spawn_fork(&(struct mu_spawn_worker){0});
         if (child == 0) {
             (void)close(lock);
             (void)page_make(call->output); /* Else the next step fails. */
             _exit(mu_classic_run(tool, call));
         }
-        while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR) {
-        }
+        (void)mu_spawn_wait(child, MU_SPAWN_NO_TIMEOUT);
     }
 }
 
@@ -87,7 +80,7 @@ keep_begin(struct mu_tool *tool, const struct mu_classic_call *call)
     if (code && !call->is_line) {
         return mu_pcmk_exit_of(code);
     }
-    child = fork();
+    child = mu_spawn_fork(&(struct mu_spawn_worker){.options = {MU_SPAWN_DETACHED}});
     if (child == 0) {
         keep(tool, call, lock);
     }

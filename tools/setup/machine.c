@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/spawn.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
@@ -55,30 +56,17 @@ mu_setup_machine_ignore_signals(void)
 int
 mu_setup_machine_run(const char *const *argv, bool is_quiet)
 {
-    union {
-        const char *const *in;
-        char *const *out;
-    } words = {.in = argv};
+    const struct mu_spawn spawn = {.argv = argv,
+                                   .options = {.stdin_fd = MU_SPAWN_NULL,
+                                               .stdout_fd = MU_SPAWN_NULL,
+                                               .stderr_fd = is_quiet ? MU_SPAWN_NULL : 0}};
+    pid_t child = mu_spawn_start(&spawn, NULL);
     int status = 0;
-    pid_t child;
 
-    (void)fflush(stdout);
-    child = fork();
-    if (child == 0) {
-        int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-        (void)dup2(nowhere, STDIN_FILENO);
-        (void)dup2(nowhere, STDOUT_FILENO);
-        if (is_quiet) {
-            (void)dup2(nowhere, STDERR_FILENO);
-        }
-        (void)execvp(argv[0], words.out);
-        _exit(127);
-    }
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
         (void)kill(child, SIGTERM); /* Whoever ends us ends it as well. */
     }
-    return child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    return child < 0 ? 127 : mu_spawn_exit_status(status);
 }
 
 static bool

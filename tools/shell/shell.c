@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "base/vec.h"
 #include "crm/lexer.h"
+#include "sys/spawn.h"
 #include "tools/common/client.h"
 #include "tools/common/draft.h"
 #include "tools/common/field.h"
@@ -61,10 +61,9 @@ static int
 run_child(struct shell *shell, struct words *words, bool in_draft)
 {
     struct mu_tool start = *shell->tool;
-    int status = 0;
+    int status;
     pid_t child;
 
-    (void)fflush(stdout);
     (void)fflush(stderr);
     start.draft = in_draft ? mu_session_draft(shell->tool) : NULL;
     start.script = NULL;
@@ -74,10 +73,10 @@ run_child(struct shell *shell, struct words *words, bool in_draft)
         start.place = mu_text_make(&shell->tool->arena, "%s: line %u",
                                    shell->name, shell->number);
     }
-    child = fork();
+    child = mu_spawn_fork(&(struct mu_spawn_worker){0});
     if (child < 0) {
         return mu_tool_fail(shell->tool, "no process can be started: %s",
-                            strerror(errno));
+                            strerror(-child));
     }
     if (child == 0) {
         int code;
@@ -88,9 +87,8 @@ run_child(struct shell *shell, struct words *words, bool in_draft)
         (void)fflush(stdout);
         _exit(code);
     }
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : MU_TOOL_FAILED;
+    status = mu_spawn_exit_status(mu_spawn_wait(child, MU_SPAWN_NO_TIMEOUT));
+    return status < 0 ? MU_TOOL_FAILED : status;
 }
 
 static bool
@@ -386,15 +384,13 @@ ask_child(struct shell *shell, struct mu_arena *arena, struct words *words)
     char *answer = mu_arena_new(arena, char, ANSWER_SIZE_MAX + 1);
     size_t size = 0;
     ssize_t part = 1;
-    int status;
     pid_t child;
     int ends[2];
 
     if (pipe(ends)) {
         return NULL;
     }
-    (void)fflush(stdout);
-    child = fork();
+    child = mu_spawn_fork(&(struct mu_spawn_worker){.options.stdout_fd = ends[1]});
     if (child == 0) {
         struct mu_tool start = *shell->tool;
 
@@ -402,7 +398,6 @@ ask_child(struct shell *shell, struct mu_arena *arena, struct words *words)
         start.shadow = NULL;
         start.draft =
             is_in(shell, "configure") ? mu_session_draft(shell->tool) : NULL;
-        (void)dup2(ends[1], STDOUT_FILENO);
         (void)close(ends[0]);
         (void)close(ends[1]);
         (void)shell->run(&start, (int)words->count - 1, words->items);
@@ -415,8 +410,7 @@ ask_child(struct shell *shell, struct mu_arena *arena, struct words *words)
         size += part > 0 ? (size_t)part : 0;
     }
     (void)close(ends[0]);
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
+    (void)mu_spawn_wait(child, MU_SPAWN_NO_TIMEOUT);
     answer[size] = '\0';
     return answer;
 }
