@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/node_query.h"
 #include "base/arena.h"
 #include "base/digest.h"
 #include "base/panic.h"
@@ -17,7 +18,6 @@
 #include "daemon/api/api.h"
 #include "daemon/api/ipc.h"
 #include "daemon/api/request_queue.h"
-#include "daemon/corosync/nodelist.h"
 #include "daemon/corosync/ring.h"
 #include "daemon/corosync/ring_contest.h"
 #include "daemon/corosync/ring_facts.h"
@@ -27,11 +27,11 @@
 #include "daemon/services/alerts.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
+#include "daemon/services/node_reply.h"
 #include "daemon/services/notify.h"
 #include "daemon/services/pcmk_files.h"
 #include "daemon/services/readings.h"
 #include "daemon/services/resilience.h"
-#include "daemon/services/survey.h"
 #include "daemon/services/watchdog.h"
 #include "daemon/store/event_log.h"
 #include "daemon/store/identity.h"
@@ -186,57 +186,44 @@ api_submit(void *context, const struct mu_event_request *request)
     return driver->next_request++;
 }
 
-/* The facts travel in the order like the question did. */
+/* A reply is multicast in the agreed order, like its query. */
 static void
-facts_send(void *user, const struct mu_effect_survey *survey, const char *text)
+node_reply_send(void *user, const struct mu_effect_survey *query, const char *text)
 {
     struct mu_driver *driver = user;
     char number[24];
-    const struct mu_event_request facts = {.type = MU_REQUEST_FACTS,
+    const struct mu_event_request reply = {.type = MU_REQUEST_FACTS,
                                            .user = "musterd",
-                                           .node = survey->node,
+                                           .node = query->node,
                                            .name = number,
                                            .value = text};
 
-    mu_text_format(number, sizeof(number), "%llu",
-                   (unsigned long long)survey->request);
-    (void)api_submit(driver, &facts);
+    mu_text_format(number, sizeof(number), "%llu", (unsigned long long)query->request);
+    (void)api_submit(driver, &reply);
 }
 
 static void
-survey_answer(struct mu_driver *driver, const struct mu_effect_survey *survey)
+node_query_answer(struct mu_driver *driver, const struct mu_effect_survey *query)
 {
-    const struct mu_survey_context context = {
-        .config = mu_core_get_state(driver->core)->config,
-        .exec = mu_exec_get_config(driver->exec),
-        .state_folder = driver->config.settings->state_folder,
-        .node_id = driver->node_id,
-        .wall_ms = mu_clock_wall_ms(),
+    const struct mu_state *state = mu_core_get_state(driver->core);
+    const struct mu_node_reply_context context = {
+        .node = own_name(driver),
+        .state = state,
+        .host = {.config = state->config,
+                 .exec = mu_exec_get_config(driver->exec),
+                 .state_folder = driver->config.settings->state_folder,
+                 .node_id = driver->node_id,
+                 .wall_ms = mu_clock_wall_ms()},
+        .api = driver->api,
+        .jobs = driver->jobs,
+        .fence_checks = driver->fence_checks,
+        .fence_watch = driver->fence_watch,
+        .has_cluster_shutdown = &driver->has_cluster_shutdown,
     };
-    char *text;
+    char *text = mu_node_reply_make(&context, query);
 
-    if (survey->facts && strcmp(survey->facts, "fencing") == 0) {
-        mu_fence_watch_asked(driver->fence_watch);
-        mu_fence_checks_begin(driver->fence_checks,
-                              mu_core_get_state(driver->core), driver->node_id,
-                              survey);
-        return;
-    }
-    if (survey->facts && strncmp(survey->facts, MU_API_JOB_SURVEY,
-                                 strlen(MU_API_JOB_SURVEY)) == 0) {
-        text = mu_job_link_output(driver->jobs, survey->facts, own_name(driver));
-    } else if (survey->facts && strncmp(survey->facts, MU_API_HISTORY_SURVEY,
-                                        strlen(MU_API_HISTORY_SURVEY)) == 0) {
-        text = mu_api_missed(driver->api, survey->facts, own_name(driver));
-    } else if (survey->facts && strncmp(survey->facts, MU_NODELIST_SURVEY,
-                                        strlen(MU_NODELIST_SURVEY)) == 0) {
-        driver->has_cluster_shutdown |= mu_nodelist_is_stop(survey->facts);
-        text = mu_nodelist_change(survey->facts, own_name(driver));
-    } else {
-        text = mu_survey_make(&context);
-    }
     if (text) {
-        facts_send(driver, survey, text);
+        node_reply_send(driver, query, text);
     }
     free(text);
 }
@@ -284,7 +271,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_api_reply(driver->api, &effect->reply);
         break;
     case MU_EFFECT_SURVEY:
-        survey_answer(driver, &effect->survey);
+        node_query_answer(driver, &effect->survey);
         break;
     case MU_EFFECT_FACTS:
         mu_fence_watch_hear(driver->fence_watch, effect->survey.node,
@@ -455,7 +442,7 @@ open_exec(struct mu_driver *driver, struct mu_errbuf *err)
         return error;
     }
     driver->fence_checks =
-        mu_fence_checks_new(driver->exec, facts_send, driver);
+        mu_fence_checks_new(driver->exec, node_reply_send, driver);
     count = mu_exec_recover(driver->exec);
     if (count > 0) {
         mu_log(MU_TRACE_INFO,
@@ -690,16 +677,20 @@ on_changed(void *user)
 static void
 fencing_ask(void *user)
 {
-    const struct mu_event_request survey = {
-        .type = MU_REQUEST_SURVEY, .user = "musterd", .name = "fencing"};
+    const struct mu_node_query query = {.type = MU_NODE_QUERY_FENCING};
+    struct mu_event_request request = {.type = MU_REQUEST_SURVEY, .user = "musterd"};
+    struct mu_arena arena;
 
-    (void)api_submit(user, &survey);
+    mu_arena_init(&arena, 1 << 20);
+    request.name = mu_node_query_format(&query, &arena);
+    (void)api_submit(user, &request);
+    mu_arena_done(&arena);
 }
 
 static void
 readings_announce(void *user, const char *facts)
 {
-    facts_send(user, &(struct mu_effect_survey){.node = own_name(user)}, facts);
+    node_reply_send(user, &(struct mu_effect_survey){.node = own_name(user)}, facts);
 }
 
 static void

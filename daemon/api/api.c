@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/node_query.h"
 #include "api/request.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -112,12 +113,13 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
-/* A survey without a name only collects facts about the nodes. */
 static bool
 needs_change_right(const struct mu_api_kind *kind, const json_t *request)
 {
+    const char *query = json_string_value(json_object_get(request, "name"));
+
     return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
-                               json_is_string(json_object_get(request, "name")));
+                               mu_node_query_permission(query) != MU_NODE_PERMISSION_READ);
 }
 
 static void
@@ -259,12 +261,12 @@ catch_up(struct mu_api *api, const struct mu_sight *sight)
         const struct mu_state_node *node = &state->nodes[i];
 
         if (node->id != sight->node_id && node->state == MU_NODE_STATE_ACTIVE) {
-            const struct mu_event_request wish = {
-                .type = MU_REQUEST_SURVEY,
-                .user = "musterd",
-                .name = mu_text_make(&api->scratch, "%s%s %s", MU_API_HISTORY_SURVEY,
-                                     node->name, mu_notes_newest(api->history))};
+            struct mu_node_query query = {.type = MU_NODE_QUERY_HISTORY,
+                                          .text = mu_notes_newest(api->history)};
+            struct mu_event_request wish = {.type = MU_REQUEST_SURVEY, .user = "musterd"};
 
+            mu_text_format(query.node, sizeof(query.node), "%s", node->name);
+            wish.name = mu_node_query_format(&query, &api->scratch);
             api->has_caught_up = api->host.submit(api->host.context, &wish) != 0;
             return;
         }
@@ -272,19 +274,11 @@ catch_up(struct mu_api *api, const struct mu_sight *sight)
 }
 
 char *
-mu_api_missed(const struct mu_api *api, const char *survey, const char *own_name)
+mu_api_missed(const struct mu_api *api, const char *since)
 {
-    const char *name = survey + strlen(MU_API_HISTORY_SURVEY);
-    size_t length = strlen(own_name);
-    json_t *answer;
-    char *text;
+    json_t *answer = json_pack("{s:o}", "missed", mu_notes_after(api->history, since));
+    char *text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
 
-    if (strncmp(name, own_name, length) != 0 || name[length] != ' ') {
-        return NULL;
-    }
-    answer = json_pack("{s:o}", "missed",
-                       mu_notes_after(api->history, name + length + 1));
-    text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
     json_decref(answer);
     return text;
 }

@@ -41,15 +41,6 @@ struct mu_api_credentials {
     char incomplete[MU_API_CAUSE_SIZE]; /* Why a name might be missing, or empty. */
 };
 
-/* How a survey begins that asks for what the run of a job has printed: its number, an
- * offset and the name of the node follow. That one answers with {"offset", "size",
- * "data"}, the bytes as hexadecimal digits; a size of -1: nothing is kept. */
-#define MU_API_JOB_SURVEY "job-output "
-
-/* How a survey begins that asks one node what has happened while another was away: the
- * name of the node and a time follow. */
-#define MU_API_HISTORY_SURVEY "history "
-
 /* What the api may ask of the daemon around it. */
 struct mu_api_host {
     void *context; /* First argument of the functions below. */
@@ -138,9 +129,8 @@ void mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply);
 /* A node has answered a survey that was submitted: its client is told. */
 void mu_api_facts(struct mu_api *api, const struct mu_effect_survey *facts);
 
-/* Returns what 'survey', which begins as above, asks the node called 'own_name' for:
- * JSON text on the heap, or null when it asks another. */
-char *mu_api_missed(const struct mu_api *api, const char *survey, const char *own_name);
+/* Returns the reply to the query HISTORY as JSON text on the heap, or null. */
+char *mu_api_missed(const struct mu_api *api, const char *since);
 
 /* One run of an alert test has ended, or, with null, all have. */
 void mu_api_alert_tested(struct mu_api *api, uint64_t number,

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/node_query.h"
 #include "base/text.h"
 #include "daemon/api/api_private.h"
-#include "daemon/corosync/nodelist.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/acl_override.h"
@@ -337,22 +337,24 @@ path_of(const struct mu_event_request *wish, struct mu_arena *arena)
     return NULL;
 }
 
-/* Some questions to all nodes are more than that. */
+/* READ and WRITE were checked when the request was admitted. */
 static int
-survey_judge(struct mu_api *api, uint64_t client, const struct mu_acl_view *view,
-             const char *name, struct mu_errbuf *err)
+node_query_authorize(struct mu_api *api, uint64_t client, const struct mu_acl_view *view,
+                     const char *name, struct mu_errbuf *err)
 {
     const struct mu_api_credentials *credentials = client_find(api->access, client);
+    enum mu_node_query_permission permission = mu_node_query_permission(name);
+    struct mu_node_query query;
 
-    if (!name || !credentials || credentials->uid == 0) {
-        return 0;
-    }
-    if (strncmp(name, MU_API_JOB_SURVEY, strlen(MU_API_JOB_SURVEY)) == 0) {
-        mu_errbuf_set(err, "what a job prints is for its owner and root: ask for "
-                           "\"job-output\"");
+    if (mu_node_query_parse(name, &query, err) < 0) {
         return -EACCES;
     }
-    if (view && strncmp(name, MU_NODELIST_SURVEY, strlen(MU_NODELIST_SURVEY)) == 0) {
+    if (permission == MU_NODE_PERMISSION_ROOT && (!credentials || credentials->uid != 0)) {
+        mu_errbuf_set(err, "permission denied: this node query requires root; for the "
+                           "output of your own job, use the request \"job-output\"");
+        return -EACCES;
+    }
+    if (view && permission == MU_NODE_PERMISSION_WRITE_NODES) {
         const struct mu_doc_element *configuration =
             mu_doc_first_named(mu_doc_root(view->cib), "configuration");
         const struct mu_doc_element *nodes =
@@ -375,7 +377,7 @@ mu_api_access_judge(struct mu_api *api, uint64_t client,
     int rc = 0;
 
     if (wish->type == MU_REQUEST_SURVEY) {
-        return survey_judge(api, client, view, wish->name, err);
+        return node_query_authorize(api, client, view, wish->name, err);
     }
     if (!view) {
         return 0;

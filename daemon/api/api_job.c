@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/job_request.h"
+#include "api/node_query.h"
 #include "base/text.h"
 #include "job/job.h"
 
@@ -124,6 +125,8 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     json_int_t id = json_integer_value(json_object_get(call->request, "id"));
     json_int_t part = json_integer_value(json_object_get(call->request, "part"));
     json_int_t offset = json_integer_value(json_object_get(call->request, "offset"));
+    struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
+                                  .offset = offset > 0 ? (uint64_t)offset : 0};
     struct mu_event_request wish = {
         .type = MU_REQUEST_SURVEY, .client = call->client, .user = call->credentials->user};
     const struct mu_state *state = mu_api_state(api);
@@ -157,8 +160,9 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
                  : "this part has not run yet, or so long ago that nothing is kept");
         return;
     }
-    wish.name = mu_text_make(&api->scratch, "%s%" PRIu64 " %lld %s", MU_API_JOB_SURVEY,
-                             number, (long long)(offset > 0 ? offset : 0), node->name);
+    query.run = number;
+    mu_text_format(query.node, sizeof(query.node), "%s", node->name);
+    wish.name = mu_node_query_format(&query, &api->scratch);
     number = api->host.submit(api->host.context, &wish);
     if (number == 0 || !mu_api_wait(api, call->client, number)) {
         mu_api_access_refuse(api, call->client, -EAGAIN,

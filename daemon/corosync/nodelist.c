@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/node_query.h"
 #include "base/arena.h"
 #include "base/text.h"
 #include "model/ringconf.h"
@@ -217,9 +218,9 @@ edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
 }
 
 bool
-mu_nodelist_is_stop(const char *survey)
+mu_nodelist_is_stop(const char *json)
 {
-    json_t *change = json_loads(survey + strlen(MU_NODELIST_SURVEY), 0, NULL);
+    json_t *change = json_loads(json, 0, NULL);
     bool is_stop = json_is_true(json_object_get(change, "stop"));
 
     json_decref(change);
@@ -227,9 +228,9 @@ mu_nodelist_is_stop(const char *survey)
 }
 
 char *
-mu_nodelist_change(const char *survey, const char *name)
+mu_nodelist_change(const char *json, const char *name)
 {
-    json_t *change = json_loads(survey + strlen(MU_NODELIST_SURVEY), 0, NULL);
+    json_t *change = json_loads(json, 0, NULL);
     const char *leaver = json_string_value(json_object_get(change, "leave"));
     struct mu_errbuf err = {.text = "this version does not know the change"};
     struct mu_arena arena;

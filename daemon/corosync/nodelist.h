@@ -12,34 +12,15 @@
 
 #include "base/attr.h"
 
-/* What a survey begins with that is a change of the nodelist and no question. A
- * JSON object follows, with one of:
- *   "add": {"name", "id", "addresses": [], "votes", "round_trip_us"}
- *   "remove": NAME
- *   "leave": NAME   that node runs "muster cluster destroy"
- *   "stop": BOOL    all daemons shut down at once; false only tests for support.
- *                   With "destroy_except": NAME, all other nodes also run
- *                   "muster cluster destroy".
- * An addition or removal may have a "change" string. A later one with that
- * string as "undoes" restores the file byte for byte; it is carried out as
- * written only by a daemon that does not remember the change. */
-#define MU_NODELIST_SURVEY "nodelist "
-
-/* Where this file exists, Proxmox VE overwrites corosync.conf from it. */
-#define MU_NODELIST_PROXMOX "/etc/pve/corosync.conf"
-#define MU_NODELIST_PROXMOX_REFUSAL \
-    "cannot change corosync.conf: Proxmox VE manages it in /etc/pve; use " \
-    "\"pvecm add\" or \"pvecm delnode\", then \"muster node delete\""
-
 /* What corosync.conf says was chosen, see model/pace.h; on the heap, or null. */
 char *mu_nodelist_failover(void);
 
-/* Makes the change that 'survey' asks for; we are the node 'name'. Returns the
+/* Applies 'json', the argument of the query NODELIST, on the node 'name'. Returns the
  * answer as JSON text on the heap, or null without memory: {"nodelist": true}, or
  * false with a "problem"; and "retires": true, which release 0.2 lacks. */
-char *mu_nodelist_change(const char *survey, const char *name);
+char *mu_nodelist_change(const char *json, const char *name);
 
-/* Returns whether 'survey' asks all daemons to shut down. */
-bool mu_nodelist_is_stop(const char *survey);
+/* Returns whether 'json' asks all daemons to shut down. */
+bool mu_nodelist_is_stop(const char *json);
 
 #endif /* MU_DAEMON_COROSYNC_NODELIST_H */

@@ -10,7 +10,6 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
-#include "daemon/api/api.h"
 #include "daemon/job/job_run.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -198,20 +197,14 @@ mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
 }
 
 char *
-mu_job_link_output(const struct mu_job_link *link, const char *survey, const char *node)
+mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset)
 {
     static const char digits[] = "0123456789abcdef";
     unsigned char *bytes;
     char *text;
-    char *end = NULL;
-    uint64_t number = strtoull(survey + strlen(MU_API_JOB_SURVEY), &end, 10);
-    uint64_t offset = strtoull(end, &end, 10);
     int64_t size;
     int length;
 
-    if (*end != ' ' || strcmp(end + 1, node) != 0) {
-        return NULL;
-    }
     bytes = malloc(OUTPUT_SIZE_MAX);
     text = malloc(2 * OUTPUT_SIZE_MAX + 128);
     if (!bytes || !text) {

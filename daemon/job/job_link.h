@@ -43,10 +43,8 @@ void mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effec
 void mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
                        const char *resource);
 
-/* Answers a survey that begins with MU_API_JOB_SURVEY on node 'node', as JSON on the heap;
- * null when another node is asked. */
-char *mu_job_link_output(const struct mu_job_link *link, const char *survey,
-                         const char *node);
+/* Returns the reply to the query JOB_OUTPUT as JSON text on the heap, or null. */
+char *mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset);
 
 /* Forgets what waits; runs go on. Null is accepted. */
 void mu_job_link_free(struct mu_job_link *link);

@@ -96,9 +96,16 @@ answers_read(struct mu_tool *tool, struct mu_muster_ipc *ipc, json_t *machines,
     return MU_TOOL_OK;
 }
 
+json_t *
+mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query)
+{
+    return json_pack("{s:s, s:s?}", "request", "survey", "name",
+                     query ? mu_node_query_format(query, &tool->arena) : NULL);
+}
+
 int
 mu_machines_ask(struct mu_tool *tool, struct mu_muster_ipc *ipc,
-                const char *about, json_t **ret_machines)
+                const struct mu_node_query *query, json_t **ret_machines)
 {
     struct mu_client_answer answer = {0};
     json_t *machines = json_array();
@@ -106,15 +113,13 @@ mu_machines_ask(struct mu_tool *tool, struct mu_muster_ipc *ipc,
     int code = nodes_ask(tool, ipc, machines, &members);
 
     if (!code) {
-        code =
-            mu_client_ask_on(tool, ipc, json_pack("{s:s, s:s?}", "request",
-                                                  "survey", "name", about),
-                             2 * ANSWERS_MS, &answer);
+        code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),
+                                2 * ANSWERS_MS, &answer);
         json_decref(answer.result);
     }
     if (!code) {
         code = answers_read(tool, ipc, machines, members,
-                            about ? DEVICES_MS : ANSWERS_MS);
+                            query ? DEVICES_MS : ANSWERS_MS);
     }
     if (code) {
         json_decref(machines);

@@ -10,16 +10,20 @@
 
 #include <jansson.h>
 
+#include "api/node_query.h"
 #include "client/muster_ipc.h"
 #include "tools/common/tool.h"
+
+/* Returns the API request that sends 'query'; null is HOST_INFO. A new reference. */
+json_t *mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query);
 
 /* Asks all nodes, on an open connection. '*ret_machines' is an array, one entry
  * a node: "node", "member", and "facts", null for one that is silent, with
  * "offset_ms", its clock less ours. A new reference on MU_TOOL_OK. Returns an
- * exit code. 'about' is null, or "fencing": then the facts are what fence devices
- * say, see daemon/services/fence_check.h. */
+ * exit code. A null 'query' is HOST_INFO. */
 MU_NODISCARD int mu_machines_ask(struct mu_tool *tool,
                                  struct mu_muster_ipc *ipc,
-                                 const char *about, json_t **ret_machines);
+                                 const struct mu_node_query *query,
+                                 json_t **ret_machines);
 
 #endif /* MU_TOOLS_COMMON_MACHINES_H */

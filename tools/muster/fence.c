@@ -59,7 +59,8 @@ devices_ask(struct mu_tool *tool, json_t **ret_nodes)
     if (code) {
         return code;
     }
-    code = mu_machines_ask(tool, ipc, "fencing", &machines);
+    code = mu_machines_ask(tool, ipc, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING},
+                           &machines);
     mu_muster_ipc_close(ipc);
     if (!code) {
         *ret_nodes = mu_fence_answers_judge(machines);

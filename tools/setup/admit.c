@@ -15,9 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "api/node_query.h"
 #include "base/encoding.h"
 #include "base/text.h"
-#include "daemon/corosync/nodelist.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/node_query.h"
 #include "base/text.h"
-#include "daemon/corosync/nodelist.h"
 #include "sys/pcmk_disk.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/node_query.h"
 #include "base/text.h"
-#include "daemon/corosync/nodelist.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/machines.h"
@@ -89,27 +89,28 @@ has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
     return false;
 }
 
-static const char *
-survey_of(struct mu_tool *tool, const json_t *change)
+static struct mu_node_query
+query_of(struct mu_tool *tool, const json_t *change)
 {
     char *text = json_dumps(change, JSON_COMPACT);
-    const char *survey =
-        mu_text_make(&tool->arena, MU_NODELIST_SURVEY "%s", text ? text : "");
+    const struct mu_node_query query = {
+        .type = MU_NODE_QUERY_NODELIST,
+        .text = mu_arena_strdup(&tool->arena, text ? text : "")};
 
     free(text);
-    return survey;
+    return query;
 }
 
 /* Queries all nodes; '*ret_machines' has their replies. */
 static int
 ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
 {
+    const struct mu_node_query query = query_of(tool, change);
     struct mu_muster_ipc *ipc;
     int code = mu_client_open(tool, &ipc);
 
     if (!code) {
-        code =
-            mu_machines_ask(tool, ipc, survey_of(tool, change), ret_machines);
+        code = mu_machines_ask(tool, ipc, &query, ret_machines);
         mu_muster_ipc_close(ipc);
     }
     return code;
@@ -210,11 +211,9 @@ mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
 {
     json_t *stop =
         json_pack("{s:b, s:s*}", "stop", 1, "destroy_except", destroy_except);
+    const struct mu_node_query query = query_of(tool, stop);
     json_t *result = NULL;
-    int code = mu_client_ask(tool,
-                             json_pack("{s:s, s:s}", "request", "survey",
-                                       "name", survey_of(tool, stop)),
-                             &result);
+    int code = mu_client_ask(tool, mu_machines_request(tool, &query), &result);
 
     json_decref(result);
     json_decref(stop);

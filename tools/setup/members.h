@@ -4,7 +4,7 @@
 
 /* Setup members: one change of the nodelist on all machines of the cluster.
  *
- * Every member changes its own corosync.conf; see daemon/corosync/nodelist.h. Corosync
+ * Every member changes its own corosync.conf; see lib/api/node_query.def. Corosync
  * hears of it when all have. Invariant: either all members have the change, or
  * none was told to Corosync and those that had it took it back. */
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/node_query.h"
 #include "base/text.h"
-#include "daemon/corosync/nodelist.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"

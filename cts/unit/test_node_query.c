@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of node queries: the strings that release 0.2 sends, their permissions, and
+ * the denial of everything else. */
+
+#include <check.h>
+#include <errno.h>
+#include <string.h>
+
+#include "api/node_query.h"
+#include "base/text.h"
+
+static const struct {
+    const char *wire;
+    struct mu_node_query query;
+    enum mu_node_query_permission permission;
+} known[] = {
+    {NULL, {.type = MU_NODE_QUERY_HOST_INFO}, MU_NODE_PERMISSION_READ},
+    {"fencing", {.type = MU_NODE_QUERY_FENCING}, MU_NODE_PERMISSION_WRITE},
+    {"history n1 2026-01-02 03:04",
+     {.type = MU_NODE_QUERY_HISTORY, .node = "n1", .text = "2026-01-02 03:04"},
+     MU_NODE_PERMISSION_WRITE},
+    {"history n1 ",
+     {.type = MU_NODE_QUERY_HISTORY, .node = "n1", .text = ""},
+     MU_NODE_PERMISSION_WRITE},
+    {"nodelist {\"stop\": true}",
+     {.type = MU_NODE_QUERY_NODELIST, .text = "{\"stop\": true}"},
+     MU_NODE_PERMISSION_WRITE_NODES},
+    {"job-output 18446744073709551615 32768 n2",
+     {.type = MU_NODE_QUERY_JOB_OUTPUT, .node = "n2", .run = UINT64_MAX, .offset = 32768},
+     MU_NODE_PERMISSION_ROOT},
+};
+
+static const char *const denied[] = {
+    "reboot",             " ",
+    "Fencing",            "fencing ",
+    "fencing now",        "fencings",
+    "nodelist",           "nodelist{}",
+    "history",            "history n1",
+    "history  x",         "job-output",
+    "job-output 1 0",     "job-output 1 0 ",
+    "job-output 1 n2",    "job-output -1 0 n2",
+    "job-output 1x 0 n2", "job-output 18446744073709551616 0 n2",
+};
+
+START_TEST(known_query_round_trips)
+{
+    const struct mu_node_query *expected = &known[_i].query;
+    struct mu_node_query query;
+    struct mu_errbuf err;
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, 1 << 20);
+    ck_assert_pstr_eq(mu_node_query_format(expected, &arena), known[_i].wire);
+    ck_assert_int_eq(mu_node_query_parse(known[_i].wire, &query, &err), 0);
+    ck_assert_int_eq(query.type, expected->type);
+    ck_assert_str_eq(query.node, expected->node);
+    ck_assert_pstr_eq(query.text, expected->text);
+    ck_assert_uint_eq(query.run, expected->run);
+    ck_assert_uint_eq(query.offset, expected->offset);
+    ck_assert_int_eq(mu_node_query_permission(known[_i].wire), known[_i].permission);
+    mu_arena_done(&arena);
+}
+END_TEST
+
+START_TEST(unknown_query_is_denied)
+{
+    struct mu_node_query query;
+    struct mu_errbuf err;
+
+    ck_assert_int_eq(mu_node_query_parse(denied[_i], &query, &err), -EACCES);
+    ck_assert_ptr_nonnull(strstr(err.text, denied[_i]));
+    ck_assert_int_eq(mu_node_query_permission(denied[_i]), MU_NODE_PERMISSION_DENIED);
+}
+END_TEST
+
+/* An earlier row must not capture a later one, which may need more permission. */
+START_TEST(no_row_shadows_another)
+{
+    static const enum mu_node_query_type types[] = {
+#define QUERY(type, handler, name, argument, permission) MU_NODE_QUERY_##type,
+#include "api/node_query.def"
+#undef QUERY
+    };
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, 1 << 20);
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        struct mu_node_query query = {.type = types[i], .node = "n1", .text = "x"};
+        const char *wire = mu_node_query_format(&query, &arena);
+        struct mu_errbuf err;
+
+        ck_assert_int_eq(mu_node_query_parse(wire, &query, &err), 0);
+        ck_assert_int_eq(query.type, types[i]);
+    }
+    mu_arena_done(&arena);
+}
+END_TEST
+
+START_TEST(node_name_is_bounded)
+{
+    char wire[2 * MU_NAME_SIZE_MAX];
+
+    mu_text_format(wire, sizeof(wire), "job-output 1 0 %0*d", MU_NAME_SIZE_MAX - 1, 0);
+    ck_assert_int_eq(mu_node_query_permission(wire), MU_NODE_PERMISSION_ROOT);
+    mu_text_format(wire, sizeof(wire), "job-output 1 0 %0*d", MU_NAME_SIZE_MAX, 0);
+    ck_assert_int_eq(mu_node_query_permission(wire), MU_NODE_PERMISSION_DENIED);
+}
+END_TEST
+
+START_TEST(only_the_named_node_replies)
+{
+    const struct mu_node_query all = {.type = MU_NODE_QUERY_FENCING};
+    const struct mu_node_query one = {.type = MU_NODE_QUERY_HISTORY, .node = "n1"};
+
+    ck_assert(mu_node_query_is_for(&all, "n10"));
+    ck_assert(mu_node_query_is_for(&one, "n1"));
+    ck_assert(!mu_node_query_is_for(&one, "n10"));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("node_query");
+    TCase *tcase = tcase_create("all");
+    SRunner *runner;
+    int failed;
+
+    tcase_add_loop_test(tcase, known_query_round_trips, 0, sizeof(known) / sizeof(known[0]));
+    tcase_add_loop_test(tcase, unknown_query_is_denied, 0, sizeof(denied) / sizeof(denied[0]));
+    tcase_add_test(tcase, no_row_shadows_another);
+    tcase_add_test(tcase, node_name_is_bounded);
+    tcase_add_test(tcase, only_the_named_node_replies);
+    suite_add_tcase(suite, tcase);
+    runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? 0 : 1;
+}

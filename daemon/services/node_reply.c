@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/services/node_reply.h"
+
+#include "api/node_query.h"
+#include "daemon/corosync/nodelist.h"
+#include "sys/log.h"
+
+struct call {
+    const struct mu_node_reply_context *context;
+    const struct mu_effect_survey *effect; /* Identifies the asking node and its request. */
+    struct mu_node_query query;
+};
+
+static char *
+host_info_reply(const struct call *call)
+{
+    return mu_survey_make(&call->context->host);
+}
+
+static char *
+fencing_reply(const struct call *call)
+{
+    const struct mu_node_reply_context *context = call->context;
+
+    mu_fence_watch_asked(context->fence_watch);
+    mu_fence_checks_begin(context->fence_checks, context->state, context->host.node_id,
+                          call->effect);
+    return NULL;
+}
+
+static char *
+history_reply(const struct call *call)
+{
+    return mu_api_missed(call->context->api, call->query.text);
+}
+
+static char *
+nodelist_reply(const struct call *call)
+{
+    *call->context->has_cluster_shutdown |= mu_nodelist_is_stop(call->query.text);
+    return mu_nodelist_change(call->query.text, call->context->node);
+}
+
+static char *
+job_output_reply(const struct call *call)
+{
+    return mu_job_link_output(call->context->jobs, call->query.run, call->query.offset);
+}
+
+static char *(*const handlers[])(const struct call *call) = {
+#define QUERY(type, handler, name, argument, permission) handler##_reply,
+#include "api/node_query.def"
+#undef QUERY
+};
+
+char *
+mu_node_reply_make(const struct mu_node_reply_context *context,
+                   const struct mu_effect_survey *effect)
+{
+    struct call call = {.context = context, .effect = effect};
+    struct mu_errbuf err;
+
+    if (mu_node_query_parse(effect->facts, &call.query, &err) < 0) {
+        mu_log(MU_TRACE_WARNING, "ignoring a query from node \"%s\": %s", effect->node,
+               err.text);
+        return NULL;
+    }
+    return mu_node_query_is_for(&call.query, context->node) ? handlers[call.query.type](&call)
+                                                            : NULL;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_SERVICES_NODE_REPLY_H
+#define MU_DAEMON_SERVICES_NODE_REPLY_H
+
+/* Node reply: runs the handler of a node query; see lib/api/node_query.def.
+ *
+ * The asking node has authorized the client. A query that is not in the table, or that is
+ * for another node, gets no reply. */
+
+#include <stdbool.h>
+
+#include "daemon/api/api.h"
+#include "daemon/job/job_link.h"
+#include "daemon/services/fence_check.h"
+#include "daemon/services/fence_watch.h"
+#include "daemon/services/survey.h"
+#include "node/effect.h"
+
+/* What the handlers use; all borrowed. */
+struct mu_node_reply_context {
+    const char *node; /* The name of this node. */
+    const struct mu_state *state;
+    struct mu_survey_context host;
+    const struct mu_api *api;
+    struct mu_job_link *jobs;
+    struct mu_fence_checks *fence_checks;
+    struct mu_fence_watch *fence_watch;
+    bool *has_cluster_shutdown; /* Set if the query shuts all daemons down. */
+};
+
+/* Returns the reply as JSON text on the heap. Returns null if there is none, or if the
+ * handler's service sends it later. */
+char *mu_node_reply_make(const struct mu_node_reply_context *context,
+                         const struct mu_effect_survey *effect);
+
+#endif /* MU_DAEMON_SERVICES_NODE_REPLY_H */
