@@ -9,6 +9,7 @@
 #include "api/request.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
 #include "show/acl_view.h"
 
@@ -193,6 +194,7 @@ void
 mu_api_client_gone(struct mu_api *api, uint64_t client)
 {
     mu_api_access_forget(api->access, client);
+    mu_api_job_client_gone(api, client);
     for (uint32_t i = api->waiters_count; i > 0; i--) {
         if (api->waiters[i - 1].client == client) {
             waiter_remove(api, i - 1);
@@ -394,6 +396,7 @@ mu_api_changed(struct mu_api *api)
     keep(api, "note", notes);
     keep(api, "failover", failovers);
     catch_up(api, sight);
+    mu_api_job_changed(api);
     if (!core || !mu_core_is_at_rest(core)) {
         return;
     }

@@ -10,6 +10,8 @@
 #include "base/text.h"
 #include "job/job.h"
 
+static const char unknown_job[] = "no such job is known; see: muster job list --all";
+
 static bool
 is_own(const struct mu_job *job, const struct mu_api_credentials *credentials)
 {
@@ -144,7 +146,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     if (!job || !is_own(job, call->credentials)) {
         mu_api_access_refuse(api, call->client, job ? -EACCES : -ENOENT,
                              job ? "what a job prints is for its owner and root"
-                                 : "no such job is known; see: muster job list --all");
+                                 : unknown_job);
         return;
     }
     number = part <= UINT32_MAX ? run_find(&state->jobs, job->id, (uint32_t)part, &node_id)
@@ -195,7 +197,69 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
     if (answer) {
         jobs_respond(api, call, answer);
     } else {
-        mu_api_access_refuse(api, call->client, -ENOENT,
-                             "no such job is known; see: muster job list --all");
+        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
+    }
+}
+
+void
+mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
+{
+    json_int_t id = json_integer_value(json_object_get(call->request, "id"));
+    const struct mu_state *state = mu_api_state(api);
+    const struct mu_job *job =
+        state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id) : NULL;
+
+    if (!state) {
+        refuse_not_ready(api, call);
+        return;
+    }
+    if (!job || (call->credentials->is_job_only && !is_own(job, call->credentials))) {
+        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
+        return;
+    }
+    if (job->ended_ms) {
+        mu_api_access_tell(api, call->client, json_object());
+        return;
+    }
+    for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
+        if (api->job_waiters[i].client == 0) {
+            api->job_waiters[i] = (struct mu_api_job_waiter){call->client, job->id};
+            return;
+        }
+    }
+    mu_api_access_refuse(api, call->client, -EBUSY,
+                         "too many clients are waiting for jobs; poll with the request "
+                         "\"jobs\"");
+}
+
+void
+mu_api_job_changed(struct mu_api *api)
+{
+    const struct mu_state *state = mu_api_state(api);
+
+    for (size_t i = 0; state && i < MU_API_JOB_WAITERS_COUNT; i++) {
+        struct mu_api_job_waiter waiter = api->job_waiters[i];
+        const struct mu_job *job =
+            waiter.client ? mu_job_table_find(&state->jobs, waiter.job) : NULL;
+
+        if (waiter.client == 0 || (job && !job->ended_ms)) {
+            continue;
+        }
+        api->job_waiters[i].client = 0;
+        if (job) {
+            mu_api_access_tell(api, waiter.client, json_object());
+        } else {
+            mu_api_access_refuse(api, waiter.client, -ENOENT, unknown_job);
+        }
+    }
+}
+
+void
+mu_api_job_client_gone(struct mu_api *api, uint64_t client)
+{
+    for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
+        if (api->job_waiters[i].client == client) {
+            api->job_waiters[i].client = 0;
+        }
     }
 }

@@ -15,4 +15,12 @@ void mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call);
 void mu_api_job_output(struct mu_api *api, const struct mu_api_call *call);
 void mu_api_job_list(struct mu_api *api, const struct mu_api_call *call);
 
+/* Handles "job-wait": responds once the job has ended. */
+void mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call);
+
+/* Responds to the clients whose jobs have ended. */
+void mu_api_job_changed(struct mu_api *api);
+
+void mu_api_job_client_gone(struct mu_api *api, uint64_t client);
+
 #endif /* MU_DAEMON_API_API_JOB_H */

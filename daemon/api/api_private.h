@@ -27,6 +27,15 @@ struct mu_api_waiter {
     bool is_for_facts; /* The answer is what the first node says. */
 };
 
+/* A client that waits for the end of a job. */
+struct mu_api_job_waiter {
+    uint64_t client; /* 0: the slot is free. */
+    uint64_t job;
+};
+
+/* Each holds one of the daemon's few connections; further clients poll. */
+enum { MU_API_JOB_WAITERS_COUNT = 16 };
+
 /* A client that gets facts as they come. */
 struct mu_api_surveyor {
     uint64_t client;
@@ -106,6 +115,7 @@ struct mu_api {
     struct mu_api_waiter *waiters; /* On the heap. */
     uint32_t waiters_count;
     uint32_t waiters_capacity;
+    struct mu_api_job_waiter job_waiters[MU_API_JOB_WAITERS_COUNT];
     uint64_t *subscribers; /* Clients that get events; on the heap. */
     uint32_t subscribers_count;
     uint32_t subscribers_capacity;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/muster/job_look.h"
 
-#include <stdlib.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "client/muster_ask.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -20,8 +21,12 @@ enum {
     CODE_NO_OUTCOME = 125,
     CODE_SIGNAL = 128,
     RUNNING_MS = 10000,
-    LOOK_FIRST_MS = 20, /* Then less and less often, */
-    LOOK_LAST_MS = 1000,
+    POLL_FIRST_MS = 20, /* Without notification: the first pause, which doubles. */
+    POLL_LAST_MS = 1000,
+    FOLLOW_MS = 1000,   /* Between two checks for new output. */
+    WAIT_MS = 30000,    /* The deadline of one "job-wait" request. */
+    RESTART_MS = 10000, /* How long the daemon may be away. */
+    RECONNECT_MS = 100,
     ENDS_SHOWN_MAX = 20, /* Without --full. */
 };
 
@@ -511,15 +516,60 @@ pause_ms(int64_t span_ms)
         NULL);
 }
 
+/* Sends the request 'name' about a job and prints nothing. Returns 0, or the negative errno
+ * of the connection or of the refusal. */
+static int
+request_quietly(const char *name, uint64_t id, int64_t timeout_ms)
+{
+    json_t *request = json_pack("{s:s, s:I}", "request", name, "id", (json_int_t)id);
+    struct mu_muster_ipc *ipc = NULL;
+    struct mu_errbuf err = {0};
+    json_t *answer = NULL;
+    int error = mu_muster_ipc_open(NULL, timeout_ms, &ipc, &err);
+
+    error = error ? error : mu_muster_ask(ipc, request, timeout_ms, &answer, &err);
+    if (!error && !json_object_get(answer, "result")) {
+        error = (int)mu_field_number(json_object_get(answer, "error"), "code");
+        error = error ? error : -EPROTO;
+    }
+    mu_muster_ipc_close(ipc);
+    json_decref(answer);
+    json_decref(request);
+    return error;
+}
+
+/* Blocks until the job has ended, for at most 'span_ms'. If the daemon cannot notify us
+ * (release 0.2, or too many clients wait), sleeps for 'poll_ms' instead. The caller checks
+ * the job afterwards, and thereby reports a daemon that stays away for RESTART_MS or
+ * until 'until_ms'. */
+static void
+await_end(uint64_t id, int64_t span_ms, int64_t poll_ms, int64_t until_ms)
+{
+    int error = request_quietly("job-wait", id, span_ms);
+
+    if (error == -ECONNRESET || error == -EPIPE) {
+        int64_t give_up_ms = mu_tool_now_ms() + RESTART_MS;
+
+        /* A daemon that starts has no socket at first, and then no jobs. */
+        do {
+            pause_ms(RECONNECT_MS);
+        } while (request_quietly("jobs", id, POLL_LAST_MS) != 0 &&
+                 mu_tool_now_ms() < (give_up_ms < until_ms ? give_up_ms : until_ms));
+    } else if (error && error != -ETIMEDOUT) {
+        pause_ms(poll_ms < span_ms ? poll_ms : span_ms);
+    }
+}
+
 /* Waits for the end of one; '*ret_outcome' is what it returned. */
 static int
 wait_for(struct mu_tool *tool, uint64_t id, int64_t until_ms, int *ret_outcome)
 {
-    int64_t pause = LOOK_FIRST_MS;
+    int64_t poll_ms = POLL_FIRST_MS;
 
     for (;;) {
         json_t *answer = NULL;
         const json_t *job;
+        int64_t left_ms;
         int code = ask(tool, id, true, &answer);
 
         if (code) {
@@ -532,13 +582,14 @@ wait_for(struct mu_tool *tool, uint64_t id, int64_t until_ms, int *ret_outcome)
             return MU_TOOL_OK;
         }
         json_decref(answer);
-        if (mu_tool_now_ms() >= until_ms) {
+        left_ms = until_ms - mu_tool_now_ms();
+        if (left_ms <= 0) {
             return mu_tool_fail(tool, "job %llu has not ended yet; see: muster job show "
                                       "%llu",
                                 (unsigned long long)id, (unsigned long long)id);
         }
-        pause_ms(pause);
-        pause = 2 * pause < LOOK_LAST_MS ? 2 * pause : LOOK_LAST_MS;
+        await_end(id, left_ms < WAIT_MS ? left_ms : WAIT_MS, poll_ms, until_ms);
+        poll_ms = 2 * poll_ms < POLL_LAST_MS ? 2 * poll_ms : POLL_LAST_MS;
     }
 }
 
@@ -681,8 +732,8 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
             break;
         }
         if (size == 0) {
+            await_end(id, FOLLOW_MS, FOLLOW_MS, INT64_MAX);
             is_over = has_ended(tool, id);
-            pause_ms(is_over ? 0 : LOOK_LAST_MS);
         }
     }
     if (!code && is_collected) {
