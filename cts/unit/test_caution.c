@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "doc/doc.h"
-#include "whatif/probe_gate.h"
+#include "sched/probe_gate.h"
 
 static struct mu_arena arena;
 static struct mu_snapshot snapshot;

@@ -9,8 +9,8 @@
 #include "base/text.h"
 #include "explain/why.h"
 #include "model/cib_status.h"
+#include "sched/converge.h"
 #include "sched/sched.h"
-#include "whatif/converge.h"
 #include "whatif/inject.h"
 
 static struct mu_arena arena;

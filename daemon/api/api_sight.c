@@ -4,8 +4,8 @@
 #include "daemon/api/api_private.h"
 #include "model/override.h"
 #include "node/core.h"
+#include "sched/converge.h"
 #include "sched/sched.h"
-#include "whatif/converge.h"
 
 const struct mu_sight *
 mu_api_sight_facts(struct mu_api *api)

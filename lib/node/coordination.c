@@ -8,10 +8,10 @@
 #include "node/core_private.h"
 #include "replica/fence.h"
 #include "replica/runner.h"
+#include "sched/converge.h"
+#include "sched/probe_gate.h"
 #include "sched/sched.h"
-#include "whatif/converge.h"
-#include "whatif/probe_gate.h"
-#include "whatif/start_delay.h"
+#include "sched/start_delay.h"
 
 static const int64_t TICK_MS = 1000;
 static const int64_t TICK_MS_MIN = 20;

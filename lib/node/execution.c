@@ -332,7 +332,7 @@ params_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive,
     effect->meta_count = params.meta_count;
     effect->timeout_ms = params.timeout_ms;
     /* The deadline of the operation includes this delay. A delayed recurring
-     * operation is left out of the plan instead: see whatif/start_delay.h. */
+     * operation is left out of the plan instead: see sched/start_delay.h. */
     if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->interval_ms == 0 &&
         mu_state_level(&core->state) >= MU_FEATURE_START_DELAY) {
         effect->delay_ms = params.start_delay_ms;

@@ -15,8 +15,8 @@
 #include "model/override.h"
 #include "node/core_private.h"
 #include "replica/runner.h"
+#include "sched/intent.h"
 #include "sched/sched.h"
-#include "whatif/intent.h"
 
 /* Between two proposals: the first may be refused, by the disks of others. */
 static const int64_t AGAIN_MS = 1000;

@@ -10,8 +10,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
-#include "whatif/inject_private.h"
-#include "whatif/intent.h"
+#include "sched/intent.h"
 
 static struct mu_snapshot *
 copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
@@ -67,15 +66,6 @@ mu_inject_node_joined(struct mu_arena *arena,
     return next;
 }
 
-void
-mu_inject_set_attribute(struct mu_arena *arena, struct mu_status_node *node,
-                        const char *name, const char *value)
-{
-    node->attributes = mu_status_put_attribute(arena, node->attributes,
-                                               &node->attributes_count,
-                                               &(struct mu_pair){name, value});
-}
-
 struct mu_snapshot *
 mu_inject_node_standby(struct mu_arena *arena,
                        const struct mu_snapshot *snapshot, uint32_t node)
@@ -117,21 +107,6 @@ failure_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     ops[count - 1] = failed;
     resource->ops = ops;
     return &ops[count - 1];
-}
-
-void
-mu_inject_count_failure(struct mu_arena *arena, struct mu_status_node *node,
-                        const struct mu_failcount_failure *failure,
-                        bool is_for_good)
-{
-    struct mu_pair pairs[2];
-
-    if (mu_failcount_add(arena, node->attributes, node->attributes_count,
-                         failure, pairs)) {
-        mu_inject_set_attribute(arena, node, pairs[0].name,
-                                is_for_good ? "INFINITY" : pairs[0].value);
-        mu_inject_set_attribute(arena, node, pairs[1].name, pairs[1].value);
-    }
 }
 
 struct mu_snapshot *

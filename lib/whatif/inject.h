@@ -7,12 +7,9 @@
  * For questions that begin with "what if". Each function returns a snapshot on
  * 'arena' that borrows what did not change; the one given is left alone. What
  * follows is for the scheduler to say (sched.h): its plan can happen as well.
- * Quorum is the caller's business: it knows how votes are counted.
- *
- * Invariant: the plan for what is known after a plan has no action that is only the
- * repetition of one that was carried out. */
+ * Quorum is the caller's business: it knows how votes are counted. */
 
-#include "sched/plan.h"
+#include "sched/inject_plan.h"
 
 /* Node 'node' went silent. Another coordinator is found. */
 struct mu_snapshot *mu_inject_node_lost(struct mu_arena *arena,
@@ -73,18 +70,5 @@ struct mu_inject_failure {
 struct mu_snapshot *
 mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node, const struct mu_inject_failure *failure);
-
-/* 'plan' was carried out: every action has succeeded, in an order that the plan
- * allows, and nothing is in flight. What runs beside it (monitors that fail, nodes
- * that come) is not looked at. */
-struct mu_snapshot *mu_inject_plan(struct mu_arena *arena,
-                                   const struct mu_snapshot *snapshot,
-                                   const struct mu_plan *plan);
-
-/* Likewise, but the action at index 'failed' has failed, with an error of its agent
- * or without any effect if it has none, and what waits for it was not done. */
-struct mu_snapshot *mu_inject_plan_but(struct mu_arena *arena,
-                                       const struct mu_snapshot *snapshot,
-                                       const struct mu_plan *plan, uint32_t failed);
 
 #endif /* MU_WHATIF_INJECT_H */

@@ -6,10 +6,10 @@
 #include "base/text.h"
 #include "crm/edit.h"
 #include "explain/why.h"
+#include "sched/intent.h"
 #include "sched/sched.h"
 #include "tools/common/snapshot.h"
 #include "whatif/inject.h"
-#include "whatif/intent.h"
 
 int
 mu_forecast_make(struct mu_tool *tool, const struct mu_doc *cib,

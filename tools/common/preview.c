@@ -9,6 +9,7 @@
 #include "crm/crm.h"
 #include "doc/doc_stream.h"
 #include "explain/why.h"
+#include "sched/converge.h"
 #include "sched/sched.h"
 #include "show/show.h"
 #include "tools/common/audit_run.h"
@@ -16,7 +17,6 @@
 #include "tools/common/scrub.h"
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
-#include "whatif/converge.h"
 #include "whatif/downtime.h"
 
 enum { HEAD_SIZE = 256 };

@@ -9,12 +9,12 @@
 #include "model/acl_partial.h"
 #include "replica/earlier.h"
 #include "replica/state_dump.h"
+#include "sched/converge.h"
 #include "sched/sched.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/draft.h"
 #include "tools/common/read_cib.h"
-#include "whatif/converge.h"
 
 enum { TIMEOUT_MS = 30000 };
 #define STATE_SIZE_MAX ((size_t)1 << 31)

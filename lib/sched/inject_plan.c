@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A whole plan happens: what each of its actions leaves in the histories. */
-#include "whatif/inject.h"
+#include "sched/inject_plan.h"
 
 #include <string.h>
 
@@ -10,7 +9,6 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
-#include "whatif/inject_private.h"
 
 /* The histories of a node while they change. */
 struct rows {
@@ -26,6 +24,30 @@ struct course {
     struct mu_params_cache *params;
     int32_t next_call_id;
 };
+
+void
+mu_inject_set_attribute(struct mu_arena *arena, struct mu_status_node *node,
+                        const char *name, const char *value)
+{
+    node->attributes = mu_status_put_attribute(arena, node->attributes,
+                                               &node->attributes_count,
+                                               &(struct mu_pair){name, value});
+}
+
+void
+mu_inject_count_failure(struct mu_arena *arena, struct mu_status_node *node,
+                        const struct mu_failcount_failure *failure,
+                        bool is_for_good)
+{
+    struct mu_pair pairs[2];
+
+    if (mu_failcount_add(arena, node->attributes, node->attributes_count,
+                         failure, pairs)) {
+        mu_inject_set_attribute(arena, node, pairs[0].name,
+                                is_for_good ? "INFINITY" : pairs[0].value);
+        mu_inject_set_attribute(arena, node, pairs[1].name, pairs[1].value);
+    }
+}
 
 /* Numbers that are given out follow all that were. */
 static void

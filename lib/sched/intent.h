@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_INTENT_H
-#define MU_WHATIF_INTENT_H
+#ifndef MU_SCHED_INTENT_H
+#define MU_SCHED_INTENT_H
 
 /* Intent: has what an operator asked for come about?
  *
@@ -31,4 +31,4 @@ bool mu_intent_is_lasting(struct mu_arena *arena,
 bool mu_intent_is_below(const struct mu_config *config, uint32_t primitive,
                         uint32_t resource);
 
-#endif /* MU_WHATIF_INTENT_H */
+#endif /* MU_SCHED_INTENT_H */

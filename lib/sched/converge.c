@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/converge.h"
+#include "sched/converge.h"
 
 #include "base/text.h"
 #include "explain/why.h"
+#include "sched/inject_plan.h"
 #include "sched/sched.h"
-#include "whatif/inject.h"
 
 static const char *
 disturbed_find(const struct mu_plan *plan)

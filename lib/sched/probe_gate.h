@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_PROBE_GATE_H
-#define MU_WHATIF_PROBE_GATE_H
+#ifndef MU_SCHED_PROBE_GATE_H
+#define MU_SCHED_PROBE_GATE_H
 
 /* Caution: may a healthy service be touched while somebody is still looking
  * what runs where?
@@ -24,4 +24,4 @@ const struct mu_plan *mu_probe_gate_order(struct mu_arena *arena,
                                           const struct mu_snapshot *snapshot,
                                           const struct mu_plan *plan);
 
-#endif /* MU_WHATIF_PROBE_GATE_H */
+#endif /* MU_SCHED_PROBE_GATE_H */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/probe_gate.h"
+#include "sched/probe_gate.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_START_DELAY_H
-#define MU_WHATIF_START_DELAY_H
+#ifndef MU_SCHED_START_DELAY_H
+#define MU_SCHED_START_DELAY_H
 
 /* Start delay: which resources are still too young to be monitored?
  *
@@ -16,4 +16,4 @@ const struct mu_plan *mu_start_delay_apply(struct mu_arena *arena,
                                            const struct mu_snapshot *snapshot,
                                            const struct mu_plan *plan);
 
-#endif /* MU_WHATIF_START_DELAY_H */
+#endif /* MU_SCHED_START_DELAY_H */

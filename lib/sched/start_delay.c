@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/start_delay.h"
+#include "sched/start_delay.h"
 
 #include <string.h>
 

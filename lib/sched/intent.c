@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/intent.h"
+#include "sched/intent.h"
 
 #include <stdbool.h>
 #include <string.h>

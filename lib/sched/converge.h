@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_CONVERGE_H
-#define MU_WHATIF_CONVERGE_H
+#ifndef MU_SCHED_CONVERGE_H
+#define MU_SCHED_CONVERGE_H
 
 /* Rest: does a plan lead anywhere, or would its work be undone for ever?
  *
@@ -28,4 +28,4 @@ const char *mu_converge_foretell(struct mu_arena *arena,
                                  const struct mu_snapshot *snapshot,
                                  const struct mu_plan *plan);
 
-#endif /* MU_WHATIF_CONVERGE_H */
+#endif /* MU_SCHED_CONVERGE_H */
