@@ -14,6 +14,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "explain/annotate.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
 
@@ -63,13 +64,14 @@ double_cmp(const void *left, const void *right)
 /* The daemon keeps the memory of its plans; the first round finds it cold. */
 static double
 plan_once(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-          unsigned flags, uint32_t *ret_count)
+          bool has_reasons, uint32_t *ret_count)
 {
     double since = milliseconds();
     const struct mu_plan *plan;
 
     mu_arena_reset(arena);
-    plan = mu_sched_plan(arena, snapshot, flags);
+    plan = has_reasons ? mu_annotate_plan(arena, snapshot, 0)
+                       : mu_sched_plan(arena, snapshot, 0);
     *ret_count = plan->actions_count;
     return milliseconds() - since;
 }
@@ -101,9 +103,8 @@ main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     for (int i = 0; i < rounds; i++) {
-        reasoned[i] =
-            plan_once(&plan_arena, snapshot, MU_SCHED_REASONS, &count);
-        plain[i] = plan_once(&plan_arena, snapshot, 0, &count);
+        reasoned[i] = plan_once(&plan_arena, snapshot, true, &count);
+        plain[i] = plan_once(&plan_arena, snapshot, false, &count);
         bytes = plan_arena.used;
     }
     qsort(plain, (size_t)rounds, sizeof(*plain), double_cmp);

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
 #include "model/cib_status.h"
-#include "sched/sched.h"
 #include "tools/muster/simulate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -77,8 +77,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                &err) < 0) {
         mu_assert(err.text[0]);
     } else {
-        const struct mu_plan *plan = mu_sched_plan(
-            &arena, snapshot, MU_SCHED_SCORES | MU_SCHED_REASONS);
+        const struct mu_plan *plan = mu_annotate_plan(
+            &arena, snapshot, MU_SCHED_SCORES);
         json_t *json;
 
         plan_check(snapshot, plan);

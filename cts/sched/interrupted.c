@@ -233,7 +233,7 @@ static void
 begun_check(const struct look *look, uint32_t begun)
 {
     const struct mu_snapshot *now = begin(look, begun);
-    const struct mu_plan *again = mu_sched_plan(look->arena, now, 0);
+    const struct mu_plan *again = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
     const struct lines before = lines_make(look, look->plan, begun);
     const struct lines after = lines_make(look, again, MU_PLAN_NONE);
     bool is_known = false;
@@ -364,7 +364,7 @@ mu_interrupted_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         const bool *is_ready;
         unsigned tried = 0;
 
-        look.plan = mu_sched_plan(arena, look.snapshot, 0);
+        look.plan = mu_sched_plan(arena, look.snapshot, MU_SCHED_BARE);
         if (look.plan->actions_count == 0 || may_reconsider(&look)) {
             return;
         }

@@ -81,7 +81,7 @@ mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 {
     struct look look = {.arena = arena, .snapshot = snapshot, .found = found};
 
-    look.plan = mu_sched_plan(arena, snapshot, 0);
+    look.plan = mu_sched_plan(arena, snapshot, MU_SCHED_BARE);
     if (!order_check(&look)) {
         return 0; /* Everything else relies on it. */
     }
@@ -101,7 +101,7 @@ mu_properties_check_worst(struct mu_arena *arena,
 {
     const struct look look = {.arena = arena,
                               .snapshot = snapshot,
-                              .plan = mu_sched_plan(arena, snapshot, 0),
+                              .plan = mu_sched_plan(arena, snapshot, MU_SCHED_BARE),
                               .found = found};
 
     for (uint32_t k = 1; k <= WORST_MAX; k++) {
@@ -393,7 +393,7 @@ permuted_check(struct look *look, const struct mu_snapshot *permuted)
     size_t j = 0;
 
     lines_make(look, look->snapshot, look->plan, &first);
-    lines_make(look, permuted, mu_sched_plan(look->arena, permuted, 0),
+    lines_make(look, permuted, mu_sched_plan(look->arena, permuted, MU_SCHED_BARE),
                &second);
     while (shown < SHOWN_MAX &&
            (i < first.items.count || j < second.items.count)) {
@@ -479,7 +479,7 @@ settled_check(struct look *look)
             return plans;
         }
         now = mu_inject_plan(look->arena, now, plan);
-        plan = mu_sched_plan(look->arena, now, 0);
+        plan = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
         if (++plans == 1 && !may_reconsider(look)) {
             undone_check(look, now, plan);
         }
@@ -577,7 +577,7 @@ worst_follow(const struct look *look, const struct mu_snapshot *now,
     mu_text_buffer_init(&found, look->arena);
     for (unsigned plans = 0; found.length == 0; plans++) {
         next.snapshot = now;
-        next.plan = mu_sched_plan(look->arena, now, 0);
+        next.plan = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
         if (is_quiet(next.plan)) {
             return;
         }

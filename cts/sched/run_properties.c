@@ -89,7 +89,7 @@ carried_print(const char *path)
     r = snapshot_read(&arena, file_read(&arena, path), &snapshot, &err);
     if (r == 0) {
         snapshot =
-            mu_inject_plan(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+            mu_inject_plan(&arena, snapshot, mu_sched_plan(&arena, snapshot, MU_SCHED_BARE));
         mu_cib_status_write(snapshot->status, 0, &text);
     }
     printf("%s", r == 0 ? text.data : err.text);

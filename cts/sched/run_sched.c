@@ -54,10 +54,10 @@
 
 #include "base/text.h"
 #include "cts/sched/properties.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
 #include "model/cib_status.h"
 #include "model/params.h"
-#include "sched/sched.h"
 
 enum { NOW_S = 1700000000, LINE_MAX_SIZE = 512, WORDS_MAX = 8, WHY_MAX = 16,
        ORDERS_MAX = 16, SCORES_MAX = 32 };
@@ -1161,8 +1161,8 @@ scenario_run(const char *path)
         free(scenario);
         return false;
     }
-    plan = mu_sched_plan(&scenario->arena, snapshot,
-                         MU_SCHED_REASONS | MU_SCHED_SCORES);
+    plan = mu_annotate_plan(&scenario->arena, snapshot,
+                            MU_SCHED_BARE | MU_SCHED_SCORES);
     text = plan_text(scenario, snapshot, plan);
     expected = scenario->expected.data ? scenario->expected.data : "";
     if (strcmp(text, expected) != 0) {

@@ -21,12 +21,12 @@ for layer in base doc wire model sched explain whatif job replica alert node sho
     doc) known='base doc' ;;
     wire) known='base wire' ;;
     model) known='base doc model' ;;
-    # The planner's last stage has its notes put into words.
-    sched | explain) known='base model sched explain' ;;
+    sched) known='base model sched' ;;
+    explain) known='base model sched explain' ;;
     whatif) known='base model sched explain whatif' ;;
     crm) known='base doc model crm' ;;
     job) known='base wire model job' ;;
-    replica | alert | node) known='base doc wire model sched whatif job replica alert node' ;;
+    replica | alert | node) known='base doc wire model sched job replica alert node' ;;
     show) known='base doc wire model sched explain whatif job replica alert node show' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do

@@ -10,8 +10,8 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "explain/annotate.h"
 #include "model/cib_status.h"
-#include "sched/sched.h"
 
 enum { MEMORY_MAX = 400 << 20, NODES = 3, MANY = 10000 };
 
@@ -109,7 +109,7 @@ plan_it(void)
     int r = read_cib(MU_CONFIG_LENIENT);
 
     ck_assert_msg(r == 0, "%s", err.text);
-    plan = mu_sched_plan(&arena, snapshot, MU_SCHED_REASONS);
+    plan = mu_annotate_plan(&arena, snapshot, 0);
 }
 
 /* Nobody can commit it: the error names 'what'. */

@@ -7,11 +7,11 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "explain/why.h"
+#include "explain/annotate.h"
 #include "model/cib_status.h"
-#include "sched/converge.h"
 #include "sched/sched.h"
 #include "whatif/inject.h"
+#include "whatif/oscillation.h"
 
 static struct mu_arena arena;
 
@@ -52,25 +52,25 @@ START_TEST(circle_is_left)
 {
     const struct mu_snapshot *snapshot = cluster("2");
     const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
-    const char *disturbed;
 
-    ck_assert_ptr_nonnull(strstr(mu_converge_foretell(&arena, snapshot, plan), "web would"));
+    ck_assert_ptr_nonnull(strstr(mu_oscillation_predict(&arena, snapshot, plan), "web would"));
     /* To start the web disturbs nobody. */
-    ck_assert_ptr_eq(mu_converge_plan(&arena, snapshot, plan, &disturbed), plan);
-    ck_assert_ptr_null(disturbed);
+    ck_assert_uint_eq(mu_sched_plan(&arena, snapshot, MU_SCHED_IDLE)->actions_count,
+                      plan->actions_count);
 
     snapshot = mu_inject_plan(&arena, snapshot, plan);
-    plan = mu_sched_plan(&arena, snapshot, MU_SCHED_REASONS);
+    plan = mu_annotate_plan(&arena, snapshot, 0);
     ck_assert_uint_gt(plan->actions_count, 0);
-    plan = mu_converge_plan(&arena, snapshot, plan, &disturbed);
-    ck_assert_str_eq(disturbed, "web");
+    ck_assert_ptr_null(plan->oscillating);
+    plan = mu_annotate_plan(&arena, snapshot, MU_SCHED_IDLE);
+    ck_assert_str_eq(plan->oscillating, "web");
     ck_assert_uint_eq(plan->actions_count, 0);
     ck_assert_uint_eq(plan->after_count, 2);
     for (uint32_t i = 0; i < plan->after_count; i++) {
         bool is_web = strcmp(plan->after[i].resource, "web") == 0;
 
         ck_assert_int_eq(plan->after[i].role, is_web ? MU_ROLE_STARTED : MU_ROLE_STOPPED);
-        ck_assert(!is_web || strcmp(plan->after[i].reason, MU_WHY_LEFT) == 0);
+        ck_assert(!is_web || strcmp(plan->after[i].reason, MU_PLAN_LEFT_REASON) == 0);
     }
 }
 END_TEST
@@ -80,15 +80,13 @@ START_TEST(work_is_done)
     const struct mu_snapshot *snapshot = cluster("0");
     const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
     struct mu_snapshot *after;
-    const char *disturbed;
 
-    ck_assert_ptr_null(mu_converge_foretell(&arena, snapshot, plan));
+    ck_assert_ptr_null(mu_oscillation_predict(&arena, snapshot, plan));
     after = mu_inject_plan(&arena, snapshot, plan);
     after->is_quorate = false;
-    plan = mu_sched_plan(&arena, after, 0);
+    plan = mu_sched_plan(&arena, after, MU_SCHED_IDLE);
     ck_assert_uint_gt(plan->actions_count, 0); /* Both are stopped, for good. */
-    ck_assert_ptr_eq(mu_converge_plan(&arena, after, plan, &disturbed), plan);
-    ck_assert_ptr_null(disturbed);
+    ck_assert_ptr_null(plan->oscillating);
 }
 END_TEST
 

@@ -2,10 +2,9 @@
 /* Sight: what the core knows, and the plan for it, made once for each state. */
 
 #include "daemon/api/api_private.h"
+#include "explain/annotate.h"
 #include "model/override.h"
 #include "node/core.h"
-#include "sched/converge.h"
-#include "sched/sched.h"
 
 const struct mu_sight *
 mu_api_sight_facts(struct mu_api *api)
@@ -79,16 +78,10 @@ mu_api_sight_look(struct mu_api *api)
     if (sight->snapshot) {
         int64_t begun_ms = api->host.wall_ms(api->host.context);
 
-        sight->plan =
-            mu_sched_plan(&api->arena, sight->snapshot, MU_SCHED_REASONS);
+        sight->plan = mu_annotate_plan(&api->arena, sight->snapshot,
+                                       sight->is_idle ? MU_SCHED_IDLE : 0);
         mu_counts_add_plan(&api->counts,
                            api->host.wall_ms(api->host.context) - begun_ms);
-        if (sight->is_idle) {
-            const char *disturbed;
-
-            sight->plan = mu_converge_plan(&api->arena, sight->snapshot, sight->plan,
-                                           &disturbed);
-        }
         api->has_plan = true;
         api->plans_count++;
         api->seen_state = sight->state;

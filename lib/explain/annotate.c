@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "explain/why.h"
 #include "sched/action.h"
+#include "sched/result.h"
 
 static struct mu_plan_instance *
 instances_make(struct mu_sched *sched, struct mu_plan *plan)
@@ -462,16 +463,13 @@ tell_cause(const struct mu_why *why, struct mu_sched *sched,
     return mu_text_make(sched->arena, "%s: %s", own, root->cause);
 }
 
-void
-mu_annotate_finish(struct mu_sched *sched, struct mu_sched_action *const *ordered,
-                   struct mu_action *actions, struct mu_plan *plan)
+static void
+annotate_actions(struct mu_sched *sched, struct mu_sched_action *const *ordered,
+                 struct mu_action *actions, struct mu_plan *plan)
 {
     struct mu_why why = {sched->arena, sched->snapshot, plan};
     struct mu_plan_instance *instances;
 
-    if (!(sched->flags & MU_SCHED_REASONS)) {
-        return;
-    }
     plan->reasons = sched->reasons.items;
     plan->reasons_count = (uint32_t)sched->reasons.count;
     instances = instances_make(sched, plan);
@@ -508,18 +506,25 @@ mu_annotate_finish(struct mu_sched *sched, struct mu_sched_action *const *ordere
     }
 }
 
-void
-mu_annotate_stopped(const struct mu_sched *sched, const struct mu_plan *plan,
+static void
+annotate_placements(const struct mu_sched *sched, const struct mu_plan *plan,
                     struct mu_plan_placement *after)
 {
     struct mu_why why = {sched->arena, sched->snapshot, plan};
 
-    if (!(sched->flags & MU_SCHED_REASONS)) {
-        return;
-    }
     for (uint32_t i = 0; i < plan->after_count; i++) {
         if (after[i].node == MU_PLAN_NONE) {
             after[i].reason = mu_why_stopped(&why, after[i].index);
         }
     }
+}
+
+const struct mu_plan *
+mu_annotate_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                 unsigned flags)
+{
+    static const struct mu_sched_annotator annotator = {annotate_actions,
+                                                        annotate_placements};
+
+    return mu_sched_run(arena, snapshot, flags, &annotator);
 }

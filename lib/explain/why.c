@@ -824,7 +824,7 @@ choice_text(const struct mu_why *why, uint32_t instance)
     case MU_CHOICE_STOP_ALL:
         return "stop-all-resources is true";
     case MU_CHOICE_LEFT:
-        return MU_WHY_LEFT;
+        return MU_PLAN_LEFT_REASON;
     }
     return "it belongs there";
 }

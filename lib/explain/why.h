@@ -10,16 +10,11 @@
 
 #include "sched/plan.h"
 
-/* Why a resource is left as it is: see MU_CHOICE_LEFT. */
-#define MU_WHY_LEFT \
-    "its constraints contradict each other: it would be stopped and started " \
-    "again and again, and is left as it is"
-
 /* What sentences are made from. */
 struct mu_why {
     struct mu_arena *arena; /* Where they live. */
     const struct mu_snapshot *snapshot;
-    const struct mu_plan *plan; /* Made with MU_SCHED_REASONS. */
+    const struct mu_plan *plan; /* Made by mu_annotate_plan(). */
 };
 
 /* A list of reasons that concern an instance on a node. */

@@ -59,8 +59,7 @@ way_add(struct mu_why_waits *waits, struct wait from, struct found *found)
         if (!way.order && then->after_by) {
             way.order = then->after_by[i];
         }
-        way.is_sparing =
-            way.is_sparing || i >= then->after_count - then->sparing_count;
+        way.is_sparing = way.is_sparing || mu_plan_is_sparing(then, i);
         way.is_for_room = way.is_for_room ||
                           (actions[way.action].kind == MU_ACTION_PSEUDO &&
                            actions[way.action].name &&

@@ -8,10 +8,7 @@
 #include "node/core_private.h"
 #include "replica/fence.h"
 #include "replica/runner.h"
-#include "sched/converge.h"
-#include "sched/probe_gate.h"
 #include "sched/sched.h"
-#include "sched/start_delay.h"
 
 static const int64_t TICK_MS = 1000;
 static const int64_t TICK_MS_MIN = 20;
@@ -256,26 +253,20 @@ is_plan_due(const struct mu_core *core)
            mu_instant_is_due(core->coordination.plan_next_change, core->now);
 }
 
-/* Leaves everything as it is when 'plan' would only undo what the last one did, and be
- * undone itself: nothing has happened in between that it could answer. Services run
- * on until something changes. */
 static const struct mu_plan *
-circle_leave(struct mu_core *core, const struct mu_snapshot *snapshot,
-             const struct mu_plan *plan)
+plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
 {
-    const char *disturbed;
+    bool is_idle = core->coordination.plan_version == core->state.version &&
+                   mu_runner_is_finished(&core->state);
+    const struct mu_plan *plan =
+        mu_sched_plan(&core->coordination.plan_arena, snapshot, is_idle ? MU_SCHED_IDLE : 0);
 
-    if (core->coordination.plan_version != core->state.version ||
-        !mu_runner_is_finished(&core->state)) {
-        return plan;
-    }
-    plan = mu_converge_plan(&core->coordination.plan_arena, snapshot, plan, &disturbed);
-    if (disturbed) {
+    if (plan->oscillating) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
                       "%s would be stopped and started again and again: it is left as "
                       "it is until something changes; its constraints contradict each "
                       "other",
-                      disturbed);
+                      plan->oscillating);
     }
     return plan;
 }
@@ -404,10 +395,7 @@ plan_make(struct mu_core *core)
     snapshot =
         mu_core_make_snapshot(core, &core->coordination.plan_arena, core->wall_ms);
     mu_assert(snapshot);
-    plan = mu_sched_plan(&core->coordination.plan_arena, snapshot, 0);
-    plan = circle_leave(core, snapshot, plan);
-    plan = mu_probe_gate_order(&core->coordination.plan_arena, snapshot, plan);
-    plan = mu_start_delay_apply(&core->coordination.plan_arena, snapshot, plan);
+    plan = plan_compute(core, snapshot);
     decide = decide_make(core, snapshot, plan);
     core->coordination.plan_next_change =
         plan->next_change_ms == INT64_MAX

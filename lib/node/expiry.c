@@ -181,7 +181,7 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
             }
             snapshot =
                 mu_core_make_snapshot(core, &core->scratch, core->wall_ms);
-            plan = mu_sched_plan(&core->scratch, snapshot, 0);
+            plan = mu_sched_plan(&core->scratch, snapshot, MU_SCHED_AHEAD);
         }
         if (mu_intent_is_met(one, snapshot, plan)) {
             if (one->role != MU_ROLE_PROMOTED ||

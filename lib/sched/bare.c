@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "sched/sched.h"
+#include "sched/bare.h"
 
 #include "sched/change.h"
 #include "sched/clone.h"
@@ -63,8 +63,8 @@ actions_make(struct mu_sched *sched)
 }
 
 const struct mu_plan *
-mu_sched_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-              unsigned flags)
+mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+             unsigned flags, const struct mu_sched_annotator *annotator)
 {
     struct mu_sched *sched = mu_arena_new(arena, struct mu_sched, 1);
 
@@ -73,6 +73,7 @@ mu_sched_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     sched->config = snapshot->config;
     sched->status = snapshot->status;
     sched->flags = flags;
+    sched->annotator = annotator;
     sched->now_ms = snapshot->now_ms;
     sched->is_quorate = snapshot->is_quorate;
     sched->next_change = MU_INSTANT_NEVER;

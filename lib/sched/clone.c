@@ -95,7 +95,7 @@ unavailable_note(struct mu_sched *sched, struct mu_sched_resource *instance,
     const struct mu_sched_resource *clone = instance->parent;
     int32_t *scores = NULL;
 
-    if (!(sched->flags & MU_SCHED_REASONS)) {
+    if (!sched->annotator) {
         return;
     }
     if (instance->is_removed) {

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/converge.h"
 
-#include "base/text.h"
-#include "explain/why.h"
+#include "sched/bare.h"
 #include "sched/inject_plan.h"
-#include "sched/sched.h"
 
 static const char *
 disturbed_find(const struct mu_plan *plan)
@@ -54,7 +52,7 @@ restless_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     for (unsigned round = 1; round < ROUNDS_MAX && !mu_plan_is_empty(plan);
          round++) {
         snapshot = mu_inject_plan(arena, snapshot, plan);
-        plan = mu_sched_plan(arena, snapshot, 0);
+        plan = mu_bare_plan(arena, snapshot, 0, NULL);
         if (round >= ROUNDS_MAX - CIRCLE_ROUNDS) {
             work_mark(plan, is_restless);
         }
@@ -76,7 +74,7 @@ is_circle(const struct mu_plan *plan, const bool *is_restless)
 
 /* Puts what is into the place of what would be, for all that 'plan' works on.
  */
-static const struct mu_plan *
+static struct mu_plan *
 plan_leave(struct mu_arena *arena, const struct mu_snapshot *snapshot,
            const struct mu_plan *plan)
 {
@@ -105,7 +103,7 @@ plan_leave(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         if (plan->before[i].primitive != MU_PLAN_NONE &&
             is_left[plan->before[i].primitive]) {
             after[rest->after_count] = plan->before[i];
-            after[rest->after_count++].reason = MU_WHY_LEFT;
+            after[rest->after_count++].reason = MU_PLAN_LEFT_REASON;
         }
     }
     for (uint32_t i = 0; i < plan->instances_count; i++) {
@@ -122,40 +120,21 @@ plan_leave(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
 const struct mu_plan *
 mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                 const struct mu_plan *plan, const char **ret_disturbed)
+                 const struct mu_plan *plan)
 {
-    bool *is_restless =
-        mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
+    const char *disturbed = disturbed_find(plan);
+    struct mu_plan *frozen;
+    bool *is_restless;
 
-    *ret_disturbed = disturbed_find(plan);
-    if (*ret_disturbed) {
-        restless_mark(arena, snapshot, plan, is_restless);
-        if (is_circle(plan, is_restless)) {
-            return plan_leave(arena, snapshot, plan);
-        }
+    if (!disturbed) {
+        return plan;
     }
-    *ret_disturbed = NULL;
-    return plan;
-}
-
-const char *
-mu_converge_foretell(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                     const struct mu_plan *plan)
-{
-    const char *disturbed = NULL;
-
-    /* The first plan may only begin the circle. */
-    for (unsigned round = 0; round < 2 && !disturbed && !mu_plan_is_empty(plan);
-         round++) {
-        snapshot = mu_inject_plan(arena, snapshot, plan);
-        plan = mu_converge_plan(arena, snapshot, mu_sched_plan(arena, snapshot, 0),
-                                &disturbed);
+    is_restless = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
+    restless_mark(arena, snapshot, plan, is_restless);
+    if (!is_circle(plan, is_restless)) {
+        return plan;
     }
-    return disturbed
-               ? mu_text_make(arena,
-                              "%s would then be stopped and started again and "
-                              "again, and is left as it is: its constraints "
-                              "contradict each other",
-                              disturbed)
-               : NULL;
+    frozen = plan_leave(arena, snapshot, plan);
+    frozen->oscillating = disturbed;
+    return frozen;
 }

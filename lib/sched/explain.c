@@ -8,7 +8,7 @@
 static bool
 is_wanted(const struct mu_sched *sched)
 {
-    return sched->flags & MU_SCHED_REASONS;
+    return sched->annotator != NULL;
 }
 
 void

@@ -55,7 +55,7 @@ fence_get(struct mu_sched *sched, uint32_t node)
         found->fence->is_fence_off =
             action && mu_text_casecmp(action, "off") == 0;
         flight_mark_fence(sched, found->fence);
-        if ((sched->flags & MU_SCHED_REASONS) && found->unclean_cause) {
+        if (sched->annotator && found->unclean_cause) {
             mu_explain_cause(sched, found->fence, found->unclean_cause);
         }
     }

@@ -484,7 +484,7 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     } else {
         best = best_stay(sched, resource, best);
     }
-    if (sched->flags & MU_SCHED_REASONS) {
+    if (sched->annotator) {
         choice_note(sched, resource, best);
     }
     (void)mu_assign_node(sched, resource, best, false, stops_if_nowhere);

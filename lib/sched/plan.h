@@ -8,7 +8,8 @@
  * action that must run and those that are in flight already; it also tells
  * where everything is before and will be after.
  *
- * Invariant: the actions form an acyclic graph; 'after' ids are in range. */
+ * Invariant: the actions form an acyclic graph; 'after' ids are in range. An action
+ * can be listed before one that it waits for. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -81,7 +82,8 @@ struct mu_action {
     uint32_t meta_count;
     const uint32_t *after; /* Actions that must have succeeded before. */
     uint32_t after_count;
-    uint32_t sparing_count; /* The last of 'after', so many: without them it
+    uint32_t sparing_count; /* So many of 'after' (see
+                               mu_plan_is_sparing()): without them it
                                would be right as well, but a healthy service
                                would be down for longer than its move takes. */
     const char *const *after_by; /* The orderings (ids) that 'after' is by, as
@@ -94,6 +96,7 @@ struct mu_action {
     uint32_t listed;   /* With an outline only: its place when the actions are
                           listed resource by resource. */
     bool can_fail;     /* Its failure does not stop what waits for it. */
+    bool is_gated;     /* The last of 'after' is a gate; see probe_gate.h. */
 };
 
 struct mu_plan_node {
@@ -217,8 +220,13 @@ enum mu_choice {
     MU_CHOICE_NAME,     /* The first by name of equals. */
     MU_CHOICE_KEPT,     /* It is not managed: it stays. */
     MU_CHOICE_STOP_ALL, /* stop-all-resources. */
-    MU_CHOICE_LEFT,     /* Whatever is done for it would be undone: see rest.h. */
+    MU_CHOICE_LEFT,     /* Whatever is done for it would be undone: see converge.h. */
 };
+
+/* Why a resource is left as it is: see MU_CHOICE_LEFT. */
+#define MU_PLAN_LEFT_REASON \
+    "its constraints contradict each other: it would be stopped and started " \
+    "again and again, and is left as it is"
 
 /* A resource or instance of one, as it was planned. */
 struct mu_plan_instance {
@@ -315,6 +323,8 @@ struct mu_plan {
     bool has_changed_params; /* With reasons only: some action is needed as
                                 parameters were changed. Which ones is told
                                 better with earlier configurations. */
+    const char *oscillating; /* An instance that is left as it is, because it would
+                                be stopped and started endlessly; or null. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     int64_t next_change_ms; /* Wall clock of the next time at which the same
                                status gives another plan; INT64_MAX: never. */
@@ -335,5 +345,17 @@ const char *mu_plan_word(enum mu_task task, const char *op_name);
 /* True when nothing is to be done and nothing is in flight: points of order do
  * nothing by themselves. */
 bool mu_plan_is_empty(const struct mu_plan *plan);
+
+/* Tells whether after[at] of 'action' only keeps a healthy service running for longer. */
+bool mu_plan_is_sparing(const struct mu_action *action, uint32_t at);
+
+/* Extends 'causes', which has an entry per action, to every action that waits directly or
+ * indirectly for one whose entry is not null. */
+void mu_plan_propagate(const struct mu_plan *plan, const char **causes);
+
+/* Returns a copy of 'plan', on 'arena', without the actions whose entry in 'causes' is not
+ * null, and without the edges to them. */
+struct mu_plan *mu_plan_without(struct mu_arena *arena, const struct mu_plan *plan,
+                                const char *const *causes);
 
 #endif /* MU_SCHED_PLAN_H */

@@ -82,7 +82,7 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
         probe->expected_rc =
             resource->role == MU_ROLE_PROMOTED ? MU_RC_PROMOTED : MU_RC_OK;
     }
-    if (sched->flags & MU_SCHED_REASONS) {
+    if (sched->annotator) {
         mu_explain_cause(sched, probe, "it is not known whether it runs there");
     }
     if (!mu_action_has(probe, MU_FLAG_RUNNABLE) &&

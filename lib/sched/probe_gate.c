@@ -5,7 +5,7 @@
 
 #include "base/panic.h"
 
-struct caution {
+struct gating {
     struct mu_arena *arena;
     const struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
@@ -15,29 +15,29 @@ struct caution {
                         the action that waits for their probes, or NONE. */
     uint32_t *ties;  /* Per resource: towards the one that stands for all
                         that it is tied to. */
-    uint32_t *looks; /* Actions that are probes. */
-    uint32_t looks_count;
+    uint32_t *probes; /* Actions that are probes. */
+    uint32_t probes_count;
     bool *is_before; /* Per action: a probe waits for it. */
 };
 
 static bool
-is_look(const struct mu_action *action)
+is_probe(const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE &&
            action->task == MU_TASK_MONITOR && action->interval_ms == 0;
 }
 
 static void
-looks_find(struct caution *caution)
+probes_find(struct gating *gating)
 {
-    const struct mu_plan *plan = caution->plan;
+    const struct mu_plan *plan = gating->plan;
 
-    caution->looks =
-        mu_arena_new(caution->arena, uint32_t, plan->actions_count + 1);
+    gating->probes =
+        mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_look(&plan->actions[i]) &&
+        if (is_probe(&plan->actions[i]) &&
             plan->actions[i].primitive != MU_CONFIG_NONE) {
-            caution->looks[caution->looks_count++] = i;
+            gating->probes[gating->probes_count++] = i;
         }
     }
 }
@@ -53,32 +53,32 @@ disturbs(const struct mu_action *action)
 }
 
 static uint32_t
-tie_find(struct caution *caution, uint32_t resource)
+tie_find(struct gating *gating, uint32_t resource)
 {
-    while (caution->ties[resource] != resource) {
-        caution->ties[resource] = caution->ties[caution->ties[resource]];
-        resource = caution->ties[resource];
+    while (gating->ties[resource] != resource) {
+        gating->ties[resource] = gating->ties[gating->ties[resource]];
+        resource = gating->ties[resource];
     }
     return resource;
 }
 
 static void
-tie_add(struct caution *caution, uint32_t a, uint32_t b)
+tie_add(struct gating *gating, uint32_t a, uint32_t b)
 {
     if (a != MU_CONFIG_NONE && b != MU_CONFIG_NONE) {
-        caution->ties[tie_find(caution, a)] = tie_find(caution, b);
+        gating->ties[tie_find(gating, a)] = tie_find(gating, b);
     }
 }
 
 static void
-tie_sets(struct caution *caution, const struct mu_config_set *sets,
+tie_sets(struct gating *gating, const struct mu_config_set *sets,
          uint32_t sets_count)
 {
     uint32_t first = MU_CONFIG_NONE;
 
     for (uint32_t i = 0; i < sets_count; i++) {
         for (uint32_t k = 0; k < sets[i].resources_count; k++) {
-            tie_add(caution, sets[i].resources[k], first);
+            tie_add(gating, sets[i].resources[k], first);
             first = sets[i].resources[k];
         }
     }
@@ -87,70 +87,70 @@ tie_sets(struct caution *caution, const struct mu_config_set *sets,
 /* Resources are tied by groups and by whatever places or orders one with
  * regard to another. */
 static void
-ties_make(struct caution *caution)
+ties_make(struct gating *gating)
 {
-    const struct mu_config *config = caution->snapshot->config;
+    const struct mu_config *config = gating->snapshot->config;
 
-    caution->ties =
-        mu_arena_new(caution->arena, uint32_t, config->resources_count + 1);
+    gating->ties =
+        mu_arena_new(gating->arena, uint32_t, config->resources_count + 1);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        caution->ties[i] = i;
+        gating->ties[i] = i;
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        tie_add(caution, i, config->resources[i].parent);
+        tie_add(gating, i, config->resources[i].parent);
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
-        tie_add(caution, config->colocations[i].dependent,
+        tie_add(gating, config->colocations[i].dependent,
                 config->colocations[i].primary);
-        tie_sets(caution, config->colocations[i].sets,
+        tie_sets(gating, config->colocations[i].sets,
                  config->colocations[i].sets_count);
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
-        tie_add(caution, config->orders[i].first, config->orders[i].then);
-        tie_sets(caution, config->orders[i].sets, config->orders[i].sets_count);
+        tie_add(gating, config->orders[i].first, config->orders[i].then);
+        tie_sets(gating, config->orders[i].sets, config->orders[i].sets_count);
     }
 }
 
 /* A gate opens when all probes of a kind have ended: one edge for each probe,
  * however much waits for them. */
 static void
-gates_make(struct caution *caution)
+gates_make(struct gating *gating)
 {
-    const struct mu_plan *plan = caution->plan;
-    uint32_t count = caution->snapshot->config->resources_count;
+    const struct mu_plan *plan = gating->plan;
+    uint32_t count = gating->snapshot->config->resources_count;
 
-    caution->actions_count = plan->actions_count;
-    caution->actions = mu_arena_new(caution->arena, struct mu_action,
+    gating->actions_count = plan->actions_count;
+    gating->actions = mu_arena_new(gating->arena, struct mu_action,
                                     plan->actions_count + count + 1);
-    memcpy(caution->actions, plan->actions,
+    memcpy(gating->actions, plan->actions,
            plan->actions_count * sizeof(*plan->actions));
-    caution->gates = mu_arena_new(caution->arena, uint32_t, count + 1);
+    gating->gates = mu_arena_new(gating->arena, uint32_t, count + 1);
     for (uint32_t i = 0; i <= count; i++) {
-        caution->gates[i] = MU_PLAN_NONE;
+        gating->gates[i] = MU_PLAN_NONE;
     }
 }
 
 /* What a probe waits for, directly or not, must not wait for a probe. */
 static void
-before_mark(struct caution *caution)
+before_mark(struct gating *gating)
 {
-    const struct mu_plan *plan = caution->plan;
+    const struct mu_plan *plan = gating->plan;
     uint32_t *work =
-        mu_arena_new(caution->arena, uint32_t, plan->actions_count + 1);
+        mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
     uint32_t work_count = 0;
 
-    caution->is_before =
-        mu_arena_new(caution->arena, bool, plan->actions_count + 1);
-    for (uint32_t i = 0; i < caution->looks_count; i++) {
-        caution->is_before[caution->looks[i]] = true;
-        work[work_count++] = caution->looks[i];
+    gating->is_before =
+        mu_arena_new(gating->arena, bool, plan->actions_count + 1);
+    for (uint32_t i = 0; i < gating->probes_count; i++) {
+        gating->is_before[gating->probes[i]] = true;
+        work[work_count++] = gating->probes[i];
     }
     while (work_count > 0) {
         const struct mu_action *action = &plan->actions[work[--work_count]];
 
         for (uint32_t i = 0; i < action->after_count; i++) {
-            if (!caution->is_before[action->after[i]]) {
-                caution->is_before[action->after[i]] = true;
+            if (!gating->is_before[action->after[i]]) {
+                gating->is_before[action->after[i]] = true;
                 work[work_count++] = action->after[i];
             }
         }
@@ -166,9 +166,9 @@ full_name(const char *resource, const char *instance)
 
 /* A failure, or a node that must be emptied: that is not a matter of taste. */
 static bool
-is_forced(const struct caution *caution, const struct mu_action *action)
+is_forced(const struct gating *gating, const struct mu_action *action)
 {
-    const struct mu_plan *plan = caution->plan;
+    const struct mu_plan *plan = gating->plan;
     const struct mu_plan_node *node = &plan->nodes_before[action->node];
 
     if (!node->is_online || node->is_unclean || node->is_standby ||
@@ -189,9 +189,9 @@ is_forced(const struct caution *caution, const struct mu_action *action)
 
 /* It is stopped only to be started again, here or elsewhere. */
 static bool
-has_restart(const struct caution *caution, const struct mu_action *action)
+has_restart(const struct gating *gating, const struct mu_action *action)
 {
-    const struct mu_plan *plan = caution->plan;
+    const struct mu_plan *plan = gating->plan;
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *other = &plan->actions[i];
@@ -207,50 +207,61 @@ has_restart(const struct caution *caution, const struct mu_action *action)
 }
 
 static uint32_t
-gate_get(struct caution *caution, uint32_t tie)
+gate_get(struct gating *gating, uint32_t tie)
 {
-    uint32_t all = caution->snapshot->config->resources_count;
+    uint32_t all = gating->snapshot->config->resources_count;
     uint32_t *after;
     struct mu_action *gate;
 
-    if (caution->gates[tie] != MU_PLAN_NONE) {
-        return caution->gates[tie];
+    if (gating->gates[tie] != MU_PLAN_NONE) {
+        return gating->gates[tie];
     }
-    after = mu_arena_new(caution->arena, uint32_t, caution->looks_count + 1);
-    gate = &caution->actions[caution->actions_count];
+    after = mu_arena_new(gating->arena, uint32_t, gating->probes_count + 1);
+    gate = &gating->actions[gating->actions_count];
     *gate = (struct mu_action){.kind = MU_ACTION_PSEUDO,
                                .task = MU_TASK_PSEUDO,
                                .name = "looked",
                                .primitive = MU_CONFIG_NONE,
                                .node = MU_PLAN_NONE,
+                               .because = MU_PLAN_NONE,
                                .after = after};
-    for (uint32_t i = 0; i < caution->looks_count; i++) {
-        const struct mu_action *look = &caution->actions[caution->looks[i]];
+    for (uint32_t i = 0; i < gating->probes_count; i++) {
+        const struct mu_action *probe = &gating->actions[gating->probes[i]];
 
-        if (tie == all || tie_find(caution, look->primitive) == tie) {
-            after[gate->after_count++] = caution->looks[i];
+        if (tie == all || tie_find(gating, probe->primitive) == tie) {
+            after[gate->after_count++] = gating->probes[i];
         }
     }
-    caution->gates[tie] = caution->actions_count;
-    return caution->actions_count++;
+    gating->gates[tie] = gating->actions_count;
+    return gating->actions_count++;
 }
 
 static void
-action_order(struct caution *caution, uint32_t index)
+action_order(struct gating *gating, uint32_t index)
 {
-    struct mu_action *action = &caution->actions[index];
+    struct mu_action *action = &gating->actions[index];
     uint32_t *after =
-        mu_arena_new(caution->arena, uint32_t, action->after_count + 1);
+        mu_arena_new(gating->arena, uint32_t, action->after_count + 1);
     bool waits_for_all =
-        !is_forced(caution, action) && has_restart(caution, action);
+        !is_forced(gating, action) && has_restart(gating, action);
     uint32_t gate = gate_get(
-        caution, waits_for_all ? caution->snapshot->config->resources_count
-                               : tie_find(caution, action->primitive));
+        gating, waits_for_all ? gating->snapshot->config->resources_count
+                               : tie_find(gating, action->primitive));
 
     for (uint32_t i = 0; i < action->after_count; i++) {
         after[i] = action->after[i];
     }
+    if (action->after_by) {
+        const char **after_by =
+            mu_arena_new(gating->arena, const char *, action->after_count + 1);
+
+        for (uint32_t i = 0; i < action->after_count; i++) {
+            after_by[i] = action->after_by[i];
+        }
+        action->after_by = after_by;
+    }
     after[action->after_count] = gate;
+    action->is_gated = true;
     action->after = after;
     action->after_count++;
 }
@@ -259,29 +270,29 @@ const struct mu_plan *
 mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     const struct mu_plan *plan)
 {
-    struct caution caution = {
+    struct gating gating = {
         .arena = arena, .snapshot = snapshot, .plan = plan};
-    struct mu_plan *careful;
+    struct mu_plan *gated;
     bool is_needed = false;
 
-    looks_find(&caution);
+    probes_find(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         is_needed |= disturbs(&plan->actions[i]);
     }
-    if (caution.looks_count == 0 || !is_needed) {
+    if (gating.probes_count == 0 || !is_needed) {
         return plan;
     }
-    ties_make(&caution);
-    gates_make(&caution);
-    before_mark(&caution);
+    ties_make(&gating);
+    gates_make(&gating);
+    before_mark(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (disturbs(&plan->actions[i]) && !caution.is_before[i]) {
-            action_order(&caution, i);
+        if (disturbs(&plan->actions[i]) && !gating.is_before[i]) {
+            action_order(&gating, i);
         }
     }
-    careful = mu_arena_new(arena, struct mu_plan, 1);
-    *careful = *plan;
-    careful->actions = caution.actions;
-    careful->actions_count = caution.actions_count;
-    return careful;
+    gated = mu_arena_new(arena, struct mu_plan, 1);
+    *gated = *plan;
+    gated->actions = gating.actions;
+    gated->actions_count = gating.actions_count;
+    return gated;
 }

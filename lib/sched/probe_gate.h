@@ -2,19 +2,16 @@
 #ifndef MU_SCHED_PROBE_GATE_H
 #define MU_SCHED_PROBE_GATE_H
 
-/* Caution: may a healthy service be touched while somebody is still looking
- * what runs where?
+/* Defers actions that disturb a resource until pending probes have finished. A stage of
+ * sched.h.
  *
- * A plan is made from what is known, at once, and never waits for a look to
- * end. When a node has just joined, its services are found one by one: the
- * first that is found may seem to stand without the address that belongs to
- * it, only because nobody has looked for that yet. So what would disturb a
- * resource waits for the looks at whatever it is tied to; and a move of a
- * healthy resource, which nothing forces, waits for all of them. Starts wait
- * for their own looks anyway; failures of unrelated resources wait for
- * nothing.
+ * After a node joins, its resources are found one probe at a time. The first one found can
+ * appear to run without its address, only because the address has not been probed yet.
+ * Therefore a stop, demotion or migration waits for the probes of all resources that are
+ * tied to its own, and a voluntary move of a healthy resource waits for all probes.
+ * Recovery does not wait for unrelated probes.
  *
- * It adds edges to a finished plan; it knows nothing of how plans are made. */
+ * A gate is a pseudo action that is appended to the plan. */
 
 #include "sched/plan.h"
 

@@ -107,7 +107,7 @@ score_name(struct mu_sched *sched, const struct mu_sched_resource *instance)
     while (instance->children_count > 0) {
         instance = instance->children[0];
     }
-    return sched->flags & MU_SCHED_REASONS
+    return sched->annotator
                ? mu_text_make(sched->arena, "master-%s", instance->name)
                : NULL;
 }

@@ -5,7 +5,6 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "explain/annotate.h"
 #include "sched/action.h"
 #include "sched/history.h"
 #include "sched/outline.h"
@@ -569,7 +568,7 @@ after_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     out->sparing_count =
         firsts_list(sched, action, true, &after[out->after_count]);
     out->after = after;
-    if (has_source && (sched->flags & MU_SCHED_REASONS)) {
+    if (has_source && sched->annotator) {
         sources_fill(sched, action, out);
     }
     out->after_count += out->sparing_count;
@@ -781,10 +780,14 @@ mu_result_make(struct mu_sched *sched)
     if (sched->flags & MU_SCHED_OUTLINE) {
         mu_outline_make(sched, actions, plan);
     }
-    mu_annotate_finish(sched, ordered, actions, plan);
+    if (sched->annotator) {
+        sched->annotator->actions(sched, ordered, actions, plan);
+    }
     actions_play(sched, ordered, picked.count);
     after = placements_list(sched, &plan->after_count);
-    mu_annotate_stopped(sched, plan, after);
+    if (sched->annotator) {
+        sched->annotator->placements(sched, plan, after);
+    }
     plan->after = after;
     if (sched->flags & MU_SCHED_BANS) {
         bans_fill(sched, plan);

@@ -9,6 +9,18 @@
 
 #include "sched/state.h"
 
+/* Turns the reasons that a run has recorded into text. Implemented by lib/explain, which
+ * needs the state of the run. It changes no decision. */
+struct mu_sched_annotator {
+    /* Fills the reasons and instances of 'plan' and the causes of its 'actions', which
+     * correspond to 'ordered'. */
+    void (*actions)(struct mu_sched *sched, struct mu_sched_action *const *ordered,
+                    struct mu_action *actions, struct mu_plan *plan);
+    /* Fills in 'after' why an instance will run nowhere. */
+    void (*placements)(const struct mu_sched *sched, const struct mu_plan *plan,
+                       struct mu_plan_placement *after);
+};
+
 /* Notes where everything is before anything is planned. */
 void mu_result_note_before(struct mu_sched *sched);
 

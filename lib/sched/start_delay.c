@@ -67,66 +67,30 @@ due_ms(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
                : settled_ms(snapshot, action) + action->start_delay_ms;
 }
 
-/* Copies an action, with the new indexes of those before it. */
-static void
-action_copy(struct mu_arena *arena, const struct mu_action *from,
-            const uint32_t *indexes, struct mu_action *to)
-{
-    uint32_t *after = mu_arena_new(arena, uint32_t, from->after_count + 1);
-
-    *to = *from;
-    to->after = after;
-    to->after_count = 0;
-    to->after_by = NULL; /* A plan that is carried out needs no reasons. */
-    to->because = MU_PLAN_NONE;
-    for (uint32_t i = 0; i < from->after_count; i++) {
-        if (indexes[from->after[i]] != MU_PLAN_NONE) {
-            after[to->after_count++] = indexes[from->after[i]];
-        }
-    }
-}
-
-/* Gives the actions of 'plan' their new indexes; NONE are left out. */
-static void
-renumber(struct mu_arena *arena, struct mu_plan *plan, const uint32_t *indexes)
-{
-    struct mu_action *actions =
-        mu_arena_new(arena, struct mu_action, plan->actions_count + 1);
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (indexes[i] != MU_PLAN_NONE) {
-            action_copy(arena, &plan->actions[i], indexes, &actions[count++]);
-        }
-    }
-    plan->actions = actions;
-    plan->actions_count = count;
-}
-
 const struct mu_plan *
 mu_start_delay_apply(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                      const struct mu_plan *plan)
 {
-    uint32_t *indexes = mu_arena_new(arena, uint32_t, plan->actions_count + 1);
-    struct mu_plan *shorter = mu_arena_new(arena, struct mu_plan, 1);
-    uint32_t count = 0;
+    const char **delayed = NULL;
+    int64_t next_ms = plan->next_change_ms;
+    struct mu_plan *shorter;
 
-    *shorter = *plan;
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         int64_t at_ms = due_ms(snapshot, plan, &plan->actions[i]);
 
         if (at_ms <= snapshot->now_ms) {
-            indexes[i] = count++;
             continue;
         }
-        indexes[i] = MU_PLAN_NONE;
-        if (at_ms < shorter->next_change_ms) {
-            shorter->next_change_ms = at_ms;
+        if (!delayed) {
+            delayed = mu_arena_new(arena, const char *, plan->actions_count);
         }
+        delayed[i] = "start-delay";
+        next_ms = at_ms < next_ms ? at_ms : next_ms;
     }
-    if (count == plan->actions_count) {
+    if (!delayed) {
         return plan;
     }
-    renumber(arena, shorter, indexes);
+    shorter = mu_plan_without(arena, plan, delayed);
+    shorter->next_change_ms = next_ms;
     return shorter;
 }

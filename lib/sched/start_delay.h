@@ -2,11 +2,10 @@
 #ifndef MU_SCHED_START_DELAY_H
 #define MU_SCHED_START_DELAY_H
 
-/* Start delay: which resources are still too young to be monitored?
+/* Defers recurring monitors whose start-delay has not elapsed. A stage of sched.h.
  *
- * A monitor with a start-delay begins so long after the resource was started.
- * Until then nothing waits: the monitor is left out of the plan, and the plan
- * says when it will be made again. */
+ * The delay counts from the start of the resource. No action waits for it: the monitor is
+ * left out of the plan, and 'next_change_ms' is when it becomes due. */
 
 #include "sched/plan.h"
 

@@ -505,6 +505,7 @@ struct mu_sched {
     const struct mu_config_options *options;
     struct mu_params_cache *cache;
     unsigned flags;
+    const struct mu_sched_annotator *annotator; /* Null: no reasons are recorded. */
     int64_t now_ms;
     bool is_quorate;
     enum mu_quorum_policy quorum_policy; /* The one in force. */

@@ -173,7 +173,7 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
 {
     const struct mu_sched_node *where = &sched->nodes[node];
 
-    if (!(sched->flags & MU_SCHED_REASONS)) {
+    if (!sched->annotator) {
         return NULL;
     }
     if (resource->is_target_stopped) {

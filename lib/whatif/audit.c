@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
 #include "model/device.h"
 #include "model/params.h"
@@ -20,11 +21,17 @@ enum {
     PAIR_NODES_MIN = 3, /* Of two nodes nothing is left. */
 };
 
+static unsigned
+round_flags(bool is_first)
+{
+    return MU_SCHED_AHEAD | (is_first ? 0 : MU_SCHED_IDLE);
+}
+
 static void
 at_rest(struct mu_arena *arena, struct mu_audit *audit)
 {
     for (unsigned round = 0;; round++) {
-        audit->plan = mu_sched_plan(arena, audit->snapshot, 0);
+        audit->plan = mu_sched_plan(arena, audit->snapshot, round_flags(round == 0));
         if (round == 0) {
             audit->first_plan = audit->plan;
         }
@@ -174,7 +181,7 @@ struct trial {
     const struct mu_audit *audit;
     const struct mu_snapshot *snapshot; /* After the event. */
     const struct mu_plan *plan;
-    bool *is_blocked;     /* By action of the plan: it waits for ever. */
+    const char **obstacles; /* Per action: what it waits for in vain, or null. */
     uint32_t unfenceable; /* A node that cannot be fenced, or NONE. */
     const uint32_t *lost; /* The nodes that crash. */
     uint32_t lost_count;
@@ -423,28 +430,25 @@ event_happen(struct trial *trial, struct mu_audit_event event)
 }
 
 /* What waits for the fencing of a node that no device can switch waits for
- * ever. The actions of a plan come in an order that it allows. */
+ * ever. */
 static void
 blocked_find(struct trial *trial)
 {
     const struct mu_plan *plan = trial->plan;
 
-    trial->is_blocked =
-        mu_arena_new(trial->arena, bool, plan->actions_count + 1);
+    trial->obstacles =
+        mu_arena_new(trial->arena, const char *, plan->actions_count + 1);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
         if (action->kind == MU_ACTION_FENCE &&
             action->task != MU_TASK_FENCE_ON &&
             fence_fault(trial, action->node)) {
-            trial->is_blocked[i] = true;
+            trial->obstacles[i] = "fencing";
             trial->unfenceable = action->node;
         }
-        for (uint32_t k = 0; k < action->after_count; k++) {
-            trial->is_blocked[i] =
-                trial->is_blocked[i] || trial->is_blocked[action->after[k]];
-        }
     }
+    mu_plan_propagate(plan, trial->obstacles);
 }
 
 static bool
@@ -456,7 +460,7 @@ starts_in_vain(const struct trial *trial, const struct mu_plan_placement *place)
          trial->unfenceable != MU_PLAN_NONE && i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        if (trial->is_blocked[i] && action->kind == MU_ACTION_RESOURCE &&
+        if (trial->obstacles[i] && action->kind == MU_ACTION_RESOURCE &&
             action->node == place->node &&
             action->primitive == place->primitive &&
             (action->task == MU_TASK_START ||
@@ -478,7 +482,7 @@ runs_on(const struct trial *trial, const struct mu_plan_placement *place)
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        if (trial->is_blocked[i] && action->kind == MU_ACTION_RESOURCE &&
+        if (trial->obstacles[i] && action->kind == MU_ACTION_RESOURCE &&
             action->primitive == place->primitive &&
             (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
              action->task == MU_TASK_MIGRATE_TO) &&
@@ -529,7 +533,7 @@ trial_settle(struct trial *trial)
 {
     for (unsigned round = 1;; round++) {
         trial->plan =
-            mu_sched_plan(trial->arena, trial->snapshot, MU_SCHED_REASONS);
+            mu_annotate_plan(trial->arena, trial->snapshot, round_flags(round == 1));
         if (round == 1 && trial->outcome->event.kind == MU_AUDIT_NODE) {
             trial->outcome->shifts =
                 mu_rebalance_list(trial->arena, trial->snapshot, trial->plan);

@@ -29,7 +29,7 @@ struct mu_shifts {
     int32_t stickiness;      /* That keeps all of them. */
 };
 
-/* Lists the shifts of 'plan', made with MU_SCHED_REASONS for 'snapshot'. */
+/* Lists the shifts of 'plan', made by mu_annotate_plan() for 'snapshot'. */
 struct mu_shifts mu_rebalance_list(struct mu_arena *arena,
                                    const struct mu_snapshot *snapshot,
                                    const struct mu_plan *plan);

@@ -5,9 +5,9 @@
 
 #include "base/text.h"
 #include "crm/edit.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
 #include "sched/intent.h"
-#include "sched/sched.h"
 #include "tools/common/snapshot.h"
 #include "whatif/inject.h"
 
@@ -33,7 +33,7 @@ mu_forecast_make_at(struct mu_tool *tool, const struct mu_doc *cib,
     ret_foresee->arena = &tool->arena;
     ret_foresee->snapshot = snapshot;
     ret_foresee->plan =
-        mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
+        mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
     return MU_TOOL_OK;
 }
 
@@ -214,7 +214,7 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
     snapshot = mu_inject_plan(&tool->arena, foresee->snapshot, foresee->plan);
     snapshot->config = later.snapshot->config;
     later.snapshot = snapshot;
-    later.plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
+    later.plan = mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
     if (mu_forecast_is_at(&later, id, node, true)) {
         return MU_TOOL_OK;
     }

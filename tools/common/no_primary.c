@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "explain/annotate.h"
 #include "replica/state.h"
 #include "sched/sched.h"
 #include "tools/common/client.h"
@@ -22,7 +23,7 @@ look(struct mu_tool *tool, const struct mu_snapshot *snapshot)
     return (struct mu_forecast){
         .arena = &tool->arena,
         .snapshot = snapshot,
-        .plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS),
+        .plan = mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD),
         .is_promoted = true};
 }
 

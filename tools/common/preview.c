@@ -9,7 +9,6 @@
 #include "crm/crm.h"
 #include "doc/doc_stream.h"
 #include "explain/why.h"
-#include "sched/converge.h"
 #include "sched/sched.h"
 #include "show/show.h"
 #include "tools/common/audit_run.h"
@@ -18,6 +17,7 @@
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
 #include "whatif/downtime.h"
+#include "whatif/oscillation.h"
 
 enum { HEAD_SIZE = 256 };
 
@@ -495,7 +495,7 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     const struct mu_why why = {text->arena, snapshot, plan};
     struct mu_why_waits waits = mu_why_waits_look(&why);
     bool *is_done = mu_arena_new(text->arena, bool, plan->actions_count + 1);
-    const char *restless = mu_converge_foretell(text->arena, snapshot, plan);
+    const char *restless = mu_oscillation_predict(text->arena, snapshot, plan);
     uint32_t left = plan->actions_count;
     bool is_moving = true;
 
@@ -588,7 +588,7 @@ mu_preview_plan_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                      const struct mu_plan *plan)
 {
     json_t *actions = mu_show_actions(snapshot, plan, arena);
-    const char *restless = mu_converge_foretell(arena, snapshot, plan);
+    const char *restless = mu_oscillation_predict(arena, snapshot, plan);
     json_t *warnings = json_array();
     json_t *one;
     size_t at;

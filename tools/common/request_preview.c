@@ -5,9 +5,9 @@
 
 #include "api/request.h"
 #include "base/text.h"
+#include "explain/annotate.h"
 #include "model/failcount.h"
 #include "replica/state_dump.h"
-#include "sched/sched.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 #include "tools/common/snapshot.h"
@@ -132,7 +132,7 @@ show(struct mu_tool *tool, const struct mu_snapshot *snapshot,
      struct mu_text_buffer *text)
 {
     const struct mu_plan *plan =
-        mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
+        mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
 
     if (mu_tool_answer(
             tool,

@@ -6,11 +6,10 @@
 #include <string.h>
 
 #include "doc/doc.h"
+#include "explain/annotate.h"
 #include "model/acl_partial.h"
 #include "replica/earlier.h"
 #include "replica/state_dump.h"
-#include "sched/converge.h"
-#include "sched/sched.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/draft.h"
@@ -111,25 +110,21 @@ mu_snapshot_plan(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot,
 {
     const struct mu_state *state;
     struct mu_snapshot *snapshot;
+    unsigned flags;
     int code = get(tool, ret_snapshot, &state);
 
     if (code) {
         return code;
     }
-    *ret_plan = mu_sched_plan(&tool->arena, *ret_snapshot, MU_SCHED_REASONS);
+    flags = state && state->actions_count == 0 ? MU_SCHED_IDLE : 0;
+    *ret_plan = mu_annotate_plan(&tool->arena, *ret_snapshot, flags);
     if ((*ret_plan)->has_changed_params && state) {
         snapshot =
             mu_arena_copy(&tool->arena, *ret_snapshot, sizeof(*snapshot));
         snapshot->earlier = mu_earlier_list(&tool->arena, state,
                                             &snapshot->earlier_count);
         *ret_snapshot = snapshot;
-        *ret_plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
-    }
-    if (state && state->actions_count == 0) {
-        const char *disturbed;
-
-        *ret_plan =
-            mu_converge_plan(&tool->arena, *ret_snapshot, *ret_plan, &disturbed);
+        *ret_plan = mu_annotate_plan(&tool->arena, snapshot, flags);
     }
     return MU_TOOL_OK;
 }
@@ -139,7 +134,7 @@ mu_snapshot_plan_change(struct mu_tool *tool, struct mu_snapshot *snapshot,
                         struct mu_span before)
 {
     const struct mu_plan *plan =
-        mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
+        mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
     struct mu_snapshot_earlier *earlier;
     struct mu_snapshot *then;
 
@@ -152,7 +147,7 @@ mu_snapshot_plan_change(struct mu_tool *tool, struct mu_snapshot *snapshot,
     earlier->config = then->config;
     snapshot->earlier = earlier;
     snapshot->earlier_count = 1;
-    return mu_sched_plan(&tool->arena, snapshot, MU_SCHED_REASONS);
+    return mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
 }
 
 /* Returns 0 or a negative errno: as mu_state_dump_decode(), or of the connection. */

@@ -122,7 +122,7 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
     if (alarm) {
         mu_tool_warn(tool, "%s", alarm);
     }
-    plan = mu_sched_plan(&tool->arena, snapshot, 0);
+    plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
         struct step *step;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "sched/sched.h"
+#include "explain/annotate.h"
 #include "tools/common/job_loss.h"
 #include "tools/common/output.h"
 #include "tools/common/read_cib.h"
@@ -154,8 +154,8 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
     }
     if (code == MU_TOOL_OK && (tool->is_json || count == 0)) {
         const struct mu_plan *plan =
-            mu_sched_plan(&tool->arena, simulation->snapshot,
-                          MU_SCHED_SCORES | MU_SCHED_REASONS);
+            mu_annotate_plan(&tool->arena, simulation->snapshot,
+                             MU_SCHED_BARE | MU_SCHED_SCORES);
 
         if (tool->is_json) {
             json_t *answer = mu_muster_simulate_json(simulation->snapshot, plan);

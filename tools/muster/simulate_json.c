@@ -266,7 +266,6 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
     json_t *out = json_object();
     json_t *after = json_array();
     json_t *until = json_array();
-    uint32_t needed_count = action->after_count - action->sparing_count;
 
     json_object_set_new(out, "id", json_integer(id));
     set(out, "kind", kinds[action->kind]);
@@ -285,7 +284,7 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
         meta_set(out, action);
     }
     for (uint32_t i = 0; i < action->after_count; i++) {
-        json_array_append_new(i < needed_count ? after : until,
+        json_array_append_new(mu_plan_is_sparing(action, i) ? until : after,
                               json_integer(action->after[i]));
     }
     json_object_set_new(out, "after", after);

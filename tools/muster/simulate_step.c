@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
-#include "sched/sched.h"
 #include "tools/common/output.h"
 #include "tools/muster/simulate.h"
 #include "whatif/audit.h"
@@ -39,8 +39,7 @@ is_quiet(const struct mu_plan *plan)
 }
 
 /* Why actions cannot be done: what waits for the fencing of a node that nothing
- * can fence waits for ever. The actions of a plan come in an order that it
- * allows. */
+ * can fence waits for ever. */
 static const char *const *
 obstacles_find(const struct step *step, const struct mu_plan *plan)
 {
@@ -60,44 +59,9 @@ obstacles_find(const struct step *step, const struct mu_plan *plan)
                 arena, "nothing that works can fence node %s",
                 simulation->snapshot->status->nodes[action->node].name);
         }
-        for (uint32_t k = 0; k < action->after_count && !obstacles[i]; k++) {
-            obstacles[i] = obstacles[action->after[k]];
-        }
     }
+    mu_plan_propagate(plan, obstacles);
     return obstacles;
-}
-
-/* The part of the plan that nothing stands in the way of. It is whole: what
- * comes before its actions is in it. */
-static const struct mu_plan *
-plan_without(struct mu_arena *arena, const struct mu_plan *plan,
-             const char *const *obstacles)
-{
-    struct mu_plan *rest = mu_arena_copy(arena, plan, sizeof(*rest));
-    struct mu_action *actions =
-        mu_arena_new(arena, struct mu_action, (size_t)plan->actions_count + 1);
-    uint32_t *numbers =
-        mu_arena_new(arena, uint32_t, (size_t)plan->actions_count + 1);
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        uint32_t *after;
-
-        if (obstacles[i]) {
-            continue;
-        }
-        numbers[i] = count;
-        actions[count] = plan->actions[i];
-        after = mu_arena_copy(arena, plan->actions[i].after,
-                              plan->actions[i].after_count * sizeof(*after));
-        for (uint32_t k = 0; k < plan->actions[i].after_count; k++) {
-            after[k] = numbers[after[k]];
-        }
-        actions[count++].after = after;
-    }
-    rest->actions = actions;
-    rest->actions_count = count;
-    return rest;
 }
 
 static void
@@ -130,7 +94,7 @@ round_do(struct step *step, const struct mu_plan *plan)
     struct mu_simulation *simulation = step->simulation;
     struct mu_arena *arena = &simulation->tool->arena;
     const char *const *obstacles = obstacles_find(step, plan);
-    const struct mu_plan *possible = plan_without(arena, plan, obstacles);
+    const struct mu_plan *possible = mu_plan_without(arena, plan, obstacles);
     const struct mu_downtimes *downtimes;
     struct mu_snapshot *before = simulation->snapshot;
     struct mu_why why = {arena, before, plan};
@@ -299,8 +263,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
 
     step.actions = steps ? json_array() : NULL;
     step.downtime = steps ? json_array() : NULL;
-    plan = mu_sched_plan(&simulation->tool->arena, simulation->snapshot,
-                         MU_SCHED_REASONS);
+    plan = mu_annotate_plan(&simulation->tool->arena, simulation->snapshot, MU_SCHED_AHEAD);
     if (!event && is_quiet(plan)) {
         json_decref(changes);
         json_decref(waiting);
@@ -316,8 +279,8 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     step.first = plan;
     for (unsigned round = 0; round < ROUNDS_MAX && !is_quiet(plan); round++) {
         round_do(&step, plan);
-        plan = mu_sched_plan(&simulation->tool->arena, simulation->snapshot,
-                             MU_SCHED_REASONS);
+        plan = mu_annotate_plan(&simulation->tool->arena, simulation->snapshot,
+                                MU_SCHED_AHEAD | MU_SCHED_IDLE);
     }
     step.last = plan;
     if (!steps && step.actions_count == 0) {

@@ -40,7 +40,7 @@ measure(struct mu_span xml, int64_t repeats)
         is_read = mu_read_cib(&arena, xml, mu_tool_now_ms(), MU_CONFIG_LENIENT,
                               &snapshot, &err) == 0;
         if (is_read) {
-            (void)mu_sched_plan(&arena, snapshot, 0);
+            (void)mu_sched_plan(&arena, snapshot, MU_SCHED_BARE);
         }
         mu_arena_done(&arena);
     }

@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "explain/annotate.h"
 #include "model/cib_update.h"
 #include "model/params.h"
-#include "sched/sched.h"
 #include "tools/common/cib_file.h"
 #include "tools/common/classic_run.h"
 #include "tools/common/output.h"
@@ -450,8 +450,8 @@ plan_run(struct run *run)
     if (code) {
         return code;
     }
-    plan = mu_sched_plan(&run->tool->arena, snapshot,
-                         MU_SCHED_OUTLINE | MU_SCHED_SCORES | MU_SCHED_REASONS);
+    plan = mu_annotate_plan(&run->tool->arena, snapshot,
+                            MU_SCHED_BARE | MU_SCHED_OUTLINE | MU_SCHED_SCORES);
     if (has(run, "sU")) {
         scores_write(run, snapshot, plan);
     }

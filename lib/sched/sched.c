@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/sched.h"
+
+#include "base/panic.h"
+#include "sched/bare.h"
+#include "sched/converge.h"
+#include "sched/probe_gate.h"
+#include "sched/start_delay.h"
+
+const struct mu_plan *
+mu_sched_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags,
+             const struct mu_sched_annotator *annotator)
+{
+    const struct mu_plan *plan = mu_bare_plan(arena, snapshot, flags, annotator);
+
+    if (flags & (MU_SCHED_BARE | MU_SCHED_STATE)) {
+        return plan;
+    }
+    mu_assert(!(flags & MU_SCHED_OUTLINE));
+    if (flags & MU_SCHED_IDLE) {
+        plan = mu_converge_plan(arena, snapshot, plan);
+    }
+    plan = mu_probe_gate_order(arena, snapshot, plan);
+    return flags & MU_SCHED_AHEAD ? plan : mu_start_delay_apply(arena, snapshot, plan);
+}
+
+const struct mu_plan *
+mu_sched_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags)
+{
+    return mu_sched_run(arena, snapshot, flags, NULL);
+}

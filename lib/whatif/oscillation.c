@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/oscillation.h"
+
+#include "base/text.h"
+#include "sched/inject_plan.h"
+#include "sched/sched.h"
+
+const char *
+mu_oscillation_predict(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                       const struct mu_plan *plan)
+{
+    /* The first plan might only lead into the cycle. */
+    for (unsigned round = 0; round < 2 && !mu_plan_is_empty(plan); round++) {
+        snapshot = mu_inject_plan(arena, snapshot, plan);
+        plan = mu_sched_plan(arena, snapshot, MU_SCHED_IDLE | MU_SCHED_AHEAD);
+        if (plan->oscillating) {
+            return mu_text_make(arena,
+                                "%s would then be stopped and started again and again, and "
+                                "is left as it is: its constraints contradict each other",
+                                plan->oscillating);
+        }
+    }
+    return NULL;
+}
