@@ -307,9 +307,8 @@ START_TEST(doubts_are_told)
     const struct mu_config *config = read_strict(doubts[_i].xml);
 
     ck_assert_uint_eq(config->warnings_count, 1);
-    ck_assert_str_eq(config->warnings[0],
-                     mu_text_make(&arena, "line %u: %s", doubts[_i].line,
-                                  doubts[_i].sentence));
+    ck_assert_uint_eq(config->warnings[0].line, doubts[_i].line);
+    ck_assert_str_eq(config->warnings[0].text, doubts[_i].sentence);
 }
 END_TEST
 
@@ -324,8 +323,9 @@ START_TEST(what_was_dropped_is_told)
     ck_assert_uint_eq(config->orders_count, 1);
     ck_assert_str_eq(config->orders[0].id, "p");
     ck_assert_uint_eq(config->warnings_count, 1);
-    ck_assert_str_eq(config->warnings[0],
-                     "line 1: order \"o\": there is no resource \"gone\"");
+    ck_assert_uint_eq(config->warnings[0].line, 1);
+    ck_assert_str_eq(config->warnings[0].text,
+                     "order \"o\": there is no resource \"gone\"");
 }
 END_TEST
 

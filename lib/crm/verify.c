@@ -40,27 +40,7 @@ struct owners {
     size_t capacity;
 };
 
-/* Tells whether a sentence of the reader, which begins with the object that it
- * is about, is to be said. */
-static bool
-is_about_wanted(const struct verify *verify, const char *sentence)
-{
-    const char *name = strchr(sentence, '"');
-
-    for (size_t i = 0; i < verify->options->names_count && name; i++) {
-        const char *wanted = verify->options->names[i];
-        size_t length = strlen(wanted);
-
-        if ((strncmp(name + 1, wanted, length) == 0 &&
-             name[length + 1] == '"') ||
-            (strcmp(wanted, "fencing_topology") == 0 &&
-             strncmp(sentence, "fencing level ", 14) == 0)) {
-            return true;
-        }
-    }
-    return !verify->options->names;
-}
-
+/* Tells whether findings about the object 'name', which may be null, are requested. */
 static bool
 is_name_wanted(const struct verify *verify, const char *name)
 {
@@ -69,7 +49,7 @@ is_name_wanted(const struct verify *verify, const char *name)
             return true;
         }
     }
-    return false;
+    return !verify->options->names;
 }
 
 /* Tells whether the reader has a word about the constraint 'id' already. */
@@ -77,10 +57,7 @@ static bool
 is_told(const struct mu_config *config, const char *id)
 {
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        const char *name = strchr(config->warnings[i], '"');
-
-        if (name && strncmp(name + 1, id, strlen(id)) == 0 &&
-            name[strlen(id) + 1] == '"') {
+        if (mu_text_equal_or_null(config->warnings[i].object, id)) {
             return true;
         }
     }
@@ -148,8 +125,7 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
     mu_schedule_check(config, &found);
     mu_acl_check(cib, &found);
     for (size_t i = 0; i < found.count; i++) {
-        if (is_about_wanted(verify, found.items[i].text) ||
-            is_name_wanted(verify, found.items[i].object)) {
+        if (is_name_wanted(verify, found.items[i].object)) {
             mu_report_warning(verify->report, NULL, found.items[i].object, "%s",
                               found.items[i].text);
         }
@@ -171,16 +147,13 @@ unfencing_check(struct verify *verify, const struct mu_config *config)
                 ? verify->options->agent(verify->options->context, "stonith",
                                          NULL, resource->type)
                 : NULL;
-        const char *sentence = mu_text_make(
-            &verify->arena,
-            "\"%.80s\" cuts nodes off and never lets them in again; add: meta "
-            "provides=unfencing",
-            resource->id);
 
         if (agent && agent->is_automatic && !mu_device_unfences(&device) &&
-            is_about_wanted(verify, sentence)) {
-            mu_report_warning(verify->report, NULL, resource->id, "%s",
-                              sentence);
+            is_name_wanted(verify, resource->id)) {
+            mu_report_warning(verify->report, NULL, resource->id,
+                              "\"%.80s\" cuts nodes off and never lets them in again; "
+                              "add: meta provides=unfencing",
+                              resource->id);
         }
     }
 }
@@ -200,7 +173,7 @@ unit_stops_check(struct verify *verify, const struct mu_config *config)
         if (resource->kind != MU_RESOURCE_PRIMITIVE ||
             (resource->agent_class != MU_AGENT_SYSTEMD &&
              resource->agent_class != MU_AGENT_SERVICE) ||
-            (options->names && !is_name_wanted(verify, resource->id))) {
+            !is_name_wanted(verify, resource->id)) {
             continue;
         }
         problem = mu_params_check_unit_stop(
@@ -223,12 +196,12 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
         return; /* Whoever reads it will refuse it, or say what is left out. */
     }
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        const char *sentence = config->warnings[i];
-        const char *colon = strchr(sentence, ':'); /* "line 5: primitive" */
+        const struct mu_config_warning *warning = &config->warnings[i];
 
-        sentence = colon ? colon + 2 : sentence;
-        if (is_about_wanted(verify, sentence)) {
-            mu_report_warning(verify->report, NULL, NULL, "%s", sentence);
+        if (is_name_wanted(verify, warning->object) ||
+            (warning->kind == MU_CONFIG_WARNING_TOPOLOGY &&
+             is_name_wanted(verify, "fencing_topology"))) {
+            mu_report_warning(verify->report, NULL, NULL, "%s", warning->text);
         }
     }
     findings_check(verify, cib, config);
@@ -245,14 +218,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
 static bool
 is_wanted(const struct verify *verify, const struct mu_doc_element *object)
 {
-    const char *name = mu_kinds_name_of(object);
-
-    for (size_t i = 0; i < verify->options->names_count; i++) {
-        if (name && strcmp(verify->options->names[i], name) == 0) {
-            return true;
-        }
-    }
-    return !verify->options->names;
+    return is_name_wanted(verify, mu_kinds_name_of(object));
 }
 
 /* Tells whether 'set' holds values that count always. */

@@ -376,6 +376,19 @@ struct mu_config_alert {
     uint32_t recipients_count;
 };
 
+enum mu_config_warning_kind {
+    MU_CONFIG_WARNING_OBJECT,   /* About the object that it names. */
+    MU_CONFIG_WARNING_TOPOLOGY, /* About a level of the fencing topology. */
+};
+
+/* Something that is accepted but suspicious, or that LENIENT mode has left out. */
+struct mu_config_warning {
+    enum mu_config_warning_kind kind;
+    const char *object; /* Name of the object that it is about, or null. */
+    const char *text;   /* For users; no code may depend on its wording. */
+    unsigned line;
+};
+
 struct mu_config_fault {
     const char *names; /* primitive "web": op "monitor" */
     const char *reason;
@@ -416,11 +429,9 @@ struct mu_config {
     const struct mu_config_alert *alerts;
     uint32_t alerts_count;
     bool has_references;         /* An id-ref makes one element say what another does. */
-    const char *const *warnings; /* Sentences for people: what is taken and
-                                    looks wrong, and in LENIENT mode what was
-                                    left out. */
+    const struct mu_config_warning *warnings;
     uint32_t warnings_count;
-    const struct mu_config_fault *faults; /* Likewise what STRICT would refuse. */
+    const struct mu_config_fault *faults; /* What STRICT would refuse. */
     uint32_t faults_count;
 };
 

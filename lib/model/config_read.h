@@ -39,7 +39,7 @@ struct mu_config_reader {
     struct mu_index named_index; /* Id to 'named'. */
     MU_VEC(struct mu_config_named) named;
     struct mu_index nodes_index; /* Name to config->nodes. */
-    MU_VEC(const char *) warnings;
+    MU_VEC(struct mu_config_warning) warnings;
     MU_VEC(struct mu_config_fault) faults; /* What LENIENT has let pass. */
     struct mu_index blocks_index; /* Id to 'blocks': sets used again by id-ref
                                      share what was read. */

@@ -35,8 +35,9 @@ pair_word(const struct mu_doc_element *nvpair)
     return "pair";
 }
 
-static void
-name_write(const struct mu_doc_element *element, char *text, size_t size)
+/* Returns the name of 'element', or null, and the term for its kind. */
+static const char *
+name_find(const struct mu_doc_element *element, const char **ret_word)
 {
     static const struct {
         const char *element;
@@ -69,9 +70,16 @@ name_write(const struct mu_doc_element *element, char *text, size_t size)
         attribute = "name";
     }
     name = mu_doc_get(element, attribute);
-    if (!name) {
-        name = mu_doc_get(element, "id");
-    }
+    *ret_word = word;
+    return name ? name : mu_doc_get(element, "id");
+}
+
+static void
+name_write(const struct mu_doc_element *element, char *text, size_t size)
+{
+    const char *word;
+    const char *name = name_find(element, &word);
+
     if (name) {
         (void)mu_text_format(text, size, "%s \"%.128s\"", word, name);
     } else {
@@ -91,12 +99,13 @@ is_owner(const struct mu_doc_element *element)
 }
 
 /* Writes what 'element' is called and what it is in, as people know it:
- * primitive "web": op "monitor". */
-static void
+ * primitive "web": op "monitor". Returns the outermost element that is named. */
+static const struct mu_doc_element *
 names_write(const struct mu_doc_element *element, char *text, size_t size)
 {
     char inner[SENTENCE_SIZE];
     const struct mu_doc_element *at = element;
+    const struct mu_doc_element *outermost = element;
 
     name_write(at, text, size);
     while (!is_owner(at) && mu_doc_parent(at)) {
@@ -107,8 +116,10 @@ names_write(const struct mu_doc_element *element, char *text, size_t size)
             name_write(at, text, size);
             (void)mu_text_format(text + strlen(text), size - strlen(text),
                                  ": %s", inner);
+            outermost = at;
         }
     }
+    return outermost;
 }
 
 static void
@@ -123,7 +134,7 @@ fault_note(struct mu_config_reader *reader,
     }
     mu_assert(result < 0);
     reader->result = result;
-    names_write(element, names, sizeof(names));
+    (void)names_write(element, names, sizeof(names));
     mu_errbuf_set(reader->err, "%s", sentence);
     mu_errbuf_wrap(reader->err, "%s", names);
     if (reader->err) {
@@ -138,10 +149,16 @@ warning_note(struct mu_config_reader *reader,
     char names[SENTENCE_SIZE];
 
     if (reader->warnings.count < WARNINGS_COUNT_MAX) {
-        names_write(element, names, sizeof(names));
-        *mu_vec_add(reader->arena, &reader->warnings) =
-            mu_text_make(reader->arena, "line %u: %s: %s", mu_doc_line(element),
-                         names, sentence);
+        const struct mu_doc_element *object = names_write(element, names, sizeof(names));
+        const char *word;
+        const char *name = name_find(object, &word);
+
+        *mu_vec_add(reader->arena, &reader->warnings) = (struct mu_config_warning){
+            .kind = mu_doc_is(object, "fencing-level") ? MU_CONFIG_WARNING_TOPOLOGY
+                                                       : MU_CONFIG_WARNING_OBJECT,
+            .object = name ? mu_arena_strdup(reader->arena, name) : NULL,
+            .text = mu_text_make(reader->arena, "%s: %s", names, sentence),
+            .line = mu_doc_line(element)};
     }
 }
 
@@ -152,7 +169,7 @@ fault_keep(struct mu_config_reader *reader,
     char names[SENTENCE_SIZE];
 
     if (reader->faults.count < WARNINGS_COUNT_MAX) {
-        names_write(element, names, sizeof(names));
+        (void)names_write(element, names, sizeof(names));
         *mu_vec_add(reader->arena, &reader->faults) = (struct mu_config_fault){
             .names = mu_arena_strdup(reader->arena, names),
             .reason = mu_arena_strdup(reader->arena, sentence),

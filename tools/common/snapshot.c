@@ -14,6 +14,7 @@
 #include "tools/common/client.h"
 #include "tools/common/draft.h"
 #include "tools/common/read_cib.h"
+#include "tools/common/validate.h"
 
 enum { TIMEOUT_MS = 30000 };
 #define STATE_SIZE_MAX ((size_t)1 << 31)
@@ -45,8 +46,7 @@ get_file(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot)
         code = read_cib(tool, tool->file, text, size, ret_snapshot);
     }
     if (!code) {
-        mu_tool_warn_all(tool, tool->file, (*ret_snapshot)->config->warnings,
-                         (*ret_snapshot)->config->warnings_count);
+        mu_validate_warn_read(tool, tool->file, (*ret_snapshot)->config);
     }
     return code;
 }

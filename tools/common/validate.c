@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/index.h"
+#include "base/text.h"
 #include "crm/verify.h"
 #include "tools/common/agents.h"
 
@@ -38,6 +39,20 @@ warn_more(struct mu_tool *tool, size_t count)
 }
 
 void
+mu_validate_warn_read(struct mu_tool *tool, const char *thing,
+                      const struct mu_config *config)
+{
+    const char **lines =
+        mu_arena_new(&tool->arena, const char *, config->warnings_count + 1);
+
+    for (uint32_t i = 0; i < config->warnings_count; i++) {
+        lines[i] = mu_text_make(&tool->arena, "line %u: %s", config->warnings[i].line,
+                                config->warnings[i].text);
+    }
+    mu_tool_warn_all(tool, thing, lines, config->warnings_count);
+}
+
+void
 mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
                  const struct mu_config *config)
 {
@@ -48,11 +63,9 @@ mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *d
     size_t count = 0;
 
     mu_index_init(&said, &tool->arena);
-    mu_tool_warn_all(tool, thing, config->warnings, config->warnings_count);
+    mu_validate_warn_read(tool, thing, config);
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        const char *colon = strchr(config->warnings[i], ':'); /* "line 5: " */
-
-        (void)mu_index_add(&said, colon ? colon + 2 : "", 0);
+        (void)mu_index_add(&said, config->warnings[i].text, 0);
     }
     (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is told. */
     for (size_t i = 0; i < report.count; i++) {

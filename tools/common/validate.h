@@ -28,6 +28,10 @@ MU_NODISCARD int mu_validate(struct mu_agent_rules *rules,
                              const struct mu_validate_options *options,
                              struct mu_report *report);
 
+/* Prints the warnings from reading 'config' out of the file 'thing'. */
+void mu_validate_warn_read(struct mu_tool *tool, const char *thing,
+                           const struct mu_config *config);
+
 /* Says all that there is to say about the text 'thing', which 'doc' holds:
  * first what was noticed when 'config' was made of it. */
 void mu_validate_warn(struct mu_tool *tool, const char *thing,

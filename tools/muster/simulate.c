@@ -32,8 +32,7 @@ snapshot_read(struct mu_tool *tool, const char *path, struct mu_span cib,
         mu_validate_warn(tool, path, doc, (*ret_snapshot)->config);
         mu_doc_free(doc);
     } else {
-        mu_tool_warn_all(tool, path, (*ret_snapshot)->config->warnings,
-                         (*ret_snapshot)->config->warnings_count);
+        mu_validate_warn_read(tool, path, (*ret_snapshot)->config);
     }
     return MU_TOOL_OK;
 }
