@@ -463,6 +463,16 @@ tell_cause(const struct mu_why *why, struct mu_sched *sched,
     return mu_text_make(sched->arena, "%s: %s", own, root->cause);
 }
 
+/* Tells whether 'cause' is the placement of the action's own instance. */
+static bool
+is_by_place(const struct mu_sched_action *action, const char *cause)
+{
+    const struct mu_sched_action *root = action->because ? root_of(action) : action;
+
+    return cause && cause == root->cause && root->is_by_place &&
+           root->verb != MU_VERB_PROMOTE && root->verb != MU_VERB_DEMOTE;
+}
+
 static void
 annotate_actions(struct mu_sched *sched, struct mu_sched_action *const *ordered,
                  struct mu_action *actions, struct mu_plan *plan)
@@ -503,6 +513,7 @@ annotate_actions(struct mu_sched *sched, struct mu_sched_action *const *ordered,
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         actions[i].because = because_of(ordered[i]);
         actions[i].cause = tell_cause(&why, sched, ordered[i]);
+        actions[i].is_by_place = is_by_place(ordered[i], actions[i].cause);
     }
 }
 

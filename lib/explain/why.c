@@ -1120,6 +1120,17 @@ mu_why_place(const struct mu_why *why, uint32_t instance, bool is_promotion)
                : mu_text_make(why->arena, "it %s", move_text(why, instance));
 }
 
+bool
+mu_why_is_for_move(const struct mu_why *why, uint32_t instance,
+                   const struct mu_action *action)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+
+    return action->is_by_place && about->node != MU_PLAN_NONE &&
+           about->current != MU_PLAN_NONE && about->active_count <= 1 &&
+           about->current != about->node;
+}
+
 static bool
 is_primitive(const struct mu_why *why, uint32_t instance)
 {

@@ -31,6 +31,10 @@ uint32_t mu_why_find(const struct mu_plan *plan, const char *id);
  * 50)". */
 const char *mu_why_instance(const struct mu_why *why, uint32_t instance);
 
+/* Tells whether the cause of 'action' is that its 'instance' moves to another node. */
+bool mu_why_is_for_move(const struct mu_why *why, uint32_t instance,
+                        const struct mu_action *action);
+
 /* Returns why 'instance' goes to where it shall be: "it moves from n1 to n2
  * because ...", or with 'is_promotion' why it is promoted or not. */
 const char *mu_why_place(const struct mu_why *why, uint32_t instance,

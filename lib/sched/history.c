@@ -1070,11 +1070,8 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
     case MU_ANSWER_IGNORE:
         break;
     case MU_ANSWER_FENCE:
-        mu_node_state_set_unclean(
-            sched, history->node,
-            mu_text_make(
-                sched->arena, "%s failed there: %s", resource->id,
-                mu_names_failure(sched->arena, history->last_failure)));
+        mu_node_state_set_failed(sched, history->node, resource->id,
+                                 mu_names_failure(sched->arena, history->last_failure));
         break;
     case MU_ANSWER_STANDBY:
         node->is_standby = true;

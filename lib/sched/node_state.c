@@ -5,14 +5,62 @@
 
 #include "base/text.h"
 
+/* Causes are stored in the replicated state: to reword one requires a feature level. */
+static const char *const CAUSES[] = {
+    [MU_UNCLEAN_UNSEEN] = "it has not joined since the cluster started",
+    [MU_UNCLEAN_LOST] = "it is no longer part of the cluster",
+    [MU_UNCLEAN_NO_DAEMON] = "its daemon is no longer there",
+    [MU_UNCLEAN_REQUESTED] = "fencing was requested",
+    [MU_UNCLEAN_NO_QUORUM] = "its partition does not have quorum",
+};
+static const char FAILED[] = " failed there: "; /* Between an instance and its failure. */
+
+/* Returns the node if this is its first cause, otherwise null. */
+static struct mu_sched_node *
+mark_unclean(struct mu_sched_node *node, enum mu_unclean_kind kind, const char *cause)
+{
+    if (node->is_unclean || node->is_remote) {
+        return NULL;
+    }
+    node->is_unclean = true;
+    node->unclean_kind = kind;
+    node->unclean_cause = cause;
+    return node;
+}
+
+static void
+set_unclean_by(struct mu_sched *sched, uint32_t node, enum mu_unclean_kind kind)
+{
+    (void)mark_unclean(&sched->nodes[node], kind, CAUSES[kind]);
+}
+
 void
 mu_node_state_set_unclean(struct mu_sched *sched, uint32_t node,
                           const char *cause)
 {
-    if (!sched->nodes[node].is_unclean && !sched->nodes[node].is_remote) {
-        sched->nodes[node].is_unclean = true;
-        sched->nodes[node].unclean_cause = cause;
+    (void)mark_unclean(&sched->nodes[node], MU_UNCLEAN_OTHER, cause);
+}
+
+void
+mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char *instance,
+                         const char *failure)
+{
+    struct mu_sched_node *marked =
+        mark_unclean(&sched->nodes[node], MU_UNCLEAN_FAILURE,
+                     mu_text_make(sched->arena, "%s%s%s", instance, FAILED, failure));
+
+    if (marked) {
+        marked->unclean_resource = instance;
     }
+}
+
+bool
+mu_node_state_is_failure_of(const char *cause, const char *instance)
+{
+    size_t length = strlen(instance);
+
+    return strncmp(cause, instance, length) == 0 &&
+           strncmp(cause + length, FAILED, strlen(FAILED)) == 0;
 }
 
 /* Binary search in the sorted attributes of a status. */
@@ -166,8 +214,7 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
         return status->is_process_up;
     }
     if (status->is_member_unknown) {
-        mu_node_state_set_unclean(sched, node->index,
-                                  "it has not joined since the cluster started");
+        set_unclean_by(sched, node->index, MU_UNCLEAN_UNSEEN);
         return false;
     }
     if (status->join == MU_JOIN_BANNED) {
@@ -178,7 +225,7 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
             status->join != MU_JOIN_MEMBER && status->join != MU_JOIN_PENDING) {
             return false; /* It was fenced as asked. */
         }
-        mu_node_state_set_unclean(sched, node->index, "fencing was requested");
+        set_unclean_by(sched, node->index, MU_UNCLEAN_REQUESTED);
     } else if (is_expected_down) {
         if (is_pending_too_long(sched, node)) {
             mu_node_state_set_unclean(sched, node->index, pending_text);
@@ -186,11 +233,9 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
             set_pending(node);
         }
     } else if (!status->is_member) {
-        mu_node_state_set_unclean(sched, node->index,
-                                  "it is no longer part of the cluster");
+        set_unclean_by(sched, node->index, MU_UNCLEAN_LOST);
     } else if (!status->is_process_up) {
-        mu_node_state_set_unclean(sched, node->index,
-                                  "its daemon is no longer there");
+        set_unclean_by(sched, node->index, MU_UNCLEAN_NO_DAEMON);
     } else if (status->join == MU_JOIN_NONE) {
         mu_node_state_set_unclean(sched, node->index,
                                   "it is not known how far it has joined");
@@ -243,8 +288,7 @@ quorum_policy_apply(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (sched->nodes[i].is_online && !sched->nodes[i].is_unclean) {
             sched->nodes[i].was_fenced_for_quorum = true;
-            mu_node_state_set_unclean(sched, i,
-                                      "its partition does not have quorum");
+            set_unclean_by(sched, i, MU_UNCLEAN_NO_QUORUM);
         }
     }
 }
@@ -263,8 +307,7 @@ mu_node_state_run(struct mu_sched *sched)
         node->is_expected_up = status->expected == MU_EXPECTED_MEMBER;
         if (node->is_unseen) {
             if (sched->is_fencing_enabled && sched->options->startup_fencing) {
-                mu_node_state_set_unclean(
-                    sched, i, "it has not joined since the cluster started");
+                set_unclean_by(sched, i, MU_UNCLEAN_UNSEEN);
             }
             continue;
         }

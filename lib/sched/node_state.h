@@ -21,6 +21,14 @@ const char *mu_node_state_attribute(struct mu_sched *sched, uint32_t node,
 void mu_node_state_set_unclean(struct mu_sched *sched, uint32_t node,
                                const char *cause);
 
+/* Marks a node for fencing because of the 'failure' of 'instance'. */
+void mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char *instance,
+                              const char *failure);
+
+/* Tells whether mu_node_state_set_failed() made 'cause' for 'instance'. The record of a
+ * past fencing has only this text. */
+bool mu_node_state_is_failure_of(const char *cause, const char *instance);
+
 /* Tells whether this partition may and can fence 'node'. */
 bool mu_node_state_may_fence(const struct mu_sched *sched, uint32_t node);
 

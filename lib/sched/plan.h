@@ -96,13 +96,28 @@ struct mu_action {
     uint32_t listed;   /* With an outline only: its place when the actions are
                           listed resource by resource. */
     bool can_fail;     /* Its failure does not stop what waits for it. */
+    bool is_by_place;  /* With reasons only: 'cause' is mu_why_place() of its
+                          instance. */
     bool is_gated;     /* The last of 'after' is a gate; see probe_gate.h. */
+};
+
+/* Why a node must be fenced. */
+enum mu_unclean_kind {
+    MU_UNCLEAN_OTHER,     /* Only the text of the cause describes it. */
+    MU_UNCLEAN_UNSEEN,    /* It has not joined since the cluster started. */
+    MU_UNCLEAN_LOST,      /* It has left the membership. */
+    MU_UNCLEAN_NO_DAEMON, /* It is a member, but its daemon has exited. */
+    MU_UNCLEAN_REQUESTED, /* An administrator has requested its fencing. */
+    MU_UNCLEAN_NO_QUORUM, /* no-quorum-policy=fence. */
+    MU_UNCLEAN_FAILURE,   /* An operation with on-fail=fence has failed. */
 };
 
 struct mu_plan_node {
     bool is_online;
     bool is_unclean;
     const char *unclean_cause; /* Then: why it must be fenced; or null. */
+    enum mu_unclean_kind unclean_kind;
+    const char *unclean_resource; /* MU_UNCLEAN_FAILURE: the instance that failed. */
     bool is_pending;
     bool is_standby;
     bool is_standby_on_fail;

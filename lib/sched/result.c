@@ -638,6 +638,8 @@ nodes_fill(struct mu_sched *sched, bool is_after)
             .is_standby_on_fail = node->is_standby_on_fail,
             .standby_cause = node->standby_cause,
             .unclean_cause = node->unclean_cause,
+            .unclean_kind = node->unclean_kind,
+            .unclean_resource = node->unclean_resource,
             .is_in_maintenance = node->is_in_maintenance,
             .is_shutting_down = node->is_shutting_down,
         };

@@ -464,6 +464,8 @@ struct mu_sched_node {
     struct mu_sched_action *shutdown;
     struct mu_sched_action *load_stopped;
     const char *unclean_cause;
+    enum mu_unclean_kind unclean_kind;
+    const char *unclean_resource;
     const char *standby_cause; /* What failed there with on-fail=standby. */
     const char *fence_flight;
     MU_VEC(struct mu_sched_resource *) running;

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "explain/why.h"
 #include "model/names.h"
+#include "sched/node_state.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -344,7 +345,6 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
 {
     const struct mu_plan *plan = answer->plan;
     const char *id = plan->instances[instance].id;
-    static const char moves[] = "it moves from ";
     json_t *actions = json_array();
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
@@ -359,7 +359,7 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
             continue;
         }
         wait = mu_why_wait(&answer->waits, i, false);
-        cause = one->cause && strncmp(one->cause, moves, strlen(moves)) == 0
+        cause = mu_why_is_for_move(&answer->why, instance, one)
                     ? "it moves" /* The sentence above tells why. */
                     : one->cause;
         mu_text_buffer_add(
@@ -395,15 +395,12 @@ fencing_get(struct answer *answer)
     return answer->fencing;
 }
 
-/* The scheduler starts a cause with the instance that is to blame, if one is. */
 static bool
 is_caused_by(const json_t *fencing, const char *id)
 {
-    static const char failed[] = " failed ";
     const char *cause = mu_field_text(fencing, "cause");
 
-    return id && cause && strncmp(cause, id, strlen(id)) == 0 &&
-           strncmp(cause + strlen(id), failed, strlen(failed)) == 0;
+    return id && cause && mu_node_state_is_failure_of(cause, id);
 }
 
 /* Writes the fencings of 'node' and those that the instance 'id' caused, either

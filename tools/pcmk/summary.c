@@ -139,31 +139,27 @@ change_write(struct summary *summary, const struct mu_plan_change *change)
                         "rsc_action", pairs);
 }
 
-/* Returns Pacemaker's words for why a node is fenced, where it has fixed ones.
- */
+/* Returns Pacemaker's words for why a node is fenced, where it has fixed ones. */
 static const char *
-fence_reason(struct mu_arena *arena, const char *cause)
+fence_reason(struct mu_arena *arena, const struct mu_plan_node *node)
 {
-    static const char *const words[][2] = {
-        {"it is no longer part of the cluster",
-         "peer is no longer part of the cluster"},
-        {"it has not joined since the cluster started", "node is unclean"},
-        {"its daemon is no longer there",
-         "peer process is no longer available"},
-        {"fencing was requested", "termination was requested"},
-        {"its partition does not have quorum", "cluster does not have quorum"},
-    };
-
-    for (size_t i = 0; cause && i < sizeof(words) / sizeof(words[0]); i++) {
-        if (strcmp(cause, words[i][0]) == 0) {
-            return words[i][1];
-        }
+    switch (node->unclean_kind) {
+    case MU_UNCLEAN_LOST:
+        return "peer is no longer part of the cluster";
+    case MU_UNCLEAN_UNSEEN:
+        return "node is unclean";
+    case MU_UNCLEAN_NO_DAEMON:
+        return "peer process is no longer available";
+    case MU_UNCLEAN_REQUESTED:
+        return "termination was requested";
+    case MU_UNCLEAN_NO_QUORUM:
+        return "cluster does not have quorum";
+    case MU_UNCLEAN_FAILURE:
+        return mu_text_make(arena, "%s failed there", node->unclean_resource);
+    case MU_UNCLEAN_OTHER:
+        break;
     }
-    if (cause && strstr(cause, ": ")) {
-        return mu_arena_strndup(arena, cause,
-                                (size_t)(strstr(cause, ": ") - cause));
-    }
-    return cause ? cause : "node is unclean";
+    return node->unclean_cause;
 }
 
 void
@@ -184,11 +180,10 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
         }
         task = mu_text_make(summary.arena, "Fence (%s)",
                             mu_plan_task_name(action->task));
-        reason =
-            fence_reason(summary.arena,
-                         action->task == MU_TASK_FENCE_ON
-                             ? action->cause
-                             : plan->nodes_before[action->node].unclean_cause);
+        reason = action->task == MU_TASK_FENCE_ON
+                     ? action->cause
+                     : fence_reason(summary.arena, &plan->nodes_before[action->node]);
+        reason = reason ? reason : "node is unclean";
         mu_classic_page_add(
             page, mu_text_make(summary.arena, "%s %s '%s'", task, node, reason),
             "node_action",
