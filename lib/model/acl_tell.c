@@ -60,7 +60,7 @@ extent(struct mu_arena *arena, bool is_all, const struct names *in,
 
 static const char *
 user_tell(struct mu_arena *arena, const struct mu_doc *cib,
-          const struct mu_acl_user *user)
+          const struct mu_acl_user *user, bool *ret_can_write)
 {
     const struct mu_acl *acl = mu_acl_make(arena, cib, cib, user);
     const struct mu_doc_element *root = mu_doc_root(cib);
@@ -87,6 +87,7 @@ user_tell(struct mu_arena *arena, const struct mu_doc *cib,
             names_add(access == MU_ACL_WRITE ? &changed : &unchanged, one);
         }
     }
+    *ret_can_write = unmatched || whole == MU_ACL_WRITE || changed.count > 0;
     if (unmatched && whole != MU_ACL_WRITE && changed.count == 0) {
         return mu_text_make(arena, "sees %s; may create and change %s",
                             extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen), unmatched);
@@ -127,9 +128,9 @@ line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_
     struct mu_acl_line line = {
         .who = *user->name ? mu_arena_strdup(arena, user->name)
                            : mu_text_make(arena, "group %s", user->groups),
-        .text = user_tell(arena, cib, user),
         .root = mu_acl_root_reason(arena, cib, user)};
 
+    line.text = user_tell(arena, cib, user, &line.can_write);
     if (line.root) {
         line.text = mu_text_make(arena, "%s; effectively root: %s", line.text, line.root);
     }
@@ -156,7 +157,7 @@ account_line_make(struct mu_arena *arena, const struct mu_doc *cib,
         limit = "is no user on this node; otherwise";
     } else if (!account->may_read) {
         limit = "is refused; as a member of muster or haclient";
-    } else if (!account->may_change && !strstr(line.text, "; changes nothing")) {
+    } else if (!account->may_change && line.can_write) {
         limit = "may only read; as a member of muster or haclient";
     }
     line.text = limit ? mu_text_make(arena, "%s: %s", limit, line.text) : line.text;

@@ -14,6 +14,7 @@ struct mu_acl_line {
     const char *who;
     const char *text;
     const char *root; /* Why this is effectively root, or null. */
+    bool can_write;   /* The roles permit some change. */
 };
 
 struct mu_acl_lines {
