@@ -52,9 +52,8 @@ mu_live_is_below(const json_t *status, const json_t *resource, const char *id)
     return false;
 }
 
-/* Tells whether 'name' is among names with ", " between them. */
-static bool
-has_name(const char *names, const char *name)
+bool
+mu_live_has_place(const char *names, const char *name)
 {
     size_t length = strlen(name);
 
@@ -92,7 +91,7 @@ mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
         {
             const char *name = json_string_value(node);
 
-            if (name && !has_name(text.data, name)) {
+            if (name && !mu_live_has_place(text.data, name)) {
                 mu_text_buffer_add(&text, "%s%s", text.length ? ", " : "",
                                    name);
             }

@@ -29,6 +29,9 @@ bool mu_live_is_below(const json_t *status, const json_t *resource,
 const char *mu_live_places(struct mu_tool *tool, const json_t *status,
                            const char *id);
 
+/* Tells whether the node 'name' is in 'names', a result of mu_live_places(). */
+bool mu_live_has_place(const char *names, const char *name);
+
 /* Why the resource 'id' is not as wanted, in the words of a problem or of the
  * planner; null when nothing is known. Borrowed from 'status'. */
 const char *mu_live_reason(const json_t *status, const char *id);

@@ -360,7 +360,7 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
      int64_t took_ms)
 {
     const char *places = mu_live_places(tool, status, place->resource);
-    bool is_there = strstr(places, place->node) != NULL;
+    bool is_there = mu_live_has_place(places, place->node);
     const char *reason = mu_live_reason(status, place->resource);
     char span[MU_TIME_SIZE];
 
