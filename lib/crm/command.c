@@ -265,7 +265,7 @@ op_attribute_set(struct command *command, struct mu_doc_element *op,
 
     if (pair) {
         mu_doc_set(pair, "value", value);
-        return 0;
+        return mu_values_check_pair(report, pair, word);
     }
     if (is_key || !mu_option_find(MU_SCOPE_OPERATION, name)) {
         return mu_report_error(report, MU_REPORT_REASON_MISSING,
@@ -313,22 +313,13 @@ value_set(struct command *command, struct mu_doc_element *object,
     struct mu_doc_element *pair = pair_find(object, path);
 
     if (pair) {
-        enum mu_option_scope scope =
-            mu_doc_is(mu_doc_parent(pair), "cluster_property_set")
-                ? MU_SCOPE_CLUSTER
-            : mu_kinds_of(object) == MU_KIND_OP_DEFAULTS ? MU_SCOPE_OPERATION
-                                                         : MU_SCOPE_RESOURCE;
         const char *value = mu_values_convert(command->workspace->arena,
                                               mu_doc_name(mu_doc_parent(pair)),
                                               path, command->words[1].text);
 
         mu_doc_set(pair, "value", value);
-        /* Parameters and utilization are the agents' business. */
-        return mu_doc_is(mu_doc_parent(pair), "instance_attributes") ||
-                       mu_doc_is(mu_doc_parent(pair), "utilization")
-                   ? 0
-                   : mu_values_check_one(command->workspace->report, scope,
-                                         path, value, &command->words[1]);
+        return mu_values_check_pair(command->workspace->report, pair,
+                                    &command->words[1]);
     }
     if (strchr(path, '.')) {
         return op_value_set(command, object, path);

@@ -163,6 +163,11 @@ value_change(struct mu_edit *edit, struct mu_doc_element *object,
                             value, NULL) < 0) {
         return -EBADMSG;
     }
+    if (value && strcmp(place->tag, "instance_attributes") == 0 &&
+        mu_values_check_one(edit->workspace.report, MU_SCOPE_DEVICE, name,
+                            value, NULL) < 0) {
+        return -EBADMSG;
+    }
     if (pair && value) {
         mu_doc_set(pair, "value", value);
     } else if (pair) {

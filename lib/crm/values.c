@@ -123,8 +123,56 @@ mu_values_check_one(struct mu_report *report, enum mu_option_scope scope,
                     const struct mu_word *word)
 {
     const struct mu_option *option = mu_option_find(scope, name);
+    const char *fault;
 
-    return option ? value_check(report, option, name, value, word) : 0;
+    if (scope != MU_SCOPE_DEVICE || !option) {
+        return option ? value_check(report, option, name, value, word) : 0;
+    }
+    fault = mu_device_judge(report->arena, name, value);
+    return fault ? mu_report_error(report, MU_REPORT_REASON_VALUE, word,
+                                   "%s=%.80s %s", name, value, fault)
+                 : 0;
+}
+
+int
+mu_values_check_pair(struct mu_report *report,
+                     const struct mu_doc_element *pair,
+                     const struct mu_word *word)
+{
+    const struct mu_doc_element *set = mu_doc_parent(pair);
+    const struct mu_doc_element *owner = mu_doc_parent(set);
+    const char *name = mu_doc_get(pair, "name");
+    const char *value = mu_doc_get(pair, "value");
+    enum mu_option_scope scope = MU_SCOPE_DEVICE;
+
+    if (!name || !value ||
+        (!mu_doc_is(set, "instance_attributes") && !scope_find(set, &scope))) {
+        return 0;
+    }
+    if (owner && (mu_doc_is(owner, "alert") || mu_doc_is(owner, "recipient"))) {
+        if (scope == MU_SCOPE_DEVICE || strcmp(name, "timeout") != 0) {
+            return 0;
+        }
+        scope = MU_SCOPE_OPERATION;
+    } else if (owner && mu_doc_is(owner, "op") && scope == MU_SCOPE_RESOURCE) {
+        scope = MU_SCOPE_OPERATION;
+    }
+    return mu_values_check_one(report, scope, name, value, word);
+}
+
+static int
+alert_check(struct mu_report *report, const struct mu_doc_element *alert)
+{
+    int result = 0;
+
+    for (const struct mu_doc_element *one = alert; one;
+         one = mu_doc_walk(one, alert)) {
+        if (mu_doc_is(one, "nvpair") &&
+            mu_values_check_pair(report, one, mu_doc_origin(one, "value")) < 0) {
+            result = -EBADMSG;
+        }
+    }
+    return result;
 }
 
 static int
@@ -261,6 +309,9 @@ mu_values_check(struct mu_report *report, enum mu_kind kind,
     if (kind == MU_KIND_BUNDLE) {
         result = bundle_check(report, object);
     }
+    if (kind == MU_KIND_ALERT) {
+        result = alert_check(report, object);
+    }
     if (class_name && strcmp(class_name, "stonith") == 0) {
         result = device_check(report, object);
     }
@@ -319,9 +370,11 @@ holds_duration(const char *tag, const char *name)
             is_duration(MU_SCOPE_RESOURCE, name));
 }
 
-const char *
-mu_values_convert(struct mu_arena *arena, const char *tag, const char *name,
-                  const char *value)
+/* Returns 'value' as one number and a unit; 'value' itself if it has that form
+ * or is no duration. Pacemaker reads ISO 8601 in a few places only, and uses
+ * the default elsewhere. */
+static const char *
+duration_convert(struct mu_arena *arena, const char *value)
 {
     static const struct {
         const char *name;
@@ -330,10 +383,12 @@ mu_values_convert(struct mu_arena *arena, const char *tag, const char *name,
     size_t i = 0;
     int64_t ms;
 
-    if (!name || !value || mu_text_parse_duration(value, &ms) == 0 ||
-        mu_text_parse_user_duration(value, &ms) < 0 ||
-        !holds_duration(tag, name)) {
+    if ((!strpbrk(value, "Pp") && mu_text_parse_duration(value, &ms) == 0) ||
+        mu_text_parse_user_duration(value, &ms) < 0) {
         return value;
+    }
+    if (ms == 0) {
+        return "0s";
     }
     while (ms % units[i].ms != 0) {
         i++;
@@ -342,9 +397,48 @@ mu_values_convert(struct mu_arena *arena, const char *tag, const char *name,
                         units[i].name);
 }
 
-void
+/* The same for each duration in a list such as "node1:1m30s;node2:0". */
+static const char *
+map_convert(struct mu_arena *arena, const char *map)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (const char *at = map; *at;) {
+        size_t head = strcspn(at, ":=");
+        size_t length;
+
+        head += at[head] != '\0';
+        length = strcspn(at + head, "; \t\n");
+        mu_text_buffer_add(
+            &text, "%.*s%s", (int)head, at,
+            duration_convert(arena, mu_arena_strndup(arena, at + head, length)));
+        at += head + length;
+    }
+    return strcmp(text.data, map) == 0 ? map : text.data;
+}
+
+const char *
+mu_values_convert(struct mu_arena *arena, const char *tag, const char *name,
+                  const char *value)
+{
+    if (!name || !value || !holds_duration(tag, name)) {
+        return value;
+    }
+    /* Pacemaker reads an ISO 8601 interval, and ids are derived from it. */
+    if (strcmp(name, "interval") == 0 && *value == 'P') {
+        return value;
+    }
+    return strcmp(tag, "instance_attributes") == 0 && strpbrk(value, ":=")
+               ? map_convert(arena, value)
+               : duration_convert(arena, value);
+}
+
+size_t
 mu_values_convert_all(struct mu_arena *arena, struct mu_doc_element *object)
 {
+    size_t count = 0;
+
     for (struct mu_doc_element *element = object; element;
          element = mu_doc_walk(element, object)) {
         bool is_pair = element != object && mu_doc_is(element, "nvpair");
@@ -365,7 +459,9 @@ mu_values_convert_all(struct mu_arena *arena, struct mu_doc_element *object)
             }
             if (stored != value) {
                 mu_doc_set(element, key, stored);
+                count++;
             }
         }
     }
+    return count;
 }

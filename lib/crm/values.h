@@ -32,18 +32,24 @@ MU_NODISCARD int mu_values_check_one(struct mu_report *report,
                                      const char *name, const char *value,
                                      const struct mu_word *word);
 
+/* The same for an nvpair; its place in the document selects the options. */
+MU_NODISCARD int mu_values_check_pair(struct mu_report *report,
+                                      const struct mu_doc_element *pair,
+                                      const struct mu_word *word);
+
 /* Checks the values of all known options in 'object'. 0, or -EBADMSG with
  * errors reported that point at the words. */
 MU_NODISCARD int mu_values_check(struct mu_report *report, enum mu_kind kind,
                                  struct mu_doc_element *object);
 
 /* Returns the value to store for 'name' in an element 'tag' (an op, or a set of
- * nvpairs): a duration such as 2d in units that a CIB can have, else 'value'. */
+ * nvpairs): a duration such as 2d or PT2M in units that Pacemaker reads, else
+ * 'value'. */
 const char *mu_values_convert(struct mu_arena *arena, const char *tag,
                               const char *name, const char *value);
 
-/* Does that for all values in 'object'. */
-void mu_values_convert_all(struct mu_arena *arena,
-                           struct mu_doc_element *object);
+/* Does that for all values in 'object'. Returns how many have changed. */
+size_t mu_values_convert_all(struct mu_arena *arena,
+                             struct mu_doc_element *object);
 
 #endif /* MU_CRM_VALUES_H */

@@ -472,6 +472,7 @@ node_switch(struct adopt *adopt, const struct mu_doc *before,
     }
     if (!code) {
         *ret_left = others_find(adopt, cib, true);
+        (void)mu_handover_convert(tool, &adopt->to.manager, cib);
         code = mu_handover_save(tool, cib, adopt->to.saved_cib);
     }
     mu_doc_free(cib);

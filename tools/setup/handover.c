@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "crm/values.h"
 #include "tools/common/output.h"
 #include "tools/setup/machine.h"
 
@@ -139,6 +140,19 @@ mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib,
     return file_save(tool, &text, path);
 }
 
+size_t
+mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to,
+                    struct mu_doc *cib)
+{
+    const struct mu_doc_element *configuration =
+        mu_doc_first_named(mu_doc_root(cib), "configuration");
+
+    return to->is_ours || !configuration
+               ? 0
+               : mu_values_convert_all(&tool->arena,
+                                       mu_doc_edit(cib, configuration));
+}
+
 /* Runs a program of 'manager'; 'purpose' completes "cannot ...". */
 static int
 step_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
@@ -258,8 +272,14 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
                   const struct mu_doc *cib)
 {
     struct mu_doc *expected = mu_doc_copy(cib);
+    size_t count = mu_handover_convert(tool, to, expected);
     int code;
 
+    if (count > 0) {
+        mu_output_format("%s would misread %zu duration%s; the handover "
+                         "converts such values, for example PT2M to 2min.\n",
+                         to->name, count, count == 1 ? "" : "s");
+    }
     matches_remove(expected, is_lost_status);
     code = mu_handover_save(tool, expected, scratch_file);
     mu_doc_free(expected);

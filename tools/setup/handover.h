@@ -56,4 +56,9 @@ MU_NODISCARD int mu_handover_check_end(struct mu_tool *tool,
 MU_NODISCARD int mu_handover_end(struct mu_tool *tool,
                                  const struct mu_setup_manager *to);
 
+/* Rewrites the durations in 'cib' that 'to' would misread. Returns how many. */
+size_t mu_handover_convert(struct mu_tool *tool,
+                           const struct mu_setup_manager *to,
+                           struct mu_doc *cib);
+
 #endif /* MU_TOOLS_SETUP_HANDOVER_H */
