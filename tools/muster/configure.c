@@ -105,6 +105,11 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
         mu_muster_configure_warn_of(
             edit, mu_arena_strndup(&tool->arena, name, strcspn(name, ":.")));
     }
+    /* The first argument of these statements is not the object's name. */
+    if (kind == MU_KIND_FENCING || strcmp(typed->keyword, "xml") == 0) {
+        mu_muster_configure_warn_of(edit, NULL);
+        return MU_TOOL_OK;
+    }
     if (kind == MU_KIND_NONE || kind == MU_KIND_NODE || !name) {
         return MU_TOOL_OK;
     }
