@@ -230,5 +230,59 @@ class Objects(OnFile):
         self.assertNotIn("colocation", self.show())
 
 
+class Values(OnFile):
+    """Durations and references are checked when they are entered."""
+
+    def setUp(self):
+        super().setUp()
+        self.good("--force", "configure", "primitive", "power", "stonith:fence_none")
+
+    def test_durations_are_stored_as_pacemaker_reads_them(self):
+        for line, stored in (
+                ("configure op_defaults timeout=PT2M", 'value="2min"'),
+                ("configure primitive a ocf:heartbeat:Dummy op monitor interval=PT10S "
+                 "timeout=PT1M start-delay=PT0S", 'timeout="1min" start-delay="0s"'),
+                ("configure set a.monitor.PT10S.timeout PT90S", 'timeout="90s"'),
+                ("resource meta a set failure-timeout P1D", 'value="24h"'),
+                ("configure property stonith-timeout=PT3M", 'value="3min"'),
+                ("configure alert al /bin/true meta timeout=PT7S", 'value="7s"'),
+                ("resource param power set pcmk_delay_base alpha:1m30s;beta:5",
+                 'value="alpha:90s;beta:5"'),
+                ("resource param a set fake PT1M", 'value="PT1M"')):
+            self.good(*line.split())
+            self.assertIn(stored, self.content())
+
+    def test_invalid_durations_are_refused(self):
+        self.good(*"configure alert al /bin/true meta timeout=5".split())
+        self.good(*"resource param power set pcmk_reboot_timeout 5".split())
+        for line in ("configure alert b /bin/true meta timeout=2x",
+                     "configure alert b /bin/true meta timeout=-5",
+                     "configure alert b /bin/true to { x meta timeout=2x }",
+                     "configure set al.timeout 2x",
+                     "configure set power.pcmk_reboot_timeout 2x",
+                     "resource param power set pcmk_reboot_timeout 2x",
+                     "resource param power set pcmk_delay_base alpha:2x"):
+            self.refused(*line.split(), code=1, holds="-5" if "-5" in line else "2x")
+
+    def test_a_stored_invalid_duration_does_not_block_other_changes(self):
+        self.good(*"configure alert al /bin/true meta timeout=5".split())
+        self.write("cib.xml", self.content().replace('value="5"', 'value="2x"'))
+        self.good(*"configure primitive a ocf:heartbeat:Dummy".split())
+        self.assertIn('value="2x"', self.content())
+
+    def test_fencing_levels_with_missing_objects_are_reported(self):
+        for line, name in ("powr", "powr"), ("gamma: power", "gamma"):
+            self.assertIn(f'"{name}"', self.run_tool("configure", "fencing_topology", *line.split()).stderr)
+
+
+class ClusterOnly(OnFile):
+    def test_a_file_is_never_ignored(self):
+        for line in ("--format json status", "status --watch", "cluster status", "resource status",
+                     "resource locate a", "events", "revisions", "wait", "top", "report"):
+            done = self.run_tool(*line.split())
+            self.assertNotEqual(done.returncode, 0, line)
+            self.assertIn(f'"{self.path}"', done.stderr, line)
+
+
 if __name__ == "__main__":
     run_tests()

@@ -51,11 +51,26 @@ is_alone(struct mu_tool *tool)
 }
 
 int
+mu_client_refuse_file(const struct mu_tool *tool)
+{
+    return tool->file && !tool->shadow && !tool->is_peer
+               ? mu_tool_fail(tool,
+                              "cannot use file \"%s\": this command requires a "
+                              "running cluster; omit --file and unset CIB_file",
+                              tool->file)
+               : MU_TOOL_OK;
+}
+
+int
 mu_client_open(struct mu_tool *tool, struct mu_muster_ipc **ret_ipc)
 {
     struct mu_errbuf err = {0};
-    int error = mu_muster_ipc_open(NULL, TIMEOUT_MS, ret_ipc, &err);
+    int error;
 
+    if (mu_client_refuse_file(tool)) {
+        return MU_TOOL_FAILED;
+    }
+    error = mu_muster_ipc_open(NULL, TIMEOUT_MS, ret_ipc, &err);
     if ((error == -ENOENT || error == -ECONNREFUSED) && is_alone(tool)) {
         mu_errbuf_set(&err, "musterd does not run, and corosync.conf names no "
                             "other machine: begin a cluster with \"muster "

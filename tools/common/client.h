@@ -36,6 +36,11 @@ MU_NODISCARD int mu_client_ask_on(struct mu_tool *tool,
                                   int64_t timeout_ms,
                                   struct mu_client_answer *answer);
 
+/* Fails if the user named a file, so that an answer of the cluster is never taken
+ * for that of the file. Every connection that is opened here checks this. A shadow
+ * copy and Pacemaker's commands may use the cluster. Returns an exit code. */
+MU_NODISCARD int mu_client_refuse_file(const struct mu_tool *tool);
+
 /* Returns the exit code for the negative errno of a connection: a daemon that
  * refuses, or takes too long, is there. */
 int mu_client_exit(int error);

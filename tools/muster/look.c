@@ -143,6 +143,14 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
         }
         tool->is_full = true;
     }
+    if (tool->file) {
+        return no_status(
+            tool, mu_tool_fail(tool,
+                               "cannot show \"%s\" with %s, which requires a "
+                               "running cluster; use --format text or xml",
+                               tool->shadow ? tool->shadow : tool->file,
+                               tool->is_json ? "--format json" : "--watch"));
+    }
     if (tool->is_watching) {
         return watch_status(tool);
     }

@@ -554,6 +554,7 @@ mu_muster_report_run(struct mu_tool *tool, int argc, char **argv)
     report.scrub.context = &report;
     mu_text_buffer_init(&report.manifest, &tool->arena);
     code = read_words(&report, argc, argv);
+    code = code ? code : mu_client_refuse_file(tool);
     if (code) {
         return code;
     }

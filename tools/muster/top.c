@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "client/muster_ipc.h"
 #include "tools/common/capture.h"
+#include "tools/common/client.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/top_action.h"
 #include "tools/muster/top_view.h"
@@ -402,6 +403,9 @@ mu_muster_top_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct top top = {.tool = tool, .view.is_ascii = tool->is_ascii};
 
+    if (mu_client_refuse_file(tool)) {
+        return MU_TOOL_FAILED;
+    }
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || !getenv("TERM")) {
         return mu_tool_fail(tool, "a terminal is needed; without one take: "
                                   "muster status --watch");

@@ -66,7 +66,8 @@ offer_jobs(const struct mu_complete *complete)
     const json_t *job;
     size_t i;
 
-    if (mu_client_ask(complete->tool,
+    if (complete->tool->file ||
+        mu_client_ask(complete->tool,
                       json_pack("{s:s, s:b}", "request", "jobs", "all", true),
                       &answer) != MU_TOOL_OK) {
         return;
