@@ -25,6 +25,7 @@ class OnShadow(unittest.TestCase):
         directory = tempfile.TemporaryDirectory()
         self.addCleanup(directory.cleanup)
         self.top = Path(directory.name)
+        self.errors = ""
         self.shadow = self.top / "shadow.work"
         self.shadow.write_text(CIB, encoding="utf-8")
         for name in "crm_mon", "crm_simulate":
@@ -37,6 +38,7 @@ class OnShadow(unittest.TestCase):
                               env={**os.environ, "CIB_shadow": "work", "CIB_shadow_dir": str(self.top),
                                    "MUSTER_SOCKET": str(self.top / "socket")})
         self.assertEqual(done.returncode, code, line + done.stderr)
+        self.errors = done.stderr
         return done.stdout
 
     def test_a_simulation_creates_the_status_that_crm_mon_shows(self):
@@ -48,6 +50,14 @@ class OnShadow(unittest.TestCase):
                          [("web_last_0", "start", "2")] * 2)
         self.assertIn("* Started: [ EAST ]\n", self.call("crm_mon -1 --node hall"))
         self.assertIn("* Started: [ west ]\n", self.call("crm_mon -1 --node WEST --resource web:1"))
+
+    def test_durations_have_all_units_and_the_meaning_of_pacemaker(self):
+        for name in "crm_resource", "crmadmin":
+            (self.top / name).symlink_to(PROGRAM)
+        for line in "crm_mon -1 -i", "crm_resource --list --timeout", "crmadmin -N -t":
+            for value in "2d", "1w", "1d12h", "1h30m":
+                self.call(f"{line} {value}")
+                self.assertEqual('"1h30m" is read as "1h"' in self.errors, value == "1h30m", line)
 
     def test_a_failed_action_is_counted(self):
         self.call("crm_simulate -L -u east -F web_start_0@east=1")

@@ -8,7 +8,7 @@
 #include "base/digest.h"
 #include "base/text.h"
 
-enum { DELAY_MS_MAX = 3600000 };
+enum { DELAY_MS_MAX = 21 * 24 * 3600000 };
 
 static const struct {
     const char *name;
@@ -77,7 +77,7 @@ mu_request_read(const json_t *wish, const char *user,
     if (delay && (mu_text_parse_duration(delay, &ret_request->delay_ms) < 0 ||
                   ret_request->delay_ms < 0 ||
                   ret_request->delay_ms > DELAY_MS_MAX)) {
-        mu_errbuf_set(err, "\"delay\" is no duration of at most an hour, such as "
+        mu_errbuf_set(err, "\"delay\" is no duration of at most 3 weeks, such as "
                            "\"5s\"");
         return -EINVAL;
     }

@@ -195,7 +195,7 @@ option_take(struct mu_tool *tool, struct call *call, int letter)
         call->access_form = optarg ? optarg : "auto";
         break;
     case 't':
-        if (mu_text_parse_duration(optarg, &ms) == 0 && ms > 0) {
+        if (mu_text_parse_user_duration(optarg, &ms) == 0 && ms > 0) {
             tool->timeout_ms = ms;
         }
         break;

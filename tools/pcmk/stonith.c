@@ -153,14 +153,14 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
             call->is_cleanup = true;
             break;
         case 't':
-            if (mu_text_parse_duration(optarg, &call->timeout_ms) < 0) {
+            if (mu_text_parse_user_duration(optarg, &call->timeout_ms) < 0) {
                 (void)fprintf(stderr, "stonith_admin: \"%s\": is no time\n",
                               optarg);
                 return MU_PCMK_USAGE;
             }
             break;
         case LONG_TOLERANCE:
-            if (mu_text_parse_duration(optarg, &call->tolerance_ms) < 0) {
+            if (mu_text_parse_user_duration(optarg, &call->tolerance_ms) < 0) {
                 (void)fprintf(stderr, "stonith_admin: \"%s\": is no time\n",
                               optarg);
                 return MU_PCMK_USAGE;

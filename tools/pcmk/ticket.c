@@ -429,7 +429,7 @@ call_check(struct call *call)
 
     tool->timeout_ms = ANSWER_MS;
     if (call->timeout &&
-        mu_text_parse_duration(call->timeout, &tool->timeout_ms)) {
+        mu_text_parse_user_duration(call->timeout, &tool->timeout_ms)) {
         return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Invalid timeout '%s'",
                                     call->timeout);
     }

@@ -10,6 +10,7 @@
 #include "model/names.h"
 #include "tools/common/field.h"
 #include "tools/common/request.h"
+#include "tools/pcmk/classic.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
@@ -126,6 +127,12 @@ int
 mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
                       const char *name, const char *value, const char *delay)
 {
+    int64_t delay_ms;
+
+    /* The daemon reports a delay that is invalid. */
+    if (delay && mu_classic_options_read_duration(delay, &delay_ms) == 0) {
+        delay = mu_text_make(&tool->arena, "%lldms", (long long)delay_ms);
+    }
     if (value) {
         const char *old = latest_value(node, name);
         struct mu_doc *doc = mu_doc_new("nvpair");
