@@ -47,6 +47,19 @@ class Http(unittest.TestCase):
         self.assertEqual({request(self.open, "/health/local").status for _ in range(1000)},
                          {200})
 
+    def test_an_invalid_health_check_is_refused(self):
+        for query, reason in (("resource=web&rol=promoted", "unknown parameter"),
+                              ("resourse=web", "unknown parameter"),
+                              ("role=promoted", "role requires resource"),
+                              ("resource", "missing value"),
+                              ("resource=web&role=", "missing value"),
+                              ("resource=web&resource=db", "repeated parameter")):
+            response = request(self.open, f"/health/local?{query}")
+            self.assertEqual(response.status, 400, query)
+            self.assertIn(reason, response.text)
+        self.assertEqual(request(self.open, "/health/local?").status, 200)
+        self.assertEqual(request(self.open, "/health/local?resource=nosuch&").status, 404)
+
     def test_idle_connections_do_not_starve_health(self):
         host, port = self.open.split(":")
         balancer = http.client.HTTPConnection(self.open, source_address=("127.0.0.2", 0))

@@ -23,11 +23,35 @@ say(const struct mu_web_request *request, unsigned status, const char *text)
                                          .size = size < 0 ? 0 : (size_t)size});
 }
 
-static const char *
-argument(const struct mu_web_request *request, const char *name)
+/* The query string of a health check. */
+struct query {
+    struct mu_web_ready_question question;
+    const char *error; /* Null if the query is valid. */
+};
+
+/* A check that ignored a mistyped parameter would report every node as ready. */
+static enum MHD_Result
+parameter_take(void *context, enum MHD_ValueKind kind, const char *name, const char *value)
 {
-    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND,
-                                       name);
+    struct query *query = context;
+    const char **field = strcmp(name, "resource") == 0 ? &query->question.resource
+                         : strcmp(name, "role") == 0   ? &query->question.role
+                                                       : NULL;
+
+    (void)kind;
+    if (!*name && !value) {
+        return MHD_YES; /* A stray "&". */
+    }
+    if (!field) {
+        query->error = "unknown parameter; expected resource or role";
+    } else if (!value || !*value) {
+        query->error = "missing value; expected resource=RESOURCE or role=ROLE";
+    } else if (*field) {
+        query->error = "repeated parameter; specify resource and role at most once";
+    } else {
+        *field = value;
+    }
+    return query->error ? MHD_NO : MHD_YES;
 }
 
 static enum MHD_Result
@@ -40,15 +64,19 @@ answer_health(struct mu_web_watch *watch, const struct mu_web_request *request,
         [MU_WEB_READY_UNKNOWN] = MHD_HTTP_NOT_FOUND,
         [MU_WEB_READY_WRONG] = MHD_HTTP_BAD_REQUEST,
     };
-    const struct mu_web_ready_question question = {
-        .node = *node ? node : "local",
-        .resource = argument(request, "resource"),
-        .role = argument(request, "role"),
-    };
+    struct query query = {.question.node = *node ? node : "local"};
     enum mu_web_ready_word word = MU_WEB_READY_NO;
     char text[MU_WEB_READY_TEXT_SIZE];
 
-    if (mu_web_watch_ready(watch, &question, &word, text) < 0) {
+    (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND,
+                                    parameter_take, &query);
+    if (!query.error && query.question.role && !query.question.resource) {
+        query.error = "missing parameter: role requires resource=RESOURCE";
+    }
+    if (query.error) {
+        return say(request, MHD_HTTP_BAD_REQUEST, query.error);
+    }
+    if (mu_web_watch_ready(watch, &query.question, &word, text) < 0) {
         return say(request, MHD_HTTP_SERVICE_UNAVAILABLE, text);
     }
     return say(request, statuses[word], text);
