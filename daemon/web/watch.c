@@ -116,7 +116,18 @@ reconnect(struct mu_web_watch *watch)
     (void)pthread_mutex_unlock(&watch->status_lock);
 }
 
-/* Listens to events as long as there is a daemon. */
+static bool
+is_refusal(const char *text)
+{
+    json_t *answer = json_loads(text, 0, NULL);
+    bool is_refused = !json_object_get(answer, "result");
+
+    json_decref(answer);
+    return is_refused;
+}
+
+/* Listens to events as long as there is a daemon. A refused subscription is repeated,
+ * because a role can be assigned at any time. */
 static void *
 listen_run(void *user)
 {
@@ -132,6 +143,9 @@ listen_run(void *user)
         if (!error) {
             error = mu_muster_ipc_request(ipc, subscribe, strlen(subscribe), ASK_MS,
                                           &text, &err);
+        }
+        if (!error && is_refusal(text)) {
+            error = -EACCES;
         }
         if (!error) {
             reconnect(watch);
