@@ -34,6 +34,7 @@ enum word {
     WORD_FLIGHT,
     WORD_DURATIONS,
     WORD_DURATION,
+    WORD_ABSENT_NODE,
     WORD_UNAME,
     WORD_NAME,
     WORD_VALUE,
@@ -79,6 +80,7 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_FLIGHT] = "flight",
     [WORD_DURATIONS] = "durations",
     [WORD_DURATION] = "duration",
+    [WORD_ABSENT_NODE] = "absent_node",
     [WORD_UNAME] = "uname",
     [WORD_NAME] = "name",
     [WORD_VALUE] = "value",
@@ -120,6 +122,7 @@ struct reader {
     MU_VEC(struct mu_status_flight) flights;
     MU_VEC(const char *) flight_nodes; /* Names, beside 'flights'. */
     MU_VEC(struct mu_status_duration) durations;
+    MU_VEC(const char *) absent_nodes;
     /* Of the node that is open. */
     MU_VEC(struct mu_pair) attributes;
     MU_VEC(struct mu_pair) utilization;
@@ -153,6 +156,7 @@ is_expected(const struct reader *reader, int word)
         {WORD_FLIGHTS, WORD_FLIGHT},
         {WORD_STATUS, WORD_DURATIONS},
         {WORD_DURATIONS, WORD_DURATION},
+        {WORD_STATUS, WORD_ABSENT_NODE},
     };
     int parent = reader->depth > 0 ? reader->words_stack[reader->depth] : -1;
 
@@ -414,6 +418,19 @@ flight_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
 }
 
 static void
+absent_node_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
+{
+    for (unsigned i = 0; i < tag->attributes_count; i++) {
+        if (tag->attributes[i].word == WORD_UNAME) {
+            *mu_vec_add(reader->arena, &reader->absent_nodes) =
+                mu_arena_strndup(reader->arena,
+                                 (const char *)tag->attributes[i].value.data,
+                                 tag->attributes[i].value.size);
+        }
+    }
+}
+
+static void
 element_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
 {
     switch (tag->word) {
@@ -443,6 +460,9 @@ element_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
     case WORD_DURATION:
         *mu_vec_add(reader->arena, &reader->durations) =
             mu_cib_status_op_duration(reader->arena, &reader->intern, tag);
+        break;
+    case WORD_ABSENT_NODE:
+        absent_node_read(reader, tag);
         break;
     default: /* Elements that only hold others. */
         break;
@@ -619,6 +639,13 @@ nodes_merge(struct reader *reader, const struct mu_config *config)
         reader->nodes.items[kept++] = node;
     }
     reader->nodes.count = kept;
+    for (size_t i = 0; i < reader->absent_nodes.count; i++) {
+        uint32_t found = mu_index_find(&by_name, reader->absent_nodes.items[i]);
+
+        if (found != MU_INDEX_NONE) {
+            is_taken[found] = true;
+        }
+    }
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         if (!is_taken[i]) {
             *mu_vec_add(&reader->scratch, &reader->nodes) =
@@ -714,6 +741,8 @@ snapshot_make(struct reader *reader, const struct mu_config *config,
     status->flights_count = (uint32_t)reader->flights.count;
     status->durations = reader->durations.items;
     status->durations_count = (uint32_t)reader->durations.count;
+    status->absent_nodes = reader->absent_nodes.items;
+    status->absent_nodes_count = (uint32_t)reader->absent_nodes.count;
     snapshot->config = config;
     snapshot->status = status;
     snapshot->now_ms = now_ms;

@@ -336,6 +336,11 @@ mu_cib_status_write(const struct mu_status *status, unsigned indent,
             node_write(&writer, &status->nodes[i]);
         }
     }
+    for (uint32_t i = 0; i < status->absent_nodes_count; i++) {
+        open(&writer, "absent_node");
+        attribute(&writer, "uname", status->absent_nodes[i]);
+        shut(&writer, NULL);
+    }
     tickets_write(&writer, status);
     flights_write(&writer, status);
     durations_write(&writer, status);

@@ -208,6 +208,10 @@ struct mu_status {
     uint32_t notices_count;
     struct mu_status_duration *durations; /* Not for planning: for estimates. */
     uint32_t durations_count;
+    /* Configured nodes that Corosync does not list. They are not in 'nodes':
+     * unlike a node that has not been seen yet, they are never fenced. */
+    const char **absent_nodes;
+    uint32_t absent_nodes_count;
 };
 
 #endif /* MU_MODEL_STATUS_H */

@@ -496,6 +496,25 @@ notices_fill(const struct mu_state *state, const struct order *order,
     }
 }
 
+static void
+absent_nodes_fill(const struct mu_config *config, struct mu_arena *arena,
+                  struct mu_status *status)
+{
+    status->absent_nodes =
+        mu_arena_new(arena, const char *, config->nodes_count + 1);
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        uint32_t k = 0;
+
+        while (k < status->nodes_count && status->nodes[k].config_node != i) {
+            k++;
+        }
+        if (k == status->nodes_count && config->nodes[i].kind == MU_NODE_MEMBER) {
+            status->absent_nodes[status->absent_nodes_count++] =
+                config->nodes[i].name;
+        }
+    }
+}
+
 const struct mu_status *
 mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
 {
@@ -509,6 +528,9 @@ mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         node_fill(state, &state->nodes[order.positions[i]], arena,
                   &status->nodes[i]);
+    }
+    if (state->config) {
+        absent_nodes_fill(state->config, arena, status);
     }
     status->tickets = state->tickets;
     status->tickets_count = state->tickets_count;
