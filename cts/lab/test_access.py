@@ -382,6 +382,69 @@ PCMK_CALLS = ["cibadmin -Q", "crm_mon -1rfAtn", "crm_mon --output-as=xml", "crm_
               "stonith_admin -H '*'", "crm_failcount -G -r db"]
 
 
+class Views(Users):
+    """A user with fewer rights gets the answer of root, or learns that it is hidden."""
+
+    def load(self, text):
+        self.good("configure", "load", "update", "-", text=text)
+        self.settle()
+
+    def printed(self, name, *words):
+        done = self.as_user(name, *words)
+        self.assertIn(done.returncode, (0, 1) if "status" in words else (0,), done.stderr)
+        return done.stdout
+
+
+class NarrowRole(Views):
+    def test_hidden_nodes_are_not_reported_as_missing(self):
+        self.load(CONFIGURATION + "role only write meta:web read ref:web\nacl_target eve only\n")
+        answers = []
+        for line, expected in (("resource locate web", "is running on: (hidden)"),
+                               ("status", "nodes hidden by your roles"),
+                               ("--format oneline status", "nodes hidden by your roles"),
+                               ("metrics", 'muster_resources{state="running"} 1'),
+                               ("revisions", "REV")):
+            answers.append(self.printed("eve", *line.split()))
+            self.assertIn(expected, answers[-1])
+        self.assertNotRegex("".join(answers), "node1|vault|ha_cluster_pacemaker_resources")
+        self.assertIn("ha_cluster_pacemaker_resources", self.printed("bert", "metrics"))
+        answer = self.printed("eve", "--format", "json", "resource", "restart", "web")
+        self.assertTrue(json.loads(answer)[0]["restarted"])
+        self.printed("eve", "-w", "resource", "stop", "web")
+        self.assertIn("is NOT running", self.printed("eve", "resource", "locate", "web"))
+        self.assertIn("does not run", self.as_user("eve", "resource", "restart", "web").stderr)
+
+
+class ChangedRole(Views):
+    def test_metrics_follow_changes_after_a_refusal(self):
+        def scrape():
+            return self.lab.run("node1", "curl", "-s", "http://127.0.0.1:9664/metrics", check=False).stdout
+
+        def wait_for(text):
+            """Unchanged metrics expire after 15 s, which must not be what updates them."""
+            self.lab.wait(lambda: text in scrape(), text, 12)
+
+        self.load(CONFIGURATION)
+        self.lab.shell("node1", f"setsid setpriv --reuid={USERS['carl']} --regid={VIEW_GROUP} --clear-groups"
+                                " muster-web --metrics 127.0.0.1:9664 --page 127.0.0.1:7630"
+                                " >/dev/null 2>&1 </dev/null &")
+        wait_for("carl may not see")
+        self.load("acl_target carl look\n")
+        wait_for('muster_resources{state="running"} 2')
+        self.load("role narrow read ref:web\nacl_target carl narrow\n")
+        wait_for('muster_resources{state="running"} 1')
+        self.good("configure", "delete", "carl")
+        wait_for("carl may not see")
+
+
+class AbsentNode(Views):
+    def test_a_node_that_corosync_does_not_list_is_not_unclean(self):
+        self.load(CONFIGURATION + "primitive power stonith:fence_lab params pcmk_host_list=node1\n"
+                  "property stonith-enabled=true\nnode ghost\n")
+        self.assertEqual(self.printed("anna", "audit"), self.good("audit"))
+        self.assertNotIn("ghost", self.printed("anna", "simulate", "node-down", "node1"))
+
+
 class Secrets(Users):
     """Markers in every place that can hold a secret, and a search of every output."""
 

@@ -47,6 +47,17 @@ name_add(struct mu_acl_view *view, const char *name, bool is_hidden)
     }
 }
 
+/* Returns whether a visible node or resource would appear to be down without 'element'. */
+static bool
+is_needed_status(const struct mu_acl_view *view, const struct mu_doc_element *element)
+{
+    const char *id = mu_doc_get(element, "id");
+
+    return mu_doc_is(element, "node_state") ||
+           (mu_doc_is(element, "lrm_resource") && id &&
+            mu_index_find(&view->visible, id) != MU_INDEX_NONE);
+}
+
 /* Names of what is hidden, but not those that something visible has, too: these
  * are known first. */
 static void
@@ -55,6 +66,7 @@ names_collect(struct mu_acl_view *view)
     const struct mu_doc_element *root = mu_doc_root(view->cib);
 
     view->is_blind = true;
+    view->is_status_hidden = false;
     mu_index_init(&view->visible, &view->arena);
     mu_index_init(&view->hidden, &view->arena);
     mu_index_init(&view->attributes, &view->arena);
@@ -71,6 +83,7 @@ names_collect(struct mu_acl_view *view)
         const char *name = mu_doc_get(one, "name");
 
         if (mu_acl_get(view->acl, one, NULL) == MU_ACL_HIDDEN) {
+            view->is_status_hidden |= is_needed_status(view, one);
             name_add(view, mu_doc_get(one, "id"), true);
             name_add(view, mu_doc_get(one, "uname"), true);
             if (name && mu_doc_is(one, "nvpair")) {

@@ -25,6 +25,7 @@ struct mu_acl_view {
     bool is_asked; /* Else there is no limit. */
     bool is_open;  /* All may be seen. */
     bool is_blind; /* Nothing may be. */
+    bool is_status_hidden; /* A node's state or a visible resource's history is. */
     bool is_reader; /* Sees all and changes nothing: no list was asked. */
     const struct mu_state *state;
     uint64_t position; /* Of a reader: of the configuration. */

@@ -155,6 +155,9 @@ is_about_hidden(const struct mu_acl_view *view, const json_t *part)
     if (json_is_string(part)) {
         return is_hidden(view, part);
     }
+    if (json_object_get(part, "revision") && json_object_get(part, "kept")) {
+        return false; /* A revision is not about the node of its author. */
+    }
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
         if (is_hidden(view, json_object_get(part, keys[i]))) {
             return true;
@@ -267,6 +270,27 @@ message_clean(const struct mu_acl_view *view, json_t *object)
     }
 }
 
+/* An empty list of nodes would mean that a resource is stopped, or that the cluster has no
+ * nodes. A resource gets a placeholder for each hidden node; other objects get a flag. */
+static void
+hidden_nodes_mark(const struct mu_acl_view *view, json_t *object)
+{
+    json_t *nodes = json_object_get(object, "nodes");
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+
+        if (!is_about_hidden(view, node)) {
+            continue;
+        }
+        if (json_is_string(node) && json_object_get(object, "role")) {
+            (void)json_array_set_new(nodes, i, json_string("(hidden)"));
+        } else {
+            (void)json_object_set_new(object, "nodes_hidden", json_true());
+        }
+    }
+}
+
 static void
 object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
              part_vec *left)
@@ -277,8 +301,11 @@ object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
 
     if (!view->is_open) {
         message_clean(view, object);
+        hidden_nodes_mark(view, object);
         if (json_is_string(json_object_get(object, "xml"))) {
             (void)json_object_set_new(object, "partial", json_true());
+            (void)json_object_set_new(object, "status_hidden",
+                                      json_boolean(view->is_status_hidden));
         }
     }
     json_object_foreach_safe(object, next, key, value)

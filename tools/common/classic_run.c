@@ -142,6 +142,11 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
         return mu_tool_fail(tool, "musterd gave no configuration; see: muster "
                                   "version");
     }
+    if (json_is_true(json_object_get(answer, "status_hidden")) && !tool->is_peer) {
+        mu_tool_warn(tool, "your roles hide /cib/status or a part of it, so the state "
+                           "of nodes and resources is unknown here; see \"muster "
+                           "resource status\"");
+    }
     origin.is_live = true;
     origin.fencing = json_object_get(answer, "fencing");
     code = make(tool, "musterd's answer",

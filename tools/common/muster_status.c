@@ -160,7 +160,6 @@ write_header(const struct page *page)
         {"healthy but at risk", MU_TABLE_YELLOW},
     };
     const json_t *cluster = json_object_get(page->status, "cluster");
-    const json_t *nodes = json_object_get(page->status, "nodes");
     const char *name = mu_field_text(cluster, "name");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *revision = mu_field_text(cluster, "revision");
@@ -169,15 +168,8 @@ write_header(const struct page *page)
         mu_muster_status_is_at_risk(page->status) ? 3 : mu_muster_status_exit(page->status);
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
-    const json_t *node;
-    size_t online = 0;
     unsigned column;
-    size_t i;
 
-    json_array_foreach(nodes, i, node)
-    {
-        online += mu_field_is_true(node, "online") ? 1 : 0;
-    }
     mu_text_buffer_add(page->text, "cluster %s  ", name ? name : "(no name)");
     mu_table_paint(page->view->is_color, words[health].color,
                    mu_text_make(arena, "%s %s", symbol(page, "●", "*"),
@@ -185,8 +177,8 @@ write_header(const struct page *page)
                    page->text);
     column = 12 + mu_table_length(name) + (unsigned)strlen(words[health].word);
     add_piece(page, &column,
-              mu_text_make(arena, "%zu of %zu nodes up, %s", online,
-                           json_array_size(nodes),
+              mu_text_make(arena, "%s, %s",
+                           mu_muster_status_nodes(page->status, "up", arena),
                            mu_muster_status_quorum(page->status, "NO QUORUM", arena)));
     if (coordinator) {
         add_piece(page, &column,
@@ -788,6 +780,7 @@ write_resources(struct page *page)
             continue;
         }
         if (rows > ROWS_UNFOLDED_MAX && !page->view->is_full && kind &&
+            !mu_field_is_true(page->status, "nodes_hidden") &&
             strcmp(kind, "primitive") == 0 && is_healthy(item->json) &&
             json_array_size(json_object_get(item->json, "nodes")) == 1) {
             folded++;
@@ -822,6 +815,28 @@ mu_muster_status_render(const json_t *status,
     }
     write_resources(&page);
     write_jobs(&page);
+}
+
+const char *
+mu_muster_status_nodes(const json_t *status, const char *state,
+                       struct mu_arena *arena)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+    bool are_hidden = mu_field_is_true(status, "nodes_hidden");
+    const json_t *node;
+    size_t online = 0;
+    size_t i;
+
+    if (are_hidden && json_array_size(nodes) == 0) {
+        return "nodes hidden by your roles";
+    }
+    json_array_foreach(nodes, i, node)
+    {
+        online += mu_field_is_true(node, "online") ? 1 : 0;
+    }
+    return mu_text_make(arena, "%zu of %zu %snodes %s", online,
+                        json_array_size(nodes), are_hidden ? "visible " : "",
+                        state);
 }
 
 const char *

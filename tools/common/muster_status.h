@@ -54,6 +54,10 @@ mu_muster_status_is_confirmation(const char *device)
 const char *mu_muster_status_quorum(const json_t *status, const char *lacking,
                                     struct mu_arena *arena);
 
+/* Returns "2 of 3 nodes STATE", and says so if ACLs hide nodes. */
+const char *mu_muster_status_nodes(const json_t *status, const char *state,
+                                   struct mu_arena *arena);
+
 /* Returns whether a healthy cluster of several nodes tolerates no node failure. */
 bool mu_muster_status_is_at_risk(const json_t *status);
 

@@ -11,19 +11,12 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
     const json_t *cluster = json_object_get(status, "cluster");
     const json_t *problems = json_object_get(status, "problems");
     const json_t *first = json_array_get(problems, 0);
-    const json_t *node;
     const char *name = mu_field_text(cluster, "name");
-    size_t online = 0;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
-        online += mu_field_is_true(node, "online") ? 1 : 0;
-    }
-    mu_text_buffer_add(text, "CLUSTER %s: %s%s%zu of %zu nodes online, %s",
+    mu_text_buffer_add(text, "CLUSTER %s: %s%s%s, %s",
                        words[mu_muster_status_exit(status)], name ? name : "",
-                       name ? ": " : "", online,
-                       json_array_size(json_object_get(status, "nodes")),
+                       name ? ": " : "",
+                       mu_muster_status_nodes(status, "online", text->arena),
                        mu_muster_status_quorum(status, "NO quorum", text->arena));
     if (mu_muster_status_is_at_risk(status)) {
         mu_text_buffer_add(text, ", at risk");

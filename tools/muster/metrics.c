@@ -402,7 +402,10 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&metrics->live, &tool->arena);
     code = tool->file ? MU_TOOL_OK : add_live(tool, metrics);
-    add_state(metrics, &classic);
+    /* Without the status, every resource would be reported as stopped. */
+    if (!mu_field_is_true(answer, "status_hidden")) {
+        add_state(metrics, &classic);
+    }
     add_locations(metrics, classic.snapshot->config);
     if (classic.origin.changed_ms > 0) {
         add(metrics, CONFIG_LAST_CHANGE, NULL, classic.origin.changed_ms / 1000);

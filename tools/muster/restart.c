@@ -28,29 +28,63 @@ struct restart {
 
 /* Refuses to restart what does not run, or would not be stopped. */
 static int
-judge(struct mu_cib_edit *edit, const struct restart *restart,
-      const struct mu_forecast *before)
+check(struct mu_tool *tool, const char *id, bool is_running, bool would_stop)
 {
-    struct mu_tool *tool = edit->tool;
+    if (!is_running) {
+        return mu_tool_fail(tool,
+                            "%s: does not run, so it cannot be restarted; "
+                            "start it with: muster resource start %s",
+                            id, id);
+    }
+    return would_stop ? MU_TOOL_OK
+                      : mu_tool_fail(tool,
+                                     "%s: would not be stopped: it is not "
+                                     "managed, in maintenance or blocked; see: "
+                                     "muster why %s",
+                                     id, id);
+}
+
+static int
+check_by_plan(struct mu_cib_edit *edit, const struct restart *restart,
+              const struct mu_forecast *before)
+{
     struct mu_forecast after;
-    int code = mu_forecast_make(tool, edit->doc, &after);
+    int code = mu_forecast_make(edit->tool, edit->doc, &after);
 
     for (int i = 0; i < restart->count && !code; i++) {
         const char *id = restart->ids[i];
 
-        if (!mu_forecast_place(before, id, false)) {
-            code = mu_tool_fail(tool,
-                                "%s: does not run, so it cannot be restarted; "
-                                "start it with: muster resource start %s",
-                                id, id);
-        } else if (mu_forecast_place(&after, id, true)) {
-            code = mu_tool_fail(tool,
-                                "%s: would not be stopped: it is not managed, "
-                                "in maintenance or blocked; see: muster why "
-                                "%s",
-                                id, id);
-        }
+        code = check(edit->tool, id, mu_forecast_place(before, id, false),
+                     !mu_forecast_place(&after, id, true));
     }
+    return code;
+}
+
+/* A plan for a partial CIB might not show that a resource runs. */
+static int
+check_by_status(struct mu_tool *tool, const struct restart *restart)
+{
+    json_t *status;
+    int code = mu_live_status(tool, &status);
+
+    for (int i = 0; i < restart->count && !code; i++) {
+        bool is_running = false;
+        bool would_stop = true;
+        const json_t *one;
+        size_t k;
+
+        json_array_foreach(json_object_get(status, "resources"), k, one)
+        {
+            if (mu_live_is_below(status, one, restart->ids[i]) &&
+                json_array_size(json_object_get(one, "nodes")) > 0) {
+                is_running = true;
+                would_stop &= !json_is_false(json_object_get(one, "managed")) &&
+                              !mu_field_is_true(one, "blocked");
+            }
+        }
+        code = check(tool, restart->ids[i], is_running, would_stop);
+    }
+    json_decref(status);
     return code;
 }
 
@@ -72,7 +106,11 @@ change(struct mu_cib_edit *edit, void *context)
                                                          : MU_TOOL_OK;
     }
     mu_diagnostic_report(edit->tool, NULL, "", &report, code != 0);
-    return code ? code : judge(edit, restart, &before);
+    if (code) {
+        return code;
+    }
+    return edit->tool->is_partial ? check_by_status(edit->tool, restart)
+                                  : check_by_plan(edit, restart, &before);
 }
 
 static bool
