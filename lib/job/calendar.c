@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/time.h"
 
 enum {
     TEXT_SIZE_MAX = 256,
@@ -396,40 +397,23 @@ struct day {
     int weekday;
 };
 
-static int
-month_length(int year, int month)
-{
-    static const int lengths[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool is_leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-
-    return lengths[month - 1] + (month == 2 && is_leap);
-}
-
 /* 'number' counts from the first of January 1970, a Thursday. */
 static struct day
 day_from_number(int64_t number)
 {
-    struct day day = {.year = MU_CALENDAR_YEAR_MIN,
-                      .month = 1,
-                      .weekday = (int)((number + 4) % 7)};
+    struct mu_time_date date = mu_time_date_of(number);
 
-    while (number >= 337 + month_length(day.year, 2)) {
-        number -= 337 + month_length(day.year, 2);
-        day.year++;
-    }
-    while (number >= month_length(day.year, day.month)) {
-        number -= month_length(day.year, day.month);
-        day.month++;
-    }
-    day.day = (int)number + 1;
-    return day;
+    return (struct day){.year = (int)date.year,
+                        .month = date.month,
+                        .day = date.day,
+                        .weekday = (int)((number + 4) % 7)};
 }
 
 static void
 day_advance(struct day *day)
 {
     day->weekday = (day->weekday + 1) % 7;
-    if (++day->day > month_length(day->year, day->month)) {
+    if (++day->day > mu_time_days_in_month(day->year, day->month)) {
         day->day = 1;
         if (++day->month > 12) {
             day->month = 1;
@@ -441,7 +425,7 @@ day_advance(struct day *day)
 static bool
 day_is_due(const struct mu_calendar *calendar, const struct day *day)
 {
-    int left = month_length(day->year, day->month) - day->day + 1;
+    int left = mu_time_days_in_month(day->year, day->month) - day->day + 1;
     bool is_day = set_has(&calendar->days, day->day) ||
                   set_has(&calendar->days_left, left);
     bool is_weekday = set_has(&calendar->weekdays, day->weekday);

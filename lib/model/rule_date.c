@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "base/panic.h"
 #include "base/text.h"
+#include "base/time.h"
 
 enum { DAY_S = 86400 };
 
@@ -17,22 +17,6 @@ floor_div(int64_t a, int64_t b)
     return a % b < 0 ? quotient - 1 : quotient;
 }
 
-/* Days since 1970; the counterpart of what mu_rule_date_from() does. */
-static int64_t
-days_from(int64_t year, int month, int day)
-{
-    int64_t march_year = year - (month <= 2);
-    int64_t era = floor_div(march_year, 400);
-    int64_t era_year = march_year - era * 400;
-    int64_t year_day =
-        (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1;
-    int64_t era_day = era_year * 365 + era_year / 4 - era_year / 100 + year_day;
-
-    mu_assert(month >= 1);
-    mu_assert(month <= 12);
-    return era * 146097 + era_day - 719468;
-}
-
 static int
 week_day_of(int64_t days)
 {
@@ -41,20 +25,14 @@ week_day_of(int64_t days)
     return (int)(since_monday - floor_div(since_monday, 7) * 7) + 1;
 }
 
-static bool
-is_leap_year(int64_t year)
-{
-    return (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-}
-
 /* A year has 53 weeks when it begins on a Thursday, or on a Wednesday and has
  * a leap day. */
 static int
 weeks_in_year(int64_t year)
 {
-    int first = week_day_of(days_from(year, 1, 1));
+    int first = week_day_of(mu_time_days_of(year, 1, 1));
 
-    return first == 4 || (first == 3 && is_leap_year(year)) ? 53 : 52;
+    return first == 4 || (first == 3 && mu_time_is_leap_year(year)) ? 53 : 52;
 }
 
 void
@@ -63,24 +41,15 @@ mu_rule_date_from(int64_t at_s, struct mu_rule_date *date)
     int64_t days = floor_div(at_s, DAY_S);
     int64_t rest = at_s - days * DAY_S;
     int64_t week;
-    /* Days since the first of March of the year 0; the leap day comes last in
-     * such a year, and 400 of them always have 146097 days. */
-    int64_t since = days + 719468;
-    int64_t era = floor_div(since, 146097);
-    int64_t era_day = since - era * 146097;
-    int64_t era_year =
-        (era_day - era_day / 1460 + era_day / 36524 - era_day / 146096) / 365;
-    int64_t year_day =
-        era_day - (365 * era_year + era_year / 4 - era_year / 100);
-    int64_t march_month = (5 * year_day + 2) / 153;
+    struct mu_time_date civil = mu_time_date_of(days);
 
-    date->month_day = (int)(year_day - (153 * march_month + 2) / 5 + 1);
-    date->month = (int)(march_month < 10 ? march_month + 3 : march_month - 9);
-    date->year = era_year + era * 400 + (date->month <= 2);
+    date->month_day = civil.day;
+    date->month = civil.month;
+    date->year = civil.year;
     date->hour = (int)(rest / 3600);
     date->minute = (int)(rest / 60 % 60);
     date->second = (int)(rest % 60);
-    date->year_day = (int)(days - days_from(date->year, 1, 1) + 1);
+    date->year_day = (int)(days - mu_time_days_of(date->year, 1, 1) + 1);
     date->week_day = week_day_of(days);
     /* The week belongs to the year that its Thursday is in. */
     week = (date->year_day - date->week_day + 10) / 7;
@@ -114,7 +83,7 @@ mu_rule_date_day(int64_t year, int64_t month, int64_t day)
 {
     int64_t years = floor_div(month - 1, 12);
 
-    return (days_from(year + years, (int)(month - 1 - years * 12) + 1, 1) +
+    return (mu_time_days_of(year + years, (int)(month - 1 - years * 12) + 1, 1) +
             day - 1) *
            DAY_S;
 }
@@ -135,14 +104,6 @@ digits_read(const char **text, unsigned count, int *ret_value)
     *text += count;
     *ret_value = value;
     return true;
-}
-
-static int
-days_in_month(int64_t year, int month)
-{
-    static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-
-    return month == 2 && is_leap_year(year) ? 29 : days[month - 1];
 }
 
 /* Reads year and month and day, year and day of the year, or year and week and
@@ -177,7 +138,7 @@ day_parse(const char **text, int64_t *ret_days)
             }
         }
         /* The fourth of January is always in the first week. */
-        *ret_days = days_from(year, 1, 4);
+        *ret_days = mu_time_days_of(year, 1, 4);
         *ret_days += (week - 1) * 7 + day - week_day_of(*ret_days);
         *text = c;
         return 0;
@@ -187,10 +148,10 @@ day_parse(const char **text, int64_t *ret_days)
     }
     if (digits == 3) {
         (void)digits_read(&c, 3, &day);
-        if (day < 1 || day > 365 + is_leap_year(year)) {
+        if (day < 1 || day > 365 + mu_time_is_leap_year(year)) {
             return -EBADMSG;
         }
-        *ret_days = days_from(year, 1, 1) + day - 1;
+        *ret_days = mu_time_days_of(year, 1, 1) + day - 1;
         *text = c;
         return 0;
     }
@@ -203,10 +164,10 @@ day_parse(const char **text, int64_t *ret_days)
             return -EBADMSG;
         }
     }
-    if (day < 1 || day > days_in_month(year, month)) {
+    if (day < 1 || day > mu_time_days_in_month(year, month)) {
         return -EBADMSG;
     }
-    *ret_days = days_from(year, month, day);
+    *ret_days = mu_time_days_of(year, month, day);
     *text = c;
     return 0;
 }
@@ -382,10 +343,10 @@ mu_rule_date_add(int64_t at_s, const struct mu_rule_duration *duration)
         return latest_s;
     }
     day = date.month_day;
-    if (day > days_in_month(year, month)) {
-        day = days_in_month(year, month);
+    if (day > mu_time_days_in_month(year, month)) {
+        day = mu_time_days_in_month(year, month);
     }
-    sum_s = days_from(year, month, day) * DAY_S + date.hour * 3600 +
+    sum_s = mu_time_days_of(year, month, day) * DAY_S + date.hour * 3600 +
             date.minute * 60 + date.second;
     sum_s = limited_add(sum_s, duration->weeks * 7 * DAY_S);
     sum_s = limited_add(sum_s, duration->days * DAY_S);
