@@ -13,6 +13,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "sys/clock.h"
+
 enum {
     FILE_SIZE_MAX = 1 << 20,  /* Then it becomes the older one. */
     WAITING_SIZE_MAX = 1 << 20,
@@ -238,7 +240,7 @@ mu_event_log_close(struct mu_event_log *journal)
     journal->is_closing = true;
     (void)pthread_cond_signal(&journal->wakeup);
     (void)pthread_mutex_unlock(&journal->mutex);
-    (void)clock_gettime(CLOCK_REALTIME, &deadline);
+    deadline = mu_clock_timespec(mu_clock_wall_ms() * 1000);
     deadline.tv_sec += CLOSE_S;
     if (pthread_timedjoin_np(journal->thread, NULL, &deadline) == 0) {
         journal_free(journal); /* Else the thread still uses it. */

@@ -6,23 +6,35 @@
 #include "base/panic.h"
 
 static int64_t
-read_ms(clockid_t clock)
+read_us(clockid_t clock)
 {
     struct timespec now;
     int rc = clock_gettime(clock, &now);
 
     mu_assert(rc == 0);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
 struct mu_instant
 mu_clock_now(void)
 {
-    return (struct mu_instant){read_ms(CLOCK_BOOTTIME)};
+    return (struct mu_instant){read_us(CLOCK_BOOTTIME) / 1000};
 }
 
 int64_t
 mu_clock_wall_ms(void)
 {
-    return read_ms(CLOCK_REALTIME);
+    return read_us(CLOCK_REALTIME) / 1000;
+}
+
+int64_t
+mu_clock_monotonic_us(void)
+{
+    return read_us(CLOCK_MONOTONIC);
+}
+
+struct timespec
+mu_clock_timespec(int64_t at_us)
+{
+    return (struct timespec){.tv_sec = at_us / 1000000, .tv_nsec = at_us % 1000000 * 1000};
 }

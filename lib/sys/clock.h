@@ -2,10 +2,11 @@
 #ifndef MU_SYS_CLOCK_H
 #define MU_SYS_CLOCK_H
 
-/* Clock: what time is it? The only reader of clocks in the daemon; everybody
- * else gets time as an argument or asks here. */
+/* Clock: reads the clocks. No other module does; pure code gets the time as an
+ * argument. */
 
 #include <stdint.h>
+#include <time.h>
 
 #include "base/instant.h"
 
@@ -16,5 +17,11 @@ struct mu_instant mu_clock_now(void);
 /* Returns what people call the time, in milliseconds since 1970. It may jump.
  */
 int64_t mu_clock_wall_ms(void);
+
+/* Returns CLOCK_MONOTONIC, which stops during suspend, like the timeouts of poll(2). */
+int64_t mu_clock_monotonic_us(void);
+
+/* Converts a reading of any clock, for a timed wait of pthreads. */
+struct timespec mu_clock_timespec(int64_t at_us);
 
 #endif /* MU_SYS_CLOCK_H */

@@ -12,12 +12,13 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "api/node_query.h"
 #include "base/encoding.h"
 #include "base/text.h"
+#include "sys/clock.h"
+#include "sys/spawn.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
@@ -50,15 +51,6 @@ struct admit {
     unsigned attempts;
 };
 
-static int64_t
-now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_BOOTTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static int
 code_draw(struct admit *admit)
 {
@@ -86,13 +78,11 @@ round_trip_measure(struct mu_setup_channel *channel, uint32_t *ret_us)
 {
     *ret_us = 0;
     for (int i = 0; i < PINGS; i++) {
-        struct timespec begin;
-        struct timespec end;
+        int64_t begin_us = mu_clock_monotonic_us();
         json_t *answer = NULL;
         int64_t took_us;
         int error;
 
-        (void)clock_gettime(CLOCK_MONOTONIC, &begin);
         error = mu_setup_channel_send(channel, json_pack("{s:i}", "ping", i));
         if (!error) {
             error = mu_setup_channel_receive(channel, HELLO_MS, &answer);
@@ -101,9 +91,7 @@ round_trip_measure(struct mu_setup_channel *channel, uint32_t *ret_us)
         if (error) {
             return error;
         }
-        (void)clock_gettime(CLOCK_MONOTONIC, &end);
-        took_us = (end.tv_sec - begin.tv_sec) * 1000000 +
-                  (end.tv_nsec - begin.tv_nsec) / 1000;
+        took_us = mu_clock_monotonic_us() - begin_us;
         /* The first one warms up. */
         if (i > 0 && (*ret_us == 0 || took_us < *ret_us)) {
             *ret_us = (uint32_t)took_us;
@@ -332,9 +320,9 @@ serve(struct admit *admit)
 {
     openlog("muster-setup", LOG_PID, LOG_DAEMON);
     while (!mu_setup_machine_is_interrupted() &&
-           admit->attempts < ATTEMPTS_MAX && now_ms() < admit->end_ms) {
+           admit->attempts < ATTEMPTS_MAX && mu_clock_now().ms < admit->end_ms) {
         struct pollfd ready = {.fd = admit->socket, .events = POLLIN};
-        int64_t left_ms = admit->end_ms - now_ms();
+        int64_t left_ms = admit->end_ms - mu_clock_now().ms;
         int fd;
 
         if (poll(&ready, 1,
@@ -363,21 +351,14 @@ background_begin(struct admit *admit)
     if (pipe2(pipes, O_CLOEXEC) < 0) {
         return mu_tool_fail(tool, "no more open files are allowed here");
     }
-    (void)fflush(stdout);
-    child = fork();
+    child = mu_spawn_fork(&(struct mu_spawn_worker){.options = {MU_SPAWN_DETACHED}});
     if (child == 0) {
-        int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-        (void)setsid();
         (void)close(pipes[0]);
         admit->socket = lock_take() ? -EBUSY
                                     : mu_setup_channel_listen(admit->address);
         word = (char)(admit->socket < 0 ? -admit->socket : 0);
         (void)!write(pipes[1], &word, 1);
         (void)close(pipes[1]);
-        for (int fd = 0; fd < 3; fd++) {
-            (void)dup2(nowhere, fd);
-        }
         if (admit->socket >= 0) {
             serve(admit);
         }
@@ -432,7 +413,7 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
     }
     admit.address = node->addresses[0];
     open_ms = open_ms > 0 ? open_ms : OPEN_MS;
-    admit.end_ms = now_ms() + open_ms;
+    admit.end_ms = mu_clock_now().ms + open_ms;
     if (code_draw(&admit)) {
         return mu_tool_fail(tool, "the kernel gives no random numbers");
     }

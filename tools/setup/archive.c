@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <tar.h>
-#include <time.h>
+
+#include "sys/clock.h"
 
 #define SUMS "SHA256SUMS"
 
@@ -95,7 +96,7 @@ file_pack(const struct mu_setup_archive_file *file,
     }
     mu_text_format(header.size, sizeof(header.size), "%011zo", file->size);
     mu_text_format(header.mtime, sizeof(header.mtime), "%011llo",
-                   (unsigned long long)time(NULL));
+                   (unsigned long long)mu_clock_wall_ms() / 1000);
     mu_text_format(header.checksum, sizeof(header.checksum), "%07o",
                    checksum_of(header));
     mu_text_buffer_append(bytes, (const char *)&header, sizeof(header));

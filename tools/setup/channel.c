@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/clock.h"
 
 enum {
     MESSAGE_SIZE_MAX = 1 << 20,
@@ -279,15 +279,6 @@ mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message)
     return size > 0 && at == size ? 0 : -EPIPE;
 }
 
-static int64_t
-now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_BOOTTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* Takes the first whole message out of what has come; null when there is none
  * yet. */
 static json_t *
@@ -313,10 +304,10 @@ int
 mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms,
                          json_t **ret_message)
 {
-    int64_t end_ms = now_ms() + timeout_ms;
+    int64_t end_ms = mu_clock_now().ms + timeout_ms;
 
     while (!(*ret_message = message_take(channel))) {
-        int64_t left_ms = end_ms - now_ms();
+        int64_t left_ms = end_ms - mu_clock_now().ms;
         char *more = channel->length < MESSAGE_SIZE_MAX
                          ? realloc(channel->input, channel->length + 4096)
                          : NULL;
