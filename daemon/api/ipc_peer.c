@@ -16,9 +16,9 @@
 
 enum { WAITING_COUNT_MAX = 128, ARENA_SIZE_MAX = 64 << 20 };
 
-static const char change_group[] = MU_IPC_PEER_CHANGE_GROUP;
-static const char pacemaker_group[] = MU_IPC_PEER_PACEMAKER_GROUP;
-static const char view_group[] = MU_IPC_PEER_VIEW_GROUP;
+static const char change_group[] = MU_PASSWD_CHANGE_GROUP;
+static const char pacemaker_group[] = MU_PASSWD_PACEMAKER_GROUP;
+static const char view_group[] = MU_PASSWD_VIEW_GROUP;
 static const char job_group[] = "muster-job";
 static const char cluster_user[] = "hacluster";
 

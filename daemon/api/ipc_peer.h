@@ -11,10 +11,6 @@
 #include "daemon/api/api.h"
 #include "sys/loop.h"
 
-#define MU_IPC_PEER_CHANGE_GROUP "muster"
-#define MU_IPC_PEER_PACEMAKER_GROUP "haclient" /* Has the rights of the former. */
-#define MU_IPC_PEER_VIEW_GROUP "muster-view"
-
 struct mu_ipc_peers;
 
 /* Receives 'fd' with either the peer's credentials or the reason for refusing it. Both

@@ -4,10 +4,10 @@
 #include "daemon/corosync/nodelist.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +18,8 @@
 #include "base/arena.h"
 #include "base/text.h"
 #include "model/ringconf.h"
+#include "sys/atomic_file.h"
+#include "sys/spawn.h"
 
 enum { CONF_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
 
@@ -71,24 +73,23 @@ conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
 {
     char *target = mu_arena_new(arena, char, PATH_MAX);
     const char *path = realpath(conf_path, target) ? target : conf_path;
-    const char *aside_path = mu_text_make(arena, "%s.new", path);
-    size_t size = strlen(text);
-    FILE *file = fopen(aside_path, "we");
     struct stat before;
-    bool is_written =
-        file && stat(conf_path, &before) == 0 &&
-        fchown(fileno(file), before.st_uid, before.st_gid) == 0 &&
-        fchmod(fileno(file), before.st_mode & 0777) == 0 &&
-        fwrite(text, 1, size, file) == size && fflush(file) == 0 &&
-        fsync(fileno(file)) == 0;
+    int error = stat(conf_path, &before) < 0 ? -errno : 0;
 
-    if (file) {
-        is_written = fclose(file) == 0 && is_written;
+    if (!error) {
+        const struct mu_atomic_file_owner owner = {.uid = before.st_uid, .gid = before.st_gid};
+        const struct mu_atomic_file file = {.directory_fd = AT_FDCWD,
+                                            .name = path,
+                                            .temporary_name = mu_text_make(arena, "%s.new", path),
+                                            .mode = before.st_mode & 0777,
+                                            .owner = &owner,
+                                            .sync = MU_ATOMIC_FILE_SYNC_CONTENT};
+
+        error = mu_atomic_file_replace(&file,
+                                       (struct mu_span){(const unsigned char *)text, strlen(text)});
     }
-    if (!is_written || rename(aside_path, path) < 0) {
-        mu_errbuf_set(err, "%s cannot be written: %s", conf_path,
-                      strerror(errno));
-        (void)unlink(aside_path);
+    if (error) {
+        mu_errbuf_set(err, "%s cannot be written: %s", conf_path, strerror(-error));
         return -EIO;
     }
     return 0;
@@ -139,31 +140,19 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
 static int
 destroy_spawn(bool is_with_all, struct mu_errbuf *err)
 {
-    char args[][24] = {"systemd-run", "--collect", "--unit=muster-destroy",
-                       "muster",      "cluster",   "destroy",
-                       "--yes",       "--force",   "--after-all"};
-    size_t first = access("/run/systemd/system", F_OK) == 0 ? 0 : 3;
-    size_t count = sizeof(args) / sizeof(args[0]) - (is_with_all ? 0 : 1);
-    char *argv[sizeof(args) / sizeof(args[0]) + 1] = {NULL};
-    posix_spawnattr_t how;
-    sigset_t none;
-    pid_t child;
-    int error;
+    const char *const argv[] = {"systemd-run", "--collect", "--unit=muster-destroy",
+                                "muster", "cluster", "destroy", "--yes", "--force",
+                                is_with_all ? "--after-all" : NULL, NULL};
+    const struct mu_spawn spawn = {
+        .argv = access("/run/systemd/system", F_OK) == 0 ? argv : argv + 3,
+        .options.group = MU_SPAWN_NEW_GROUP};
+    pid_t child = mu_spawn_start(&spawn, NULL);
 
-    for (size_t i = first; i < count; i++) {
-        argv[i - first] = args[i];
+    if (child < 0) {
+        mu_errbuf_set(err, "cannot run %s: %s", spawn.argv[0], strerror(-child));
+        return child;
     }
-    (void)sigemptyset(&none);
-    (void)posix_spawnattr_init(&how);
-    (void)posix_spawnattr_setsigmask(&how, &none);
-    (void)posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK |
-                                             POSIX_SPAWN_SETPGROUP);
-    error = posix_spawnp(&child, argv[0], NULL, &how, argv, environ);
-    (void)posix_spawnattr_destroy(&how);
-    if (error) {
-        mu_errbuf_set(err, "cannot run %s: %s", argv[0], strerror(error));
-    }
-    return -error;
+    return 0;
 }
 
 /* All daemons get here by the same message. */

@@ -13,6 +13,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 #include "sys/passwd.h"
@@ -46,25 +47,14 @@ book_write(const struct mu_alerts *alerts, struct mu_span bytes)
 {
     char path[MU_ALERTS_PATH_SIZE];
     char next[MU_ALERTS_PATH_SIZE];
-    size_t written = 0;
-    int rc = 0;
-    int fd;
 
     if (!book_path(alerts, path, "") || !book_path(alerts, next, ".new")) {
         return -ENAMETOOLONG;
     }
-    fd = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return -errno;
-    }
-    while (written < bytes.size && rc == 0) {
-        ssize_t got = write(fd, bytes.data + written, bytes.size - written);
-
-        rc = got < 0 && errno != EINTR ? -errno : 0;
-        written += got > 0 ? (size_t)got : 0;
-    }
-    (void)close(fd);
-    return rc == 0 && rename(next, path) < 0 ? -errno : rc;
+    return mu_atomic_file_replace(
+        &(struct mu_atomic_file){
+            .directory_fd = AT_FDCWD, .name = path, .temporary_name = next, .mode = 0600},
+        bytes);
 }
 
 static void

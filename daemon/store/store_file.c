@@ -15,6 +15,7 @@
 #include "base/digest.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "sys/atomic_file.h"
 
 enum {
     EPOCH_COPY_SIZE = 32 << 10,
@@ -224,34 +225,16 @@ mu_store_revision_is_valid(const char *name)
 static int
 file_replace(int folder, const char *name, const char *header, struct mu_span record)
 {
-    char aside[NAME_MAX + 1];
-    int rc;
-    int fd;
+    char temporary[NAME_MAX + 1];
 
-    (void)mu_text_format(aside, sizeof(aside), "%s%s", unfinished_prefix, name);
-    fd = openat(folder, aside,
-                O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return -errno;
-    }
-    rc = write_all(fd, header, strlen(header), 0);
-    if (rc == 0) {
-        rc = write_all(fd, record.data, record.size, (off_t)strlen(header));
-    }
-    if (rc == 0 && fsync(fd) < 0) {
-        rc = -errno;
-    }
-    if (close(fd) < 0 && rc == 0) {
-        rc = -errno;
-    }
-    if (rc == 0 && renameat(folder, aside, folder, name) < 0) {
-        rc = -errno;
-    }
-    if (rc < 0) {
-        (void)unlinkat(folder, aside, 0);
-        return rc;
-    }
-    return fsync(folder) < 0 ? -errno : 0;
+    (void)mu_text_format(temporary, sizeof(temporary), "%s%s", unfinished_prefix, name);
+    return mu_atomic_file_replace(&(struct mu_atomic_file){.directory_fd = folder,
+                                                           .name = name,
+                                                           .temporary_name = temporary,
+                                                           .mode = 0600,
+                                                           .sync = MU_ATOMIC_FILE_SYNC_DIRECTORY,
+                                                           .header = header},
+                                  record);
 }
 
 int

@@ -4,10 +4,8 @@
 #include "daemon/web/account.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <jansson.h>
 #include <poll.h>
-#include <pwd.h>
 #include <security/pam_appl.h>
 #include <shadow.h>
 #include <stdio.h>
@@ -17,8 +15,9 @@
 
 #include "base/text.h"
 #include "client/muster_ipc.h"
-#include "daemon/api/ipc_peer.h"
 #include "sys/clock.h"
+#include "sys/nss.h"
+#include "sys/passwd.h"
 #include "sys/spawn.h"
 
 enum {
@@ -106,21 +105,19 @@ ask_pam(struct mu_web_account *account, char *password)
 bool
 mu_web_account_become(struct mu_web_account *account)
 {
-    const struct passwd *user = getpwnam(account->name);
-    uid_t uid = user ? user->pw_uid : 0;
-    gid_t gid = user ? user->pw_gid : 0;
+    struct mu_nss_user user;
 
     explicit_bzero(account->hash, sizeof(account->hash));
-    return uid != 0 && initgroups(account->name, gid) == 0 &&
-           setresgid(gid, gid, gid) == 0 && setresuid(uid, uid, uid) == 0 && setuid(0) < 0;
+    return mu_nss_find_user(account->name, &user) && user.uid != 0 &&
+           mu_nss_become(&user) == 0 && setuid(0) < 0;
 }
 
 static bool
 is_in_group(const char *name)
 {
-    const struct group *group = getgrnam(name);
+    gid_t gid;
 
-    return group && group_member(group->gr_gid);
+    return mu_nss_find_group(name, &gid) && group_member(gid);
 }
 
 /* musterd knows the roles. While it takes no requests, the groups decide. */
@@ -147,8 +144,8 @@ find_own_rights(void)
         free(text);
         return is_denied ? RIGHTS_NONE : RIGHTS_SOME;
     }
-    if (is_in_group(MU_IPC_PEER_CHANGE_GROUP) ||
-        is_in_group(MU_IPC_PEER_PACEMAKER_GROUP) || is_in_group(MU_IPC_PEER_VIEW_GROUP)) {
+    if (is_in_group(MU_PASSWD_CHANGE_GROUP) ||
+        is_in_group(MU_PASSWD_PACEMAKER_GROUP) || is_in_group(MU_PASSWD_VIEW_GROUP)) {
         return RIGHTS_SOME;
     }
     return error == -EACCES ? RIGHTS_NONE : RIGHTS_UNKNOWN;
@@ -173,9 +170,9 @@ find_rights(struct mu_web_account *account)
 static bool
 is_root(const char *name)
 {
-    const struct passwd *user = getpwnam(name);
+    struct mu_nss_user user;
 
-    return user && user->pw_uid == 0;
+    return mu_nss_find_user(name, &user) && user.uid == 0;
 }
 
 static bool

@@ -7,24 +7,47 @@
 
 #include "base/text.h"
 
+struct search {
+    const char *name;
+    struct mu_passwd *result;
+};
+
+bool
+mu_passwd_scan(bool (*visit)(void *context, const char *name, const struct mu_passwd *user),
+               void *context)
+{
+    FILE *file = fopen("/etc/passwd", "re");
+    const struct passwd *entry;
+    bool is_done = false;
+
+    if (!file) {
+        return false;
+    }
+    /* The buffer of fgetpwent() grows with the line. */
+    while (!is_done && (entry = fgetpwent(file))) {
+        struct mu_passwd user = {.uid = entry->pw_uid, .gid = entry->pw_gid};
+
+        mu_text_format(user.home, sizeof(user.home), "%s", entry->pw_dir ? entry->pw_dir : "");
+        is_done = visit(context, entry->pw_name, &user);
+    }
+    (void)fclose(file);
+    return is_done;
+}
+
+static bool
+search_visit(void *context, const char *name, const struct mu_passwd *user)
+{
+    const struct search *search = context;
+    bool is_found = strcmp(name, search->name) == 0;
+
+    if (is_found) {
+        *search->result = *user;
+    }
+    return is_found;
+}
+
 bool
 mu_passwd_find(const char *name, struct mu_passwd *ret_user)
 {
-    FILE *file = fopen("/etc/passwd", "re");
-    const struct passwd *entry = NULL;
-    bool is_found = false;
-
-    /* The buffer of fgetpwent() grows with the line. */
-    while (file && !is_found && (entry = fgetpwent(file))) {
-        is_found = strcmp(entry->pw_name, name) == 0;
-    }
-    if (is_found) {
-        *ret_user = (struct mu_passwd){.uid = entry->pw_uid, .gid = entry->pw_gid};
-        mu_text_format(ret_user->home, sizeof(ret_user->home), "%s",
-                       entry->pw_dir);
-    }
-    if (file) {
-        (void)fclose(file);
-    }
-    return is_found;
+    return mu_passwd_scan(search_visit, &(struct search){name, ret_user});
 }

@@ -18,11 +18,22 @@
 #include "base/attr.h"
 #include "sys/loop.h"
 
+/* The groups that give access to the daemon. */
+#define MU_PASSWD_CHANGE_GROUP "muster"
+#define MU_PASSWD_PACEMAKER_GROUP "haclient" /* Has the rights of "muster". */
+#define MU_PASSWD_VIEW_GROUP "muster-view"
+
 struct mu_passwd {
     uid_t uid;
     gid_t gid;
     char home[128];
 };
+
+/* Passes the entries of /etc/passwd to 'visit' until it returns true, and returns
+ * whether it did. */
+bool mu_passwd_scan(bool (*visit)(void *context, const char *name,
+                                  const struct mu_passwd *user),
+                    void *context);
 
 /* Finds a system account. False if /etc/passwd has no such user. */
 bool mu_passwd_find(const char *name, struct mu_passwd *ret_user);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/atomic_file.h"
 #include "sys/passwd.h"
 #include "sys/spawn.h"
 
@@ -91,32 +92,10 @@ directory_open(const char *top, const char *name)
 }
 
 static int
-all_write(int fd, struct mu_span content)
-{
-    for (size_t done = 0; done < content.size;) {
-        ssize_t size = write(fd, content.data + done, content.size - done);
-
-        if (size < 0 && errno != EINTR) {
-            return -errno;
-        }
-        done += size > 0 ? (size_t)size : 0;
-    }
-    return 0;
-}
-
-static int
-synced_write(int fd, struct mu_span content)
-{
-    int error = all_write(fd, content);
-
-    return error ? error : fdatasync(fd) < 0 ? -errno : 0;
-}
-
-static int
 compressed_write(int fd, struct mu_span content)
 {
     int input = memfd_create("pe-input", MFD_CLOEXEC);
-    int error = input < 0 ? -errno : all_write(input, content);
+    int error = input < 0 ? -errno : mu_atomic_file_write_all(input, content);
     const struct mu_spawn spawn = {.argv = (const char *const[]){"bzip2", "-1", NULL},
                                    .options = {.stdin_fd = input, .stdout_fd = fd}};
 
@@ -131,33 +110,22 @@ compressed_write(int fd, struct mu_span content)
     return error;
 }
 
-/* hacluster can write the directory, so no existing name is opened. */
+/* Without the user hacluster, root keeps the file. */
 static int
-file_replace(int directory, const char *name, struct mu_span content,
-             int (*writer)(int fd, struct mu_span content))
+file_replace(struct mu_atomic_file file, struct mu_span content)
 {
-    struct name aside = name_with(".", name);
-    int error;
-    int fd;
+    struct name temporary = name_with(".", file.name);
+    struct mu_atomic_file_owner owner = {.is_optional = true};
+    struct mu_passwd user;
 
-    (void)unlinkat(directory, aside.text, 0);
-    fd = openat(directory, aside.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                0600);
-    if (fd < 0) {
-        return -errno;
+    if (mu_passwd_find("hacluster", &user)) {
+        owner.uid = user.uid;
+        owner.gid = user.gid;
+        file.owner = &owner;
     }
-    owner_set(fd);
-    error = writer(fd, content);
-    if (close(fd) < 0 && !error) {
-        error = -errno;
-    }
-    if (!error && renameat(directory, aside.text, directory, name) < 0) {
-        error = -errno;
-    }
-    if (error) {
-        (void)unlinkat(directory, aside.text, 0);
-    }
-    return error;
+    file.temporary_name = temporary.text;
+    file.mode = 0600;
+    return mu_atomic_file_replace(&file, content);
 }
 
 /* Returns the number of bytes that were read. */
@@ -267,11 +235,18 @@ cib_replace(int directory, struct mu_span xml)
     kept = cib_keep(directory);
     error = kept < 0 ? kept : 0;
     if (!error && !is_signed) {
-        error = file_replace(directory, name_with(cib_name, ".sig").text,
-                             span_of(signature), synced_write);
+        const struct name name = name_with(cib_name, ".sig");
+
+        error = file_replace((struct mu_atomic_file){.directory_fd = directory,
+                                                     .name = name.text,
+                                                     .sync = MU_ATOMIC_FILE_SYNC_CONTENT},
+                             span_of(signature));
     }
     if (!error) {
-        error = file_replace(directory, cib_name, xml, synced_write);
+        error = file_replace((struct mu_atomic_file){.directory_fd = directory,
+                                                     .name = cib_name,
+                                                     .sync = MU_ATOMIC_FILE_SYNC_CONTENT},
+                             xml);
     }
     return error ? error : kept;
 }
@@ -305,11 +280,16 @@ mu_pcmk_disk_write_input(const char *top, uint32_t number, struct mu_span xml)
         return directory;
     }
     mu_text_format(text, sizeof(text), "pe-input-%u.bz2", number);
-    error = file_replace(directory, text, xml, compressed_write);
+    error = file_replace(
+        (struct mu_atomic_file){
+            .directory_fd = directory, .name = text, .write = compressed_write},
+        xml);
     if (!error) {
         /* Another writer can be at it; its number is as good. */
         mu_text_format(text, sizeof(text), "%u", number + 1);
-        (void)file_replace(directory, sequence_name, span_of(text), all_write);
+        (void)file_replace(
+            (struct mu_atomic_file){.directory_fd = directory, .name = sequence_name},
+            span_of(text));
     }
     (void)close(directory);
     return error;

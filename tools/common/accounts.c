@@ -3,68 +3,39 @@
 
 #include "tools/common/accounts.h"
 
-#include <grp.h>
-#include <pwd.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "daemon/api/ipc_peer.h"
 #include "model/acl.h"
 #include "model/acl_tell.h"
-
-enum { GROUPS_MAX = 1024 };
+#include "sys/nss.h"
+#include "sys/passwd.h"
 
 typedef MU_VEC(const char *) name_list;
 
 static const char web_user[] = "muster-web";
 
-/* Of the users whose primary group it is, only local ones are found: enumerating a
- * directory can take minutes. */
 static void
-add_members(struct mu_arena *arena, const char *name, name_list *names)
+add_members(struct mu_arena *arena, const char *group, name_list *names)
 {
-    const struct group *group = getgrnam(name);
-    FILE *file = group ? fopen("/etc/passwd", "re") : NULL;
-
-    for (size_t i = 0; group && group->gr_mem[i]; i++) {
-        *mu_vec_add(arena, names) = mu_arena_strdup(arena, group->gr_mem[i]);
+    for (const char *const *name = mu_nss_list_members(arena, group); *name; name++) {
+        *mu_vec_add(arena, names) = *name;
     }
-    if (!file) {
-        return;
-    }
-    for (const struct passwd *user = fgetpwent(file); user; user = fgetpwent(file)) {
-        if (user->pw_gid == group->gr_gid) {
-            *mu_vec_add(arena, names) = mu_arena_strdup(arena, user->pw_name);
-        }
-    }
-    (void)fclose(file);
 }
 
 static bool
 find_user(struct mu_arena *arena, const char *name, struct mu_acl_user *ret_user)
 {
-    const struct passwd *user = getpwnam(name);
-    struct mu_text_buffer groups;
-    gid_t *ids = mu_arena_new(arena, gid_t, GROUPS_MAX);
-    int count = GROUPS_MAX;
+    struct mu_nss_user user;
 
-    if (!user || user->pw_uid == 0 || getgrouplist(name, user->pw_gid, ids, &count) < 0) {
+    if (!mu_nss_find_user(name, &user) || user.uid == 0) {
         return false;
     }
-    mu_text_buffer_init(&groups, arena);
-    for (int i = 0; i < count; i++) {
-        const struct group *group = getgrgid(ids[i]);
-
-        if (group) {
-            mu_text_buffer_add(&groups, "%s\n", group->gr_name);
-        }
-    }
-    *ret_user = (struct mu_acl_user){name, groups.data ? groups.data : ""};
-    return true;
+    *ret_user = (struct mu_acl_user){name, mu_nss_list_groups(arena, name, MU_NSS_ALL_GROUPS)};
+    return ret_user->groups != NULL;
 }
 
 struct mu_acl_accounts
@@ -83,18 +54,18 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
         }
     }
     *mu_vec_add(arena, &names) = web_user;
-    add_members(arena, MU_IPC_PEER_CHANGE_GROUP, &names);
-    add_members(arena, MU_IPC_PEER_PACEMAKER_GROUP, &names);
-    add_members(arena, MU_IPC_PEER_VIEW_GROUP, &names);
+    add_members(arena, MU_PASSWD_CHANGE_GROUP, &names);
+    add_members(arena, MU_PASSWD_PACEMAKER_GROUP, &names);
+    add_members(arena, MU_PASSWD_VIEW_GROUP, &names);
     for (size_t i = 0; i < names.count; i++) {
         if (mu_index_add(&seen, names.items[i], 0) && find_user(arena, names.items[i], &user)) {
-            bool may_change = mu_acl_is_member(&user, MU_IPC_PEER_CHANGE_GROUP) ||
-                              mu_acl_is_member(&user, MU_IPC_PEER_PACEMAKER_GROUP);
+            bool may_change = mu_acl_is_member(&user, MU_PASSWD_CHANGE_GROUP) ||
+                              mu_acl_is_member(&user, MU_PASSWD_PACEMAKER_GROUP);
 
             /* The unit of muster-web gives it the group for reading. */
             *mu_vec_add(arena, &accounts) = (struct mu_acl_account){
                 .user = user,
-                .may_read = may_change || mu_acl_is_member(&user, MU_IPC_PEER_VIEW_GROUP) ||
+                .may_read = may_change || mu_acl_is_member(&user, MU_PASSWD_VIEW_GROUP) ||
                             strcmp(user.name, web_user) == 0,
                 .may_change = may_change};
         }
@@ -142,9 +113,12 @@ check_holders(const struct mu_doc *cib, struct mu_report *report)
 {
     for (const struct mu_doc_element *one = mu_acl_first(cib); one; one = mu_doc_next(one)) {
         struct mu_acl_user user;
+        struct mu_nss_user account;
+        gid_t gid;
 
         if (mu_acl_tell_user(one, &user) &&
-            (*user.name ? !getpwnam(user.name) : !getgrnam(user.groups))) {
+            (*user.name ? !mu_nss_find_user(user.name, &account)
+                        : !mu_nss_find_group(user.groups, &gid))) {
             mu_report_warning(report, NULL, mu_doc_get(one, "id"),
                               "%s \"%s%s\" does not exist on this node, so its roles apply to "
                               "no one; check the spelling, or create it",
@@ -157,9 +131,10 @@ check_holders(const struct mu_doc *cib, struct mu_report *report)
 static void
 check_all(const struct mu_doc *stored, const struct mu_doc *cib, struct mu_report *report)
 {
-    const struct passwd *caller = getpwuid(geteuid());
+    struct mu_nss_user caller;
 
-    if (caller && !mu_acl_is_asked(stored, &(struct mu_acl_user){caller->pw_name, ""}) &&
+    if (mu_nss_find_uid(geteuid(), &caller) &&
+        !mu_acl_is_asked(stored, &(struct mu_acl_user){caller.name, ""}) &&
         mu_acl_is_asked(cib, &(struct mu_acl_user){"", ""})) {
         check_lockouts(cib, report);
     }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/common/cib_file.h"
 
-#include <grp.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +12,8 @@
 #include "model/cib_schema.h"
 #include "model/cib_update.h"
 #include "model/config.h"
+#include "sys/nss.h"
 #include "tools/common/output.h"
-
-enum { GROUPS_COUNT_MAX = 1024 };
 
 const char *
 mu_cib_file_text(int code)
@@ -68,38 +65,12 @@ mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
     return text.data;
 }
 
-/* Pacemaker does not count a primary group that does not list the user. */
-static bool
-is_listed(const struct group *group, const char *name)
-{
-    for (char *const *member = group->gr_mem; *member; member++) {
-        if (strcmp(*member, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct mu_acl_user
 mu_cib_file_user(struct mu_tool *tool, const char *name)
 {
-    const struct passwd *account = getpwnam(name);
-    struct mu_acl_user user = {name, ""};
-    gid_t *groups = mu_arena_new(&tool->arena, gid_t, GROUPS_COUNT_MAX);
-    int count = GROUPS_COUNT_MAX;
+    const char *groups = mu_nss_list_groups(&tool->arena, name, MU_NSS_LISTED_GROUPS);
 
-    if (!account || getgrouplist(name, account->pw_gid, groups, &count) < 0) {
-        return user;
-    }
-    for (int i = 0; i < count; i++) {
-        const struct group *group = getgrgid(groups[i]);
-
-        if (group && is_listed(group, name)) {
-            user.groups = mu_text_make(&tool->arena, "%s%s\n", user.groups,
-                                       group->gr_name);
-        }
-    }
-    return user;
+    return (struct mu_acl_user){name, groups ? groups : ""};
 }
 
 struct mu_cib_access *

@@ -12,12 +12,13 @@
 #include <strings.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/encoding.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "sys/atomic_file.h"
+#include "sys/clock.h"
 #include "tools/common/capture.h"
 #include "tools/common/output.h"
 
@@ -373,39 +374,23 @@ mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
     return MU_TOOL_OK;
 }
 
-static int
-write_all(int fd, const char *text, size_t size)
-{
-    size_t written = 0;
-
-    while (written < size) {
-        ssize_t part = write(fd, text + written, size - written);
-
-        if (part >= 0) {
-            written += (size_t)part;
-        } else if (errno != EINTR) {
-            return -errno;
-        }
-    }
-    return fsync(fd) ? -errno : 0;
-}
-
 /* Writes over a file that belongs to somebody else, who must go on reading it.
  * Room is made first, so that a full disk leaves the file as it was. */
 static int
-write_over(const char *path, const char *text, size_t size)
+write_over(const char *path, struct mu_span content)
 {
+    off_t size = (off_t)content.size;
     int fd = open(path, O_WRONLY | O_CLOEXEC);
     struct stat before;
     int error = fd < 0 || fstat(fd, &before) ? -errno : 0;
 
-    if (!error && (off_t)size > before.st_size) {
-        error = -posix_fallocate(fd, 0, (off_t)size);
+    if (!error && size > before.st_size) {
+        error = -posix_fallocate(fd, 0, size);
     }
     if (!error) {
-        error = write_all(fd, text, size);
+        error = mu_atomic_file_write_all(fd, content);
     }
-    if (!error && ftruncate(fd, (off_t)size)) {
+    if (!error && (fsync(fd) || ftruncate(fd, size))) {
         error = -errno;
     }
     if (fd >= 0 && close(fd) && !error) {
@@ -414,52 +399,29 @@ write_over(const char *path, const char *text, size_t size)
     return error;
 }
 
-/* Puts 'text' into 'target' by way of a new file of the name pattern 'aside'.
- * 'before' is what is there now, or null. */
-static int
-replace(char *aside, const char *target, const struct stat *before,
-        const char *text, size_t size)
-{
-    int fd = mkstemp(aside);
-    bool is_mine = true;
-    int error;
-
-    if (fd < 0) {
-        return -errno;
-    }
-    error = write_all(fd, text, size);
-    if (!error && before) {
-        is_mine = fchown(fd, before->st_uid, before->st_gid) == 0;
-    }
-    if (!error && fchmod(fd, before ? before->st_mode & 0777 : 0640)) {
-        error = -errno;
-    }
-    if (close(fd) && !error) {
-        error = -errno;
-    }
-    if (!error && is_mine && rename(aside, target) == 0) {
-        return 0;
-    }
-    if (!error) {
-        error = is_mine ? -errno : write_over(target, text, size);
-    }
-    (void)unlink(aside); /* Best effort: the error is already known. */
-    return error;
-}
-
 int
 mu_tool_write_file(const char *path, const char *text, size_t size)
 {
-    char aside[1024];
+    const struct mu_span content = {(const unsigned char *)text, size};
+    struct mu_atomic_file file = {.directory_fd = AT_FDCWD,
+                                  .name = path,
+                                  .mode = 0640,
+                                  .sync = MU_ATOMIC_FILE_SYNC_CONTENT};
     char *target = realpath(path, NULL); /* What a link leads to. */
+    struct mu_atomic_file_owner owner;
     struct stat before;
-    bool is_there = target && stat(target, &before) == 0;
-    int error = -ENAMETOOLONG;
+    int error;
 
-    if (mu_text_format(aside, sizeof(aside), "%s.XXXXXX",
-                       is_there ? target : path)) {
-        error = replace(aside, is_there ? target : path,
-                        is_there ? &before : NULL, text, size);
+    if (target && stat(target, &before) == 0) {
+        owner = (struct mu_atomic_file_owner){.uid = before.st_uid, .gid = before.st_gid};
+        file.name = target;
+        file.mode = before.st_mode & 0777;
+        file.owner = &owner;
+    }
+    error = mu_atomic_file_replace(&file, content);
+    /* The errors of chown(2); EINVAL is for an owner outside the user namespace. */
+    if (file.owner && (error == -EPERM || error == -EINVAL)) {
+        error = write_over(file.name, content);
     }
     free(target);
     return error;
@@ -469,7 +431,6 @@ int
 mu_tool_write_over(const char *path, const char *text, size_t size)
 {
     int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-    size_t done = 0;
     int error = 0;
 
     if (file < 0) {
@@ -478,13 +439,9 @@ mu_tool_write_over(const char *path, const char *text, size_t size)
     error = size > 0 ? posix_fallocate(file, 0, (off_t)size) : 0;
     /* Some file systems, and what is no file, cannot keep room. */
     error = error == ENOSPC || error == EFBIG ? -error : 0;
-    while (!error && done < size) {
-        ssize_t count = write(file, text + done, size - done);
-
-        if (count < 0 && errno != EINTR) {
-            error = -errno;
-        }
-        done += count > 0 ? (size_t)count : 0;
+    if (!error) {
+        error = mu_atomic_file_write_all(
+            file, (struct mu_span){(const unsigned char *)text, size});
     }
     if (!error && ftruncate(file, (off_t)size) && errno != EINVAL) {
         error = -errno;
@@ -527,8 +484,5 @@ mu_tool_look(struct mu_tool *tool)
 int64_t
 mu_tool_now_ms(void)
 {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return mu_clock_wall_ms();
 }

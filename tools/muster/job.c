@@ -2,7 +2,6 @@
 /* Job: hands work to the cluster, and says what is to become of it. */
 
 #include <errno.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "base/time.h"
 #include "job/calendar.h"
 #include "job/job.h"
+#include "sys/nss.h"
 #include "sys/zone.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
@@ -257,19 +257,18 @@ static void
 take_user(struct form *form)
 {
     const char *name = take(form, "--user");
-    const struct passwd *user;
+    struct mu_nss_user user;
 
     if (!name || form->code) {
         return;
     }
-    user = getpwnam(name);
-    if (!user) {
+    if (!mu_nss_find_user(name, &user)) {
         form->code = mu_tool_fail(form->tool, "%s: there is no such user on this node",
                                   name);
         return;
     }
     put(form, "user", json_string(name));
-    put(form, "uid", json_integer(user->pw_uid));
+    put(form, "uid", json_integer(user.uid));
 }
 
 static void

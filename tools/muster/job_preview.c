@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/muster/job_preview.h"
 
-#include <pwd.h>
 #include <unistd.h>
 
 #include "api/job_request.h"
 #include "base/text.h"
 #include "replica/state_dump.h"
 #include "show/show.h"
+#include "sys/nss.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
@@ -18,9 +18,10 @@ static struct mu_api_credentials
 own_credentials(void)
 {
     struct mu_api_credentials own = {.uid = geteuid()};
-    const struct passwd *user = getpwuid(own.uid);
+    struct mu_nss_user user;
 
-    if (!user || !mu_text_format(own.user, sizeof(own.user), "%s", user->pw_name)) {
+    if (!mu_nss_find_uid(own.uid, &user) ||
+        !mu_text_format(own.user, sizeof(own.user), "%s", user.name)) {
         (void)mu_text_format(own.user, sizeof(own.user), "%u", own.uid);
     }
     return own;
