@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Classic write: the sections of crm_mon in their order, and the short ones. */
 
+#include "config.h"
+
 #include <inttypes.h>
 #include <string.h>
 

@@ -2,6 +2,8 @@
 /* pacemaker-{based,controld,schedulerd,fenced} metadata: which options does a
  * cluster have? Shells ask this before they set one. Nothing runs under these
  * names. Newer shells ask --list-options instead. */
+#include "config.h"
+
 #include "tools/pcmk/daemon.h"
 
 #include <stdio.h>
