@@ -14,7 +14,7 @@ complain() {
     status=1
 }
 
-for layer in base doc wire model sched explain whatif job replica alert node show crm; do
+for layer in base doc wire model sched explain whatif job replica alert node show api crm; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
@@ -28,6 +28,7 @@ for layer in base doc wire model sched explain whatif job replica alert node sho
     job) known='base wire model job' ;;
     replica | alert | node) known='base doc wire model sched job replica alert node' ;;
     show) known='base doc wire model sched explain whatif job replica alert node show' ;;
+    api) known='base doc wire model job replica node show api' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks
@@ -53,8 +54,8 @@ for layer in base doc wire model sched explain whatif job replica alert node sho
                     complain "$file: lib/$layer may not include <$name>"
                 ;;
             \<jansson.h)
-                [ "$layer" = show ] ||
-                    complain "$file: only lib/show may include <$name>"
+                [ "$layer" = show ] || [ "$layer" = api ] ||
+                    complain "$file: only lib/show and lib/api may include <$name>"
                 ;;
             \<regex.h)
                 [ "$layer" = model ] ||

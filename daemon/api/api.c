@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
-#include "show/acl_view.h"
 
 enum { WAITERS_COUNT_MAX = 1024 };
 #define ARENA_SIZE_MAX ((size_t)1 << 32)
@@ -60,17 +59,6 @@ mu_api_free(struct mu_api *api)
     free(api);
 }
 
-/* The configuration of which a client may tell a part: nothing when it sees another
- * one. */
-static struct mu_span
-in_force_for(struct mu_api *api, uint64_t client)
-{
-    const struct mu_state *state = mu_api_state(api);
-
-    return state && !mu_api_access_is_limited(api, client) ? state->config_xml
-                                                           : (struct mu_span){0};
-}
-
 /* Requests that change something go through the core of this node into the
  * order that all nodes share; the answer comes when they are applied. */
 static void
@@ -78,6 +66,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_event_request wish = {.client = call->client};
     struct mu_errbuf err = {.text = ""};
+    struct mu_authorize_client client;
     uint64_t number;
     int rc = mu_request_read(call->request, call->credentials->user, &wish,
                              &api->scratch, &err);
@@ -90,10 +79,8 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond_not_ready(api, call->client);
         return;
     }
-    rc = mu_request_complete(call->request, in_force_for(api, call->client), &wish,
-                             &api->scratch, &err);
-    rc = rc < 0 ? rc : mu_acl_view_restore(mu_api_state(api), &wish, &api->scratch, &err);
-    rc = rc < 0 ? rc : mu_api_access_judge(api, call->client, &wish, &err);
+    client = mu_api_access_client(api, call->credentials);
+    rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
@@ -114,53 +101,38 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
-static bool
-needs_change_right(const struct mu_api_kind *kind, const json_t *request)
+static int
+admit(struct mu_api *api, const struct mu_api_call *call,
+      const struct mu_request_kind *kind, struct mu_errbuf *err)
 {
-    const char *query = json_string_value(json_object_get(request, "name"));
+    struct mu_authorize_client client;
 
-    return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
-                               mu_node_query_permission(query) != MU_NODE_PERMISSION_READ);
+    if (!mu_api_access_remember(api->access, call->client, call->credentials)) {
+        mu_errbuf_set(err, "out of memory");
+        return -ENOMEM;
+    }
+    client = mu_api_access_client(api, call->credentials);
+    return mu_authorize_request(&client, kind, call->request, err);
 }
 
 static void
 answer_request(struct mu_api *api, const struct mu_api_call *call)
 {
-    const char *name =
-        json_string_value(json_object_get(call->request, "request"));
-    const struct mu_api_kind *kind = name ? mu_api_answer_find(name) : NULL;
+    const struct mu_request_kind *kind = NULL;
     struct mu_errbuf err = {.text = ""};
-    int rc = 0;
+    mu_api_handler *handler;
+    int rc = mu_request_kind_find(call->request, &kind, &err);
 
-    if (!name) {
-        mu_errbuf_set(&err, "the request has no member \"request\"");
-        rc = -EBADMSG;
-    } else if (!kind) {
-        mu_errbuf_set(&err, "no request is called \"%.64s\"; is the tool of another "
-                            "version?",
-                      name);
-        rc = -ENOSYS;
-    } else if (needs_change_right(kind, call->request) && !call->credentials->may_change) {
-        mu_errbuf_set(&err, "%s may only look; changes are for root and the group "
-                            "muster",
-                      call->credentials->user);
-        rc = -EPERM;
-    } else if (call->credentials->is_job_only && !kind->is_job && !kind->is_open) {
-        mu_errbuf_set(&err, "%s may submit jobs and see its own, and nothing else; to see "
-                            "the cluster is for the group muster-view",
-                      call->credentials->user);
-        rc = -EPERM;
-    }
-    rc = rc < 0 ? rc : mu_api_access_admit(api, call, kind, &err);
-    rc = rc < 0 ? rc : mu_api_answer_check(kind, call->request, &err);
+    rc = rc < 0 ? rc : admit(api, call, kind, &err);
+    rc = rc < 0 ? rc : mu_request_kind_check(kind, call->request, &err);
     if (rc < 0) {
         /* Nothing of it is about the cluster. */
         mu_api_access_refuse(api, call->client, rc, err.text);
-    } else if (kind->answer) {
-        kind->answer(api, call);
-    } else {
-        answer_wish(api, call);
+        return;
     }
+    handler = mu_api_answer_find(kind);
+    mu_assert(handler || kind->is_change);
+    (handler ? handler : answer_wish)(api, call);
 }
 
 void

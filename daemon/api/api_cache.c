@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/response.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "daemon/api/api_private.h"
@@ -109,7 +110,7 @@ mu_api_cache_cib(struct mu_api *api, size_t *ret_size)
         json_t *rest = mu_show_cib_apart(sight, true, &api->scratch, &xml);
         size_t size;
 
-        if (!fill(api, cache, mu_api_respond_make(xml, rest, &size), cib_head)) {
+        if (!fill(api, cache, mu_response_with_xml(xml, rest, &size), cib_head)) {
             return NULL;
         }
     }

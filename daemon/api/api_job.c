@@ -12,12 +12,6 @@
 
 static const char unknown_job[] = "no such job is known; see: muster job list --all";
 
-static bool
-is_own(const struct mu_job *job, const struct mu_api_credentials *credentials)
-{
-    return credentials->uid == 0 || strcmp(job->user, credentials->user) == 0;
-}
-
 /* Answers with what is about jobs; takes the reference. */
 static void
 jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
@@ -45,13 +39,11 @@ refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
 static bool
 is_admitted(struct mu_api *api, const struct mu_api_call *call)
 {
-    if (!call->credentials->may_change && !call->credentials->may_submit) {
-        mu_api_access_refuse(
-            api, call->client, -EPERM,
-            mu_text_make(&api->scratch,
-                         "%s may not submit jobs: that is for root and the groups "
-                         "muster and muster-job",
-                         call->credentials->user));
+    struct mu_errbuf err = {.text = ""};
+    int rc = mu_authorize_job_change(call->credentials, &err);
+
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
         return false;
     }
     if (api->host.trouble(api->host.context) || !mu_api_state(api)) {
@@ -143,7 +135,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
         refuse_not_ready(api, call);
         return;
     }
-    if (!job || !is_own(job, call->credentials)) {
+    if (!job || !mu_authorize_is_job_owner(call->credentials, job)) {
         mu_api_access_refuse(api, call->client, job ? -EACCES : -ENOENT,
                              job ? "what a job prints is for its owner and root"
                                  : unknown_job);
@@ -213,7 +205,7 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
         refuse_not_ready(api, call);
         return;
     }
-    if (!job || (call->credentials->is_job_only && !is_own(job, call->credentials))) {
+    if (!job || (call->credentials->is_job_only && !mu_authorize_is_job_owner(call->credentials, job))) {
         mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
         return;
     }

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "api/authorize.h"
 #include "base/arena.h"
 #include "daemon/api/api.h"
 #include "node/core.h"
@@ -75,34 +76,6 @@ struct mu_api_call {
     json_t *request;
 };
 
-/* Of the interface, as muster-api(7) tells it: it grows when something of it goes or
- * means something else, not when something is added. */
-enum { MU_API_VERSION = 1 };
-
-enum mu_api_type { MU_API_TEXT, MU_API_NUMBER, MU_API_FLAG, MU_API_OBJECT };
-
-struct mu_api_member {
-    const char *name;
-    enum mu_api_type type;
-    bool is_needed;
-};
-
-enum { MU_API_MEMBERS_MAX = 8 };
-
-/* A kind of request. */
-struct mu_api_kind {
-    const char *name;
-    bool is_change; /* Only for those who may change something. */
-    bool is_whole;  /* Only for those who may see all of the CIB. */
-    bool is_work;   /* Lets programs run: not for those whose roles only read. */
-    bool is_raw;    /* Nothing can be taken out of the answer. */
-    bool is_open;   /* Tells nothing of the cluster: for all who may connect. */
-    bool is_job;    /* For those, too, who may do nothing but submit jobs. */
-    void (*answer)(struct mu_api *api, const struct mu_api_call *call); /* Null: it
-                                       goes to the core, see lib/api/request.h. */
-    struct mu_api_member members[MU_API_MEMBERS_MAX]; /* The last has no name. */
-};
-
 struct mu_api {
     struct mu_api_host host;
     struct mu_arena arena;     /* Of the plan and its snapshot. */
@@ -156,26 +129,18 @@ void mu_api_override_look(struct mu_api *api);
 const char *mu_api_cache_status(struct mu_api *api, size_t *ret_size);
 const char *mu_api_cache_cib(struct mu_api *api, size_t *ret_size);
 
-/* What clients may see and change, by the access control lists of the configuration.
- * Every request is admitted here first, and every text to a client comes by. */
+/* The credentials of the clients. Every text to a client passes through api_access.c. */
 struct mu_api_access *mu_api_access_new(void);
 void mu_api_access_free(struct mu_api_access *access);
 void mu_api_access_forget(struct mu_api_access *access, uint64_t client);
 
-/* Tells whether a client may ask for this. 0, or negative errno with a sentence. */
-MU_NODISCARD int mu_api_access_admit(struct mu_api *api,
-                                     const struct mu_api_call *call,
-                                     const struct mu_api_kind *kind,
-                                     struct mu_errbuf *err);
+/* Keeps the credentials for later responses and events. Returns false without memory. */
+bool mu_api_access_remember(struct mu_api_access *access, uint64_t client,
+                            const struct mu_api_credentials *credentials);
 
-/* The same for what a client wants changed; of a configuration that it does not see
- * all of the rest is put in again, on 'scratch' of the api. */
-MU_NODISCARD int mu_api_access_judge(struct mu_api *api, uint64_t client,
-                                     struct mu_event_request *wish,
-                                     struct mu_errbuf *err);
-
-/* Tells whether a client may not see or change all of the CIB. */
-bool mu_api_access_is_limited(struct mu_api *api, uint64_t client);
+/* Returns what restricts 'who' now; valid until the next text is sent to any client. */
+struct mu_authorize_client mu_api_access_client(struct mu_api *api,
+                                                const struct mu_api_credentials *who);
 
 /* Tells a client what it may not, and which rule says so: its own name and roles are
  * no secret from it. */
@@ -197,19 +162,10 @@ MU_NODISCARD int mu_api_alerts_begin(struct mu_api *api, uint64_t client,
 /* Answers a client with what tells nothing of the cluster; takes the reference. */
 void mu_api_access_tell(struct mu_api *api, uint64_t client, json_t *result);
 
-/* Returns the kind of request called 'name', or null. */
-const struct mu_api_kind *mu_api_answer_find(const char *name);
+typedef void mu_api_handler(struct mu_api *api, const struct mu_api_call *call);
 
-/* Tells whether a request has what belongs to its kind, and nothing else. 0 or
- * negative errno with a sentence. */
-MU_NODISCARD int mu_api_answer_check(const struct mu_api_kind *kind,
-                                     json_t *request,
-                                     struct mu_errbuf *err);
-
-/* Returns the text of an answer with 'xml' before what is in 'rest', on the heap; takes
- * the reference to 'rest'. Null when it cannot be made. The general way costs more than
- * all else that a long configuration costs. */
-char *mu_api_respond_make(struct mu_span xml, json_t *rest, size_t *ret_size);
+/* Returns null for a request that goes to the core; see lib/api/request.h. */
+mu_api_handler *mu_api_answer_find(const struct mu_request_kind *kind);
 
 /* Answers a client; takes the reference to 'result'. */
 void mu_api_respond(struct mu_api *api, uint64_t client, json_t *result);

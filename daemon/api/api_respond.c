@@ -5,71 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "api/response.h"
 #include "daemon/api/api_private.h"
-
-/* What JSON has another word for; XML holds no other control characters. */
-static char
-escape_of(unsigned char c)
-{
-    switch (c) {
-    case '"':
-    case '\\':
-        return (char)c;
-    case '\n':
-        return 'n';
-    case '\r':
-        return 'r';
-    case '\t':
-        return 't';
-    default:
-        return '\0';
-    }
-}
-
-/* Returns where it ends. */
-static char *
-escaped_write(char *to, struct mu_span text)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        unsigned char c = text.data[i];
-        char escape = '\0';
-
-        if (c <= '"' || c == '\\') {
-            escape = escape_of(c); /* Most need no second look. */
-        }
-        if (escape) {
-            *to++ = '\\';
-            *to++ = escape;
-        } else {
-            *to++ = (char)c;
-        }
-    }
-    return to;
-}
-
-char *
-mu_api_respond_make(struct mu_span xml, json_t *rest, size_t *ret_size)
-{
-    static const char head[] = "{\"result\":{\"xml\":\"";
-    char *others = rest ? json_dumps(rest, JSON_COMPACT) : NULL;
-    size_t others_size = others ? strlen(others) : 0;
-    char *text = others ? malloc(sizeof(head) + 2 * xml.size + others_size + 4) : NULL;
-
-    if (text) {
-        char *end = escaped_write(text + sizeof(head) - 1, xml);
-
-        memcpy(text, head, sizeof(head) - 1);
-        memcpy(end, "\",", 2);
-        memcpy(end + 2, others + 1, others_size - 1); /* Without its brace. */
-        end += others_size + 1;
-        memcpy(end, "}", 2);
-        *ret_size = (size_t)(end - text) + 1;
-    }
-    free(others);
-    json_decref(rest);
-    return text;
-}
 
 /* Takes the reference to 'answer'. */
 static void
@@ -93,16 +30,14 @@ respond(struct mu_api *api, uint64_t client, json_t *answer)
 void
 mu_api_respond(struct mu_api *api, uint64_t client, json_t *result)
 {
-    respond(api, client, json_pack("{s:o}", "result", result));
+    respond(api, client, mu_response_result(result));
 }
 
 void
 mu_api_respond_error(struct mu_api *api, uint64_t client, int error,
                      const char *text)
 {
-    respond(api, client,
-            json_pack("{s:{s:i, s:s}}", "error", "code", error, "text",
-                      text ? text : strerror(-error)));
+    respond(api, client, mu_response_error(error, text ? text : strerror(-error)));
 }
 
 void

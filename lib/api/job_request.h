@@ -9,9 +9,9 @@
 
 #include <jansson.h>
 
+#include "api/credentials.h"
 #include "base/arena.h"
 #include "base/errbuf.h"
-#include "daemon/api/api.h"
 #include "job/job.h"
 
 /* Turns 'request', a submission or a word about a job as in muster-api(7), into an entry

@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/authorize.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "api/node_query.h"
+#include "api/request.h"
+#include "base/text.h"
+#include "doc/doc_patch.h"
+#include "doc/doc_path.h"
+#include "model/acl_override.h"
+#include "model/acl_root.h"
+#include "show/show.h"
+
+static bool
+is_acl_enabled(const struct mu_state *state)
+{
+    const char *value = mu_config_option(state->config, "enable-acl");
+    bool is_true = false;
+
+    return value && mu_text_parse_bool(value, &is_true) == 0 && is_true;
+}
+
+struct mu_authorize_client
+mu_authorize_client(struct mu_acl_view *cache, const struct mu_state *state,
+                    const struct mu_api_credentials *who, int64_t wall_ms)
+{
+    struct mu_authorize_client client = {.who = who, .state = state};
+    const struct mu_acl_user user = {who->user, who->groups ? who->groups : ""};
+    bool is_reader;
+
+    if (who->uid == 0 || !state || !state->config) {
+        return client;
+    }
+    /* Without ACLs, a view only hides the secrets from clients that cannot write. */
+    is_reader = !is_acl_enabled(state);
+    if (!is_reader || !who->may_change) {
+        client.view = mu_acl_view_make(cache, state, &user, is_reader, wall_ms);
+    }
+    return client;
+}
+
+/* An incomplete lookup must not let a client skip a role that denies something. */
+static int
+identity_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
+               struct mu_errbuf *err)
+{
+    if (!who->incomplete[0] || view->is_reader || !view->cib ||
+        !mu_acl_might_deny(view->cib, &view->user, who->is_unnamed)) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "permission denied: cannot determine which deny roles apply to user "
+                  "\"%s\": %s; try again, or check the name service with \"id %u\"",
+                  who->user, who->incomplete, who->uid);
+    return -EACCES;
+}
+
+static int
+acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
+          const struct mu_request_kind *kind, struct mu_errbuf *err)
+{
+    if (!view || kind->is_open || (kind->is_job && who->is_job_only)) {
+        return 0;
+    }
+    if (identity_check(view, who, err) < 0) {
+        return -EACCES;
+    }
+    if (view->is_blind) {
+        mu_errbuf_set(err,
+                      "%s may not see anything of the cluster: no role permits "
+                      "it; root can give one: muster configure acl_target "
+                      "%s ROLE",
+                      view->user.name, view->user.name);
+        return -EACCES;
+    }
+    if (kind->is_whole && !view->is_open) {
+        mu_errbuf_set(err,
+                      "%s may not see all of the cluster, which this needs; "
+                      "its roles are shown by: muster configure show "
+                      "type:role type:acl_target",
+                      view->user.name);
+        return -EACCES;
+    }
+    if (kind->is_work && !view->is_reader && !who->may_submit &&
+        mu_acl_get(view->acl, mu_doc_first_named(mu_doc_root(view->cib), "configuration"),
+                   NULL) != MU_ACL_WRITE) {
+        mu_errbuf_set(err,
+                      "%s may not submit jobs: no role lets it change the whole "
+                      "configuration; the group muster-job is for jobs alone",
+                      view->user.name);
+        return -EACCES;
+    }
+    if (kind->is_raw && !view->is_writer) {
+        mu_errbuf_set(err,
+                      "%s may not see passwords, which are in the replicated state; "
+                      "root can ask for it",
+                      view->user.name);
+        return -EACCES;
+    }
+    if (kind->runs_alerts) {
+        const struct mu_doc_element *configuration =
+            mu_doc_first_named(mu_doc_root(view->cib), "configuration");
+        const struct mu_doc_element *alerts = mu_doc_first_named(configuration, "alerts");
+
+        return mu_acl_check_write(view->acl, alerts ? alerts : configuration,
+                                  "run what is in", err);
+    }
+    return 0;
+}
+
+static bool
+needs_change_right(const struct mu_request_kind *kind, const json_t *request)
+{
+    const char *query = json_string_value(json_object_get(request, "name"));
+
+    return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
+                               mu_node_query_permission(query) != MU_NODE_PERMISSION_READ);
+}
+
+int
+mu_authorize_request(const struct mu_authorize_client *client,
+                     const struct mu_request_kind *kind, const json_t *request,
+                     struct mu_errbuf *err)
+{
+    const struct mu_api_credentials *who = client->who;
+
+    if (needs_change_right(kind, request) && !who->may_change) {
+        mu_errbuf_set(err, "%s may only look; changes are for root and the group muster",
+                      who->user);
+        return -EPERM;
+    }
+    if (who->is_job_only && !kind->is_job && !kind->is_open) {
+        mu_errbuf_set(err,
+                      "%s may submit jobs and see its own, and nothing else; to see the "
+                      "cluster is for the group muster-view",
+                      who->user);
+        return -EPERM;
+    }
+    return acl_check(client->view, who, kind, err);
+}
+
+/* Returns the patch that puts 'configuration' into 'seen', or null if they are equal. */
+static struct mu_doc *
+patch_make(const struct mu_doc *seen, const struct mu_doc_element *configuration,
+           struct mu_arena *scratch)
+{
+    struct mu_doc *full = mu_doc_copy(seen);
+    struct mu_doc *patch;
+
+    mu_doc_remove(mu_doc_edit(full, mu_doc_first(mu_doc_root(full))));
+    mu_doc_append(mu_doc_edit(full, mu_doc_root(full)),
+                  mu_doc_make_copy(full, configuration));
+    patch = mu_doc_patch_make(scratch, seen, full);
+    mu_doc_free(full);
+    return patch;
+}
+
+/* Adds the parts that are hidden from the client to its configuration 'xml'. Returns a new
+ * document, or null with a message. */
+static struct mu_doc *
+config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct mu_span xml,
+                struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    struct mu_doc *full = mu_doc_copy(current);
+    struct mu_doc *wanted = NULL;
+    struct mu_doc *patch = NULL;
+    int rc = mu_doc_parse(xml, &wanted, err);
+
+    if (rc == 0 && !mu_doc_is(mu_doc_root(wanted), "configuration")) {
+        mu_errbuf_set(err, "the request holds no configuration");
+        rc = -EBADMSG;
+    }
+    if (rc == 0) {
+        struct mu_doc *seen =
+            mu_acl_filter(mu_acl_make(scratch, view->cib, current, &view->user), scratch);
+
+        if (mu_doc_first(mu_doc_root(seen))) {
+            patch = patch_make(seen, mu_doc_root(wanted), scratch);
+        } else {
+            /* A client that sees only the status cannot know what it replaces. */
+            mu_errbuf_set(err,
+                          "%s may not change the configuration: no role "
+                          "permits to see any of it",
+                          view->user.name);
+            rc = -EACCES;
+        }
+        mu_doc_free(seen);
+    }
+    if (patch) {
+        rc = mu_doc_patch_apply(scratch, full, patch, err);
+    }
+    mu_doc_free(patch);
+    mu_doc_free(wanted);
+    if (rc < 0) {
+        mu_doc_free(full);
+        return NULL;
+    }
+    return full;
+}
+
+static int
+config_authorize(struct mu_acl_view *view, struct mu_event_request *change,
+                 struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    struct mu_doc *current = mu_doc_copy(view->cib);
+    const struct mu_doc_element *status =
+        mu_doc_first_named(mu_doc_root(current), "status");
+    struct mu_doc *wanted;
+    struct mu_text_buffer text;
+    int rc = -EACCES;
+
+    if (status) {
+        mu_doc_remove(mu_doc_edit(current, status));
+    }
+    wanted = config_complete(view, current, change->xml, scratch, err);
+    if (wanted) {
+        rc = mu_acl_override_check(scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        rc = mu_acl_root_check(scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        mu_text_buffer_init(&text, scratch);
+        mu_doc_write_pretty(mu_doc_first(mu_doc_root(wanted)), 0, &text);
+        change->xml = (struct mu_span){(const unsigned char *)text.data, text.length};
+        /* The authorization holds only for this revision. */
+        if (!change->base_revision) {
+            change->base_revision = mu_show_revision_name(view->state, scratch, false);
+        }
+    }
+    mu_doc_free(wanted);
+    mu_doc_free(current);
+    return rc;
+}
+
+/* Returns the XPath of the status elements that 'change' modifies, or null. */
+static const char *
+path_of(const struct mu_event_request *change, struct mu_arena *arena)
+{
+    const char *node = change->node
+                           ? mu_text_make(arena, "node_state[@uname='%s']", change->node)
+                           : "node_state";
+
+    switch (change->type) {
+    case MU_REQUEST_ATTRIBUTE:
+        return mu_text_make(arena, "/cib/status/%s/transient_attributes", node);
+    case MU_REQUEST_CLEANUP:
+    case MU_REQUEST_FAIL:
+        return change->resource
+                   ? mu_text_make(arena, "/cib/status/%s//lrm_resource[@id='%s']", node,
+                                  change->resource)
+                   : mu_text_make(arena, "/cib/status/%s", node);
+    case MU_REQUEST_FENCE:
+    case MU_REQUEST_CONFIRM:
+        return mu_text_make(arena, "/cib/status/%s", node);
+    case MU_REQUEST_TICKET:
+        return "/cib/status/tickets";
+    case MU_REQUEST_FORCE_START:
+    case MU_REQUEST_WITHDRAW:
+        return "/cib/status";
+    case MU_REQUEST_CONFIG:
+    case MU_REQUEST_SURVEY:
+    case MU_REQUEST_FACTS:
+        break;
+    }
+    return NULL;
+}
+
+/* READ and WRITE were checked when the request was admitted. */
+static int
+node_query_authorize(const struct mu_authorize_client *client, const char *name,
+                     struct mu_errbuf *err)
+{
+    const struct mu_acl_view *view = client->view;
+    enum mu_node_query_permission permission = mu_node_query_permission(name);
+    struct mu_node_query query;
+
+    if (mu_node_query_parse(name, &query, err) < 0) {
+        return -EACCES;
+    }
+    if (permission == MU_NODE_PERMISSION_ROOT && client->who->uid != 0) {
+        mu_errbuf_set(err, "permission denied: this node query requires root; for the "
+                           "output of your own job, use the request \"job-output\"");
+        return -EACCES;
+    }
+    if (view && permission == MU_NODE_PERMISSION_WRITE_NODES) {
+        const struct mu_doc_element *configuration =
+            mu_doc_first_named(mu_doc_root(view->cib), "configuration");
+        const struct mu_doc_element *nodes = mu_doc_first_named(configuration, "nodes");
+
+        return mu_acl_check_write(view->acl, nodes ? nodes : configuration, "change", err);
+    }
+    return 0;
+}
+
+static int
+change_authorize(const struct mu_authorize_client *client, struct mu_event_request *change,
+                 struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    struct mu_acl_view *view = client->view;
+    const struct mu_doc_element *status;
+    struct mu_doc_path found = {0};
+    const char *path;
+    int rc = 0;
+
+    if (change->type == MU_REQUEST_SURVEY) {
+        return node_query_authorize(client, change->name, err);
+    }
+    if (!view) {
+        return 0;
+    }
+    if (!view->cib) {
+        mu_errbuf_set(err, "who may change what cannot be judged now; try again");
+        return -EAGAIN;
+    }
+    if (change->type == MU_REQUEST_CONFIG) {
+        return config_authorize(view, change, scratch, err);
+    }
+    if (change->type == MU_REQUEST_ATTRIBUTE && change->node && change->name &&
+        mu_acl_override_may_set(scratch, view->cib, &view->user, change->node,
+                                change->name)) {
+        return 0;
+    }
+    path = path_of(change, scratch);
+    status = mu_doc_first_named(mu_doc_root(view->cib), "status");
+    if (!path || (change->node && strchr(change->node, '\'')) ||
+        (change->resource && strchr(change->resource, '\'')) ||
+        mu_doc_path_find(view->cib, path, scratch, &found, err) < 0 || found.count == 0) {
+        /* To create an element requires write access to its container. */
+        return mu_acl_check_write(view->acl, status ? status : mu_doc_root(view->cib),
+                                  "change", err);
+    }
+    for (size_t i = 0; i < found.count && rc == 0; i++) {
+        rc = mu_acl_check_write(view->acl, found.items[i], "change", err);
+    }
+    return rc;
+}
+
+int
+mu_authorize_change(const struct mu_authorize_client *client, const json_t *request,
+                    struct mu_event_request *change, struct mu_arena *scratch,
+                    struct mu_errbuf *err)
+{
+    /* A restricted client has seen another text, so it cannot send a part of this one. */
+    struct mu_span in_force =
+        client->state && !client->view ? client->state->config_xml : (struct mu_span){0};
+    int rc = mu_request_complete(request, in_force, change, scratch, err);
+
+    rc = rc < 0 ? rc : mu_acl_view_restore(client->state, change, scratch, err);
+    return rc < 0 ? rc : change_authorize(client, change, scratch, err);
+}
+
+int
+mu_authorize_job_change(const struct mu_api_credentials *who, struct mu_errbuf *err)
+{
+    if (who->may_change || who->may_submit) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "%s may not submit jobs: that is for root and the groups muster and "
+                  "muster-job",
+                  who->user);
+    return -EPERM;
+}
+
+bool
+mu_authorize_is_job_owner(const struct mu_api_credentials *who, const struct mu_job *job)
+{
+    return who->uid == 0 || strcmp(job->user, who->user) == 0;
+}

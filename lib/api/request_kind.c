@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/request_kind.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/panic.h"
+
+#define TEXT(name) {name, MU_API_TEXT, false}
+#define REQUIRED(name) {name, MU_API_TEXT, true}
+/* With what a change is asked for, and why. */
+#define RECORD TEXT("program"), TEXT("message")
+
+static const struct mu_request_kind kinds[] = {
+    {.name = "hello",
+     .is_open = true,
+     .fields = {{"api", MU_API_NUMBER, false}}},
+    {.name = "version", .is_open = true},
+    {.name = "status"},
+    {.name = "nodes"},
+    {.name = "plan"},
+    {.name = "wait", .is_open = true},
+    {.name = "events"},
+    {.name = "history",
+     .fields = {{"limit", MU_API_NUMBER, false}}},
+    {.name = "timeline", .fields = {TEXT("id")}},
+    {.name = "counts", .is_whole = true},
+    {.name = "cib",
+     .fields = {{"status", MU_API_FLAG, false}}},
+    {.name = "revisions"},
+    {.name = "revision",
+     .is_whole = true,
+     .fields = {REQUIRED("revision")}},
+    {.name = "state", .is_whole = true, .is_raw = true},
+    {.name = "config",
+     .is_change = true,
+     .fields = {REQUIRED("xml"), TEXT("base"), {"head", MU_API_NUMBER, false},
+                 {"tail", MU_API_NUMBER, false}, TEXT("digest"), RECORD}},
+    {.name = "cleanup",
+     .is_change = true,
+     .fields = {TEXT("resource"), TEXT("node"), TEXT("name"), RECORD}},
+    {.name = "refresh",
+     .is_change = true,
+     .fields = {TEXT("resource"), TEXT("node"), RECORD}},
+    {.name = "fail",
+     .is_change = true,
+     .fields = {REQUIRED("resource"), REQUIRED("node"), RECORD}},
+    {.name = "attribute",
+     .is_change = true,
+     .fields = {REQUIRED("node"), REQUIRED("name"), TEXT("value"), TEXT("delay"),
+                 RECORD}},
+    {.name = "ticket",
+     .is_change = true,
+     .fields = {REQUIRED("name"), REQUIRED("value"), RECORD}},
+    {.name = "fence",
+     .is_change = true,
+     .fields = {REQUIRED("node"), RECORD}},
+    {.name = "confirm",
+     .is_change = true,
+     .fields = {REQUIRED("node"), RECORD}},
+    {.name = "force-start", .is_change = true, .fields = {TEXT("value"), RECORD}},
+    {.name = "alert-test",
+     .is_change = true,
+     .runs_alerts = true,
+     .fields = {TEXT("alert")}},
+    {.name = "survey",
+     .is_change = true,
+     .is_whole = true,
+     .fields = {TEXT("name")}},
+    {.name = "jobs",
+     .is_job = true,
+     .fields = {{"id", MU_API_NUMBER, false},
+                 {"all", MU_API_FLAG, false},
+                 {"schedule", MU_API_TEXT, false}}},
+    {.name = "job-submit",
+     .is_job = true,
+     .is_work = true,
+     .fields = {{"job", MU_API_OBJECT, true}}},
+    {.name = "job-word",
+     .is_job = true,
+     .is_work = true,
+     .fields = {{"id", MU_API_NUMBER, true}, REQUIRED("word")}},
+    {.name = "job-wait",
+     .is_job = true,
+     .fields = {{"id", MU_API_NUMBER, true}}},
+    {.name = "job-output",
+     .is_job = true,
+     .fields = {{"id", MU_API_NUMBER, true},
+                 {"part", MU_API_NUMBER, false},
+                 {"offset", MU_API_NUMBER, false}}},
+};
+
+static const char *
+type_name(enum mu_api_type type)
+{
+    static const char *const words[] = {[MU_API_TEXT] = "text",
+                                        [MU_API_NUMBER] = "number",
+                                        [MU_API_FLAG] = "flag",
+                                        [MU_API_OBJECT] = "object"};
+
+    return words[type];
+}
+
+json_t *
+mu_request_kind_list(void)
+{
+    json_t *all = json_array();
+
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        json_t *members = json_array();
+
+        for (const struct mu_request_field *one = kinds[i].fields; one->name;
+             one++) {
+            (void)json_array_append_new(
+                members, json_pack("{s:s, s:s, s:b}", "name", one->name, "type",
+                                   type_name(one->type), "needed",
+                                   one->is_required ? 1 : 0));
+        }
+        (void)json_array_append_new(
+            all, json_pack("{s:s, s:b, s:o}", "name", kinds[i].name, "changes",
+                           kinds[i].is_change || kinds[i].is_work, "members",
+                           members));
+    }
+    return all;
+}
+
+int
+mu_request_kind_find(const json_t *request, const struct mu_request_kind **ret_kind,
+                     struct mu_errbuf *err)
+{
+    const char *name = json_string_value(json_object_get(request, "request"));
+
+    if (!name) {
+        mu_errbuf_set(err, "the request has no member \"request\"");
+        return -EBADMSG;
+    }
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strcmp(kinds[i].name, name) == 0) {
+            *ret_kind = &kinds[i];
+            return 0;
+        }
+    }
+    mu_errbuf_set(err, "no request is called \"%.64s\"; is the tool of another version?",
+                  name);
+    return -ENOSYS;
+}
+
+static bool
+is_of_type(const json_t *value, enum mu_api_type type)
+{
+    switch (type) {
+    case MU_API_TEXT:
+        return json_is_string(value);
+    case MU_API_NUMBER:
+        return json_is_integer(value);
+    case MU_API_FLAG:
+        return json_is_boolean(value);
+    case MU_API_OBJECT:
+        return json_is_object(value);
+    }
+    mu_unreachable();
+}
+
+static const struct mu_request_field *
+field_find(const struct mu_request_kind *kind, const char *name)
+{
+    for (const struct mu_request_field *one = kind->fields; one->name; one++) {
+        if (strcmp(one->name, name) == 0) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
+int
+mu_request_kind_check(const struct mu_request_kind *kind, json_t *request,
+                    struct mu_errbuf *err)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(request, key, value)
+    {
+        const struct mu_request_field *field = field_find(kind, key);
+
+        if (strcmp(key, "request") == 0) {
+            continue;
+        }
+        if (!field) {
+            mu_errbuf_set(err,
+                          "\"%s\" takes no member \"%.64s\"; is the tool newer "
+                          "than musterd? See muster-api(7)",
+                          kind->name, key);
+            return -EINVAL;
+        }
+        if (!json_is_null(value) && !is_of_type(value, field->type)) {
+            mu_errbuf_set(err, "member \"%s\" of \"%s\" must be a %s", key,
+                          kind->name, type_name(field->type));
+            return -EINVAL;
+        }
+    }
+    for (const struct mu_request_field *one = kind->fields; one->name; one++) {
+        value = json_object_get(request, one->name);
+        if (one->is_required && (!value || json_is_null(value))) {
+            mu_errbuf_set(err, "the request \"%s\" needs the member \"%s\"",
+                          kind->name, one->name);
+            return -EINVAL;
+        }
+    }
+    return 0;
+}
