@@ -45,7 +45,7 @@ struct admit {
     struct mu_tool *tool;
     const char *address; /* Ours. */
     char code[MU_INVITE_SIZE];
-    struct mu_setup_channel_key key;
+    struct mu_tls_key key;
     int socket;
     int64_t end_ms;
     unsigned attempts;

@@ -16,30 +16,21 @@
 
 enum {
     MESSAGE_SIZE_MAX = 1 << 20,
-    HANDSHAKE_MS = 10000,
-    CONNECT_S = 10,
+    CONNECT_MS = 10000,
     ITERATIONS = 200000,
 };
 
-/* Only this: both ends are ours. */
-static const char priority[] =
-    "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:+DHE-PSK";
 static const char salt[] = "muster cluster join";
-static const char user[] = "muster";
 
 struct mu_setup_channel {
-    gnutls_session_t session;
-    gnutls_psk_server_credentials_t server;
-    gnutls_psk_client_credentials_t client;
-    struct mu_setup_channel_key key;
-    int fd;
+    struct mu_tls *tls;
     char *input; /* What has come of the next message. */
     size_t length;
 };
 
 int
 mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
-                        struct mu_setup_channel_key *ret_key)
+                        struct mu_tls_key *ret_key)
 {
     char secret[MU_INVITE_SIZE];
     char public[sizeof(salt)];
@@ -57,188 +48,67 @@ mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
     return error < 0 ? -EIO : 0;
 }
 
-/* Only numbers: names are for people, and could lead elsewhere. */
-static int
-address_find(const char *address, int flags, struct addrinfo **ret_found)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                                   .ai_flags = flags | AI_NUMERICSERV};
-    char port[8];
-
-    mu_text_format(port, sizeof(port), "%d", MU_SETUP_CHANNEL_PORT);
-    return getaddrinfo(address, port, &hints, ret_found) ? -EADDRNOTAVAIL : 0;
-}
-
 int
 mu_setup_channel_listen(const char *address)
 {
-    struct addrinfo *found = NULL;
-    int error = address_find(address, AI_PASSIVE, &found);
-    int one = 1;
-    int fd;
+    return mu_tls_listen(address, MU_SETUP_CHANNEL_PORT);
+}
+
+/* Takes ownership of 'fd'. */
+static int
+channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
+             struct mu_setup_channel **ret_channel)
+{
+    struct mu_tls *tls;
+    int error = mu_tls_open(fd, key, role, &tls);
 
     if (error) {
         return error;
     }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 ||
-        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) < 0 ||
-        bind(fd, found->ai_addr, found->ai_addrlen) < 0 || listen(fd, 8) < 0) {
-        error = -errno;
-        if (fd >= 0) {
-            (void)close(fd);
-        }
+    *ret_channel = calloc(1, sizeof(**ret_channel));
+    if (!*ret_channel) {
+        mu_tls_free(tls);
+        return -ENOMEM;
     }
-    freeaddrinfo(found);
-    return error ? error : fd;
-}
-
-static int
-key_give(gnutls_session_t session, const char *name, gnutls_datum_t *ret_key)
-{
-    const struct mu_setup_channel *channel = gnutls_session_get_ptr(session);
-
-    if (strcmp(name, user) != 0) {
-        return -1;
-    }
-    ret_key->data = gnutls_malloc(sizeof(channel->key.bytes));
-    if (!ret_key->data) {
-        return -1;
-    }
-    ret_key->size = sizeof(channel->key.bytes);
-    for (size_t i = 0; i < sizeof(channel->key.bytes); i++) {
-        ret_key->data[i] = channel->key.bytes[i];
-    }
+    (*ret_channel)->tls = tls;
     return 0;
 }
 
-/* Takes over 'fd'. */
-static struct mu_setup_channel *
-channel_new(int fd, const struct mu_setup_channel_key *key, unsigned flags)
-{
-    struct mu_setup_channel *channel = calloc(1, sizeof(*channel));
-    bool is_server = (flags & GNUTLS_SERVER) != 0;
-    gnutls_datum_t raw;
-    int error;
-
-    if (!channel) {
-        (void)close(fd);
-        return NULL;
-    }
-    channel->fd = fd;
-    channel->key = *key;
-    raw = (gnutls_datum_t){channel->key.bytes, sizeof(channel->key.bytes)};
-    error = gnutls_init(&channel->session, flags | GNUTLS_NO_TICKETS);
-    if (!error) {
-        error = gnutls_priority_set_direct(channel->session, priority, NULL);
-    }
-    if (!error && is_server) {
-        error = gnutls_psk_allocate_server_credentials(&channel->server);
-    } else if (!error) {
-        error = gnutls_psk_allocate_client_credentials(&channel->client);
-    }
-    if (!error && is_server) {
-        gnutls_psk_set_server_credentials_function(channel->server, key_give);
-        error = gnutls_credentials_set(channel->session, GNUTLS_CRD_PSK,
-                                       channel->server);
-    } else if (!error) {
-        error = gnutls_psk_set_client_credentials(channel->client, user, &raw,
-                                                  GNUTLS_PSK_KEY_RAW);
-        error = error ? error
-                      : gnutls_credentials_set(channel->session, GNUTLS_CRD_PSK,
-                                               channel->client);
-    }
-    if (error) {
-        mu_setup_channel_free(channel);
-        return NULL;
-    }
-    gnutls_session_set_ptr(channel->session, channel);
-    gnutls_transport_set_int(channel->session, fd);
-    gnutls_handshake_set_timeout(channel->session, HANDSHAKE_MS);
-    return channel;
-}
-
-/* 0; -EPIPE when the other end went away or was silent; else -EACCES. */
-static int
-shake_hands(struct mu_setup_channel *channel)
-{
-    int error;
-
-    do {
-        error = gnutls_handshake(channel->session);
-    } while (error < 0 && !gnutls_error_is_fatal(error));
-    if (!error) {
-        return 0;
-    }
-    return error == GNUTLS_E_PREMATURE_TERMINATION ||
-                   error == GNUTLS_E_TIMEDOUT || error == GNUTLS_E_PULL_ERROR ||
-                   error == GNUTLS_E_PUSH_ERROR
-               ? -EPIPE
-               : -EACCES;
-}
-
 int
-mu_setup_channel_accept(int fd, const struct mu_setup_channel_key *key,
+mu_setup_channel_accept(int fd, const struct mu_tls_key *key,
                         struct mu_setup_channel **ret_channel)
 {
-    struct mu_setup_channel *channel = channel_new(fd, key, GNUTLS_SERVER);
-    int error = channel ? shake_hands(channel) : -ENOMEM;
-
-    if (error) {
-        mu_setup_channel_free(channel);
-        return error;
-    }
-    *ret_channel = channel;
-    return 0;
+    return channel_open(fd, key, MU_TLS_SERVER, ret_channel);
 }
 
 int
-mu_setup_channel_connect(const char *address,
-                         const struct mu_setup_channel_key *key,
+mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
                          struct mu_setup_channel **ret_channel,
                          struct mu_errbuf *err)
 {
-    const struct timeval patience = {.tv_sec = CONNECT_S};
-    struct mu_setup_channel *channel;
-    struct addrinfo *found = NULL;
-    int error = address_find(address, 0, &found);
-    int fd;
+    int fd = mu_tls_connect(address, MU_SETUP_CHANNEL_PORT, CONNECT_MS);
+    int error;
 
-    if (error) {
+    if (fd == -EDESTADDRREQ) {
         mu_errbuf_set(err, "%s: is no address", address);
-        return error;
+        return fd;
     }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 ||
-        setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) <
-            0 ||
-        connect(fd, found->ai_addr, found->ai_addrlen) < 0) {
-        error = errno == EINPROGRESS ? -ETIMEDOUT : -errno;
-    }
-    freeaddrinfo(found);
-    if (error) {
+    if (fd < 0) {
         mu_errbuf_set(err,
                       "%s: %s; nobody may join there now, or a firewall closes "
                       "TCP port %d: a new code comes from: muster cluster add",
-                      address, strerror(-error), MU_SETUP_CHANNEL_PORT);
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return error;
+                      address, strerror(-fd), MU_SETUP_CHANNEL_PORT);
+        return fd;
     }
-    channel = channel_new(fd, key, GNUTLS_CLIENT);
-    error = channel ? shake_hands(channel) : -ENOMEM;
+    error = channel_open(fd, key, MU_TLS_CLIENT, ret_channel);
     if (error) {
         mu_errbuf_set(err,
                       "%s: does not take this code; it counts once and for a "
                       "limited time: get a new one there with: muster cluster "
                       "add",
                       address);
-        mu_setup_channel_free(channel);
-        return error;
     }
-    *ret_channel = channel;
-    return 0;
+    return error;
 }
 
 void
@@ -249,7 +119,8 @@ mu_setup_channel_address(const struct mu_setup_channel *channel, char *buffer,
     socklen_t length = sizeof(address);
 
     buffer[0] = '\0';
-    if (getsockname(channel->fd, (struct sockaddr *)&address, &length) == 0) {
+    if (getsockname(mu_tls_get_fd(channel->tls), (struct sockaddr *)&address,
+                    &length) == 0) {
         (void)getnameinfo((struct sockaddr *)&address, length, buffer,
                           (socklen_t)size, NULL, 0, NI_NUMERICHOST);
     }
@@ -260,23 +131,14 @@ mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message)
 {
     char *text = message ? json_dumps(message, JSON_COMPACT) : NULL;
     size_t size = text ? strlen(text) + 1 : 0; /* The NUL ends a message. */
-    size_t at = 0;
+    int error = text ? mu_tls_send(channel->tls, text, size) : -EPIPE;
 
     json_decref(message);
-    while (at < size) {
-        ssize_t count =
-            gnutls_record_send(channel->session, text + at, size - at);
-
-        if (count < 0 && gnutls_error_is_fatal((int)count)) {
-            break;
-        }
-        at += count > 0 ? (size_t)count : 0;
-    }
     if (text) {
         explicit_bzero(text, size);
     }
     free(text);
-    return size > 0 && at == size ? 0 : -EPIPE;
+    return error;
 }
 
 /* Takes the first whole message out of what has come; null when there is none
@@ -320,15 +182,11 @@ mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms,
         if (left_ms <= 0) {
             return -ETIMEDOUT;
         }
-        gnutls_record_set_timeout(channel->session, (unsigned)left_ms);
-        count = gnutls_record_recv(channel->session, more + channel->length,
-                                   4096);
-        if (count == 0 ||
-            (count < 0 && gnutls_error_is_fatal((int)count) &&
-             count != GNUTLS_E_TIMEDOUT)) {
+        count = mu_tls_receive(channel->tls, more + channel->length, 4096, left_ms);
+        if (count < 0) {
             return -EPIPE;
         }
-        channel->length += count > 0 ? (size_t)count : 0;
+        channel->length += (size_t)count;
     }
     return json_is_object(*ret_message) ? 0 : -EPIPE;
 }
@@ -339,18 +197,7 @@ mu_setup_channel_free(struct mu_setup_channel *channel)
     if (!channel) {
         return;
     }
-    if (channel->session) {
-        (void)gnutls_bye(channel->session, GNUTLS_SHUT_WR);
-        gnutls_deinit(channel->session);
-    }
-    if (channel->server) {
-        gnutls_psk_free_server_credentials(channel->server);
-    }
-    if (channel->client) {
-        gnutls_psk_free_client_credentials(channel->client);
-    }
-    (void)close(channel->fd);
+    mu_tls_free(channel->tls);
     free(channel->input);
-    explicit_bzero(channel, sizeof(*channel));
     free(channel);
 }

@@ -4,7 +4,7 @@
 
 /* Setup channel: messages between two machines that both know a one-time code.
  *
- * TLS 1.3 by GnuTLS, with a key that is slowly made from the code. Each side
+ * See sys/tls.h, with a key that is slowly made from the code. Each side
  * proves that it knows the code before anything is said; who does not, learns
  * nothing. Messages are JSON objects. */
 
@@ -14,22 +14,18 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "model/invite.h"
+#include "sys/tls.h"
 
 enum {
     MU_SETUP_CHANNEL_PORT = 5405, /* Corosync has the same, of UDP. */
-    MU_SETUP_CHANNEL_KEY_SIZE = 32,
 };
 
 struct mu_setup_channel;
 
-struct mu_setup_channel_key {
-    unsigned char bytes[MU_SETUP_CHANNEL_KEY_SIZE];
-};
-
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
 MU_NODISCARD int
 mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
-                        struct mu_setup_channel_key *ret_key);
+                        struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address);
@@ -37,13 +33,13 @@ MU_NODISCARD int mu_setup_channel_listen(const char *address);
 /* Talks with who is at the other end of 'fd', which is taken over. 0; -EACCES
  * when it does not know the code; -EPIPE when it says nothing of use. */
 MU_NODISCARD int mu_setup_channel_accept(int fd,
-                                         const struct mu_setup_channel_key *key,
+                                         const struct mu_tls_key *key,
                                          struct mu_setup_channel **ret_channel);
 
 /* Connects to 'address'. 0, -EACCES when the code does not count there, or
  * another negative errno; 'err' says what to do. */
 MU_NODISCARD int mu_setup_channel_connect(const char *address,
-                                          const struct mu_setup_channel_key *key,
+                                          const struct mu_tls_key *key,
                                           struct mu_setup_channel **ret_channel,
                                           struct mu_errbuf *err);
 

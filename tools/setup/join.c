@@ -183,7 +183,7 @@ static int
 run(struct mu_tool *tool, struct join *join, const char *address,
     const char *code_text)
 {
-    struct mu_setup_channel_key key;
+    struct mu_tls_key key;
     char ours[64];
     char code_read[MU_INVITE_SIZE];
     struct mu_errbuf err;
