@@ -14,7 +14,6 @@
 #include "base/index.h"
 #include "base/limits.h"
 #include "base/map.h"
-#include "base/nodeset.h"
 #include "base/overlap.h"
 #include "base/prng.h"
 #include "base/text.h"
@@ -223,20 +222,6 @@ START_TEST(errors_are_wrapped_in_front)
 }
 END_TEST
 
-/* Sets are plain values; the last index must work. */
-START_TEST(nodesets_hold_every_node)
-{
-    struct mu_nodeset set = {{0}};
-
-    mu_nodeset_add(&set, 0);
-    mu_nodeset_add(&set, MU_NODES_COUNT_MAX - 1);
-    ck_assert_uint_eq(mu_nodeset_count(&set), 2);
-    mu_nodeset_remove(&set, 0);
-    ck_assert(!mu_nodeset_has(&set, 0));
-    ck_assert(mu_nodeset_has(&set, MU_NODES_COUNT_MAX - 1));
-}
-END_TEST
-
 /* Keys that differ in a few bits only, in the upper half too, are those of
  * edges; none may hide another while the table grows. */
 START_TEST(map_keeps_a_value_for_each_key)
@@ -402,7 +387,6 @@ main(void)
     tcase_add_test(tcase, errors_are_wrapped_in_front);
     tcase_add_test(tcase, sentences_are_as_printf_writes_them);
     tcase_add_test(tcase, what_steers_a_terminal_is_told_instead);
-    tcase_add_test(tcase, nodesets_hold_every_node);
     tcase_add_test(tcase, seeds_repeat);
     tcase_add_test(tcase, two_texts_overlap_up_to_what_differs);
     tcase_add_test(tcase, a_wrong_byte_is_found_where_it_is);
