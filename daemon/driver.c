@@ -1118,7 +1118,7 @@ static bool
 is_map_taken(const struct mu_driver *driver)
 {
     const struct mu_state *state = mu_core_get_state(driver->core);
-    struct mu_node_id_name nodes[MU_NODES_COUNT_MAX];
+    struct mu_node_id_name nodes[MU_MEMBERS_COUNT_MAX];
     const struct mu_ring_map map = {.nodes = nodes,
                                     .nodes_count = state->nodes_count};
 

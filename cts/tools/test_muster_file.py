@@ -442,5 +442,43 @@ class OtherFiles(OnFile):
         self.refused("audit", other, "more", code=2)
 
 
+class NodeLimits(OnFile):
+    """A cluster has at most 128 members and 1,024 nodes."""
+
+    def load(self, configured: int, seen: int, node_type: str = "member") -> None:
+        """Writes a CIB with nodes n1, n2, ...; "web" prefers the last configured one."""
+        nodes = "".join(f'<node id="{i}" uname="n{i}" type="{node_type}"/>'
+                        for i in range(1, configured + 1))
+        states = "".join(MEMBER % (i, f"n{i}", i, "monitor", 7, 7) for i in range(1, seen + 1))
+        configuration = CONFIGURATION % (
+            WEB, f'<rsc_location id="home" rsc="web" node="n{configured}" score="9"/>')
+        configuration = configuration.replace("<nodes/>", f"<nodes>{nodes}</nodes>").replace(
+            "<crm_config/>", '<crm_config><cluster_property_set id="o"><nvpair id="o1" '
+            'name="stonith-enabled" value="false"/></cluster_property_set></crm_config>')
+        self.write("cib.xml", '<cib admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" '
+                   f'dc-uuid="1">{configuration}<status>{states}</status></cib>')
+
+    def test_the_largest_cluster_is_planned(self) -> None:
+        self.load(1024, 1024)
+        self.assertIn("start web on n1024", self.good("simulate"))
+
+    def test_all_nodes_are_more_than_the_members(self) -> None:
+        self.load(130, 0, "remote")
+        self.good("node", "standby", "--all")
+        self.assertEqual(self.content().count('name="standby"'), 130)
+
+    def test_more_nodes_are_refused(self) -> None:
+        for configured, seen in ((1025, 0), (2, 1025)):
+            self.load(configured, seen)
+            self.refused("simulate", holds=("too many nodes", "at most 1024"))
+
+    def test_a_change_cannot_exceed_a_limit(self) -> None:
+        self.load(128, 0)
+        self.refused("configure", "node", "extra", holds=("129", "128", "members"))
+        self.good("configure", "node", "extra:remote")
+        self.load(1024, 0, "remote")
+        self.refused("configure", "node", "extra:remote", holds="1024")
+
+
 if __name__ == "__main__":
     run_tests()

@@ -37,7 +37,7 @@ struct mu_ring_facts {
 /* What Corosync answers when it is asked for the members. */
 struct members {
     votequorum_ring_id_t ring;
-    uint32_t ids[MU_NODES_COUNT_MAX];
+    uint32_t ids[MU_MEMBERS_COUNT_MAX];
     uint32_t count;
 };
 
@@ -57,7 +57,7 @@ on_members(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ri
     members = user;
     members->ring = ring;
     members->count = 0;
-    for (uint32_t i = 0; i < count && i < MU_NODES_COUNT_MAX; i++) {
+    for (uint32_t i = 0; i < count && i < MU_MEMBERS_COUNT_MAX; i++) {
         members->ids[members->count++] = ids[i];
     }
 }
@@ -134,7 +134,7 @@ faults_find(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX
 static int
 position_find(cmap_handle_t map, uint32_t node_id)
 {
-    for (int i = 0; i < MU_NODES_COUNT_MAX; i++) {
+    for (int i = 0; i < MU_MEMBERS_COUNT_MAX; i++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
         uint32_t id;
 

@@ -73,7 +73,7 @@ map_read_nodes(cmap_handle_t handle, struct mu_ring_map *map)
     size_t size;
     cmap_value_types_t type;
 
-    map->nodes = calloc(MU_NODES_COUNT_MAX, sizeof(map->nodes[0]));
+    map->nodes = calloc(MU_MEMBERS_COUNT_MAX, sizeof(map->nodes[0]));
     if (!map->nodes) {
         return -ENOMEM;
     }
@@ -81,7 +81,7 @@ map_read_nodes(cmap_handle_t handle, struct mu_ring_map *map)
         return -EIO;
     }
     while (cmap_iter_next(handle, iter, key, &size, &type) == CS_OK &&
-           map->nodes_count < MU_NODES_COUNT_MAX) {
+           map->nodes_count < MU_MEMBERS_COUNT_MAX) {
         unsigned position;
         uint32_t id;
         char rest[16];

@@ -116,7 +116,7 @@ mu_ring_pings_update(struct mu_ring_pings *pings,
     pings->peers_count = answering;
     for (uint32_t i = 0; pings->is_open && i < ring->ring_nodes_count; i++) {
         if (ring->ring_nodes[i] != node_id &&
-            pings->peers_count < MU_NODES_COUNT_MAX) {
+            pings->peers_count < MU_MEMBERS_COUNT_MAX) {
             pings->peers[pings->peers_count++].id = ring->ring_nodes[i];
         }
     }

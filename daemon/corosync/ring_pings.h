@@ -32,7 +32,7 @@ struct mu_ring_pings {
     cmap_handle_t stats;
     struct mu_instant counted; /* When the last ring began. */
     /* Its other nodes, and the missing ones that answered then. */
-    struct mu_ring_pings_peer peers[MU_NODES_COUNT_MAX];
+    struct mu_ring_pings_peer peers[MU_MEMBERS_COUNT_MAX];
     uint32_t peers_count;
 };
 

@@ -98,7 +98,7 @@ mu_ring_view_ring(struct mu_ring_view *view, struct cpg_ring_id ring,
     view->has_ring = true;
     view->ring = (struct mu_ring_id){ring.nodeid, ring.seq};
     view->ring_nodes_count = 0;
-    for (uint32_t i = 0; i < nodes_count && i < MU_NODES_COUNT_MAX; i++) {
+    for (uint32_t i = 0; i < nodes_count && i < MU_MEMBERS_COUNT_MAX; i++) {
         view->ring_nodes[view->ring_nodes_count++] = nodes[i];
     }
     *ret_ring = (struct mu_event_ring){

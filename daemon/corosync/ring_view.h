@@ -26,7 +26,7 @@
 struct mu_ring_view {
     bool has_ring; /* A ring has been told since the join. */
     struct mu_ring_id ring;
-    uint32_t ring_nodes[MU_NODES_COUNT_MAX];
+    uint32_t ring_nodes[MU_MEMBERS_COUNT_MAX];
     uint32_t ring_nodes_count;
     struct mu_group_member members[CPG_MEMBERS_MAX];
     uint32_t members_count;

@@ -394,7 +394,7 @@ links_build(cmap_handle_t handle, uint32_t node_id)
     unsigned position = 0;
     char key[CMAP_KEYNAME_MAXLEN + 1];
 
-    while (position < MU_NODES_COUNT_MAX) {
+    while (position < MU_MEMBERS_COUNT_MAX) {
         mu_text_format(key, sizeof(key), "nodelist.node.%u.nodeid", position);
         if (cmap_get_uint32(handle, key, &id) != CS_OK || id == node_id) {
             break;

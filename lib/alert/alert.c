@@ -123,7 +123,7 @@ look_at_nodes(struct look *look)
 {
     const struct mu_state *state = look->state;
     struct mu_alert_seen *seen = look->seen;
-    uint32_t members[MU_NODES_COUNT_MAX];
+    uint32_t *members = mu_arena_new(look->arena, uint32_t, state->nodes_count + 1);
     uint32_t count = 0;
     bool is_changed = false;
 

@@ -10,7 +10,9 @@
 #include <stdint.h>
 
 enum {
-    MU_NODES_COUNT_MAX = 128,         /* CPG groups hold at most 128 members. */
+    MU_MEMBERS_COUNT_MAX = 128,       /* Voters, and so the members of a ring or a
+                                         view: a CPG group holds no more. */
+    MU_NODES_COUNT_MAX = 1024,        /* Voters and other nodes together. */
     MU_NAME_SIZE_MAX = 256,           /* Ids and node names with their NUL. */
     MU_RESOURCES_COUNT_MAX = 65536,   /* Primitives after instantiation. */
     MU_CONFIG_SIZE_MAX = 64 << 20,    /* XML of one configuration. */
@@ -40,6 +42,7 @@ enum {
 /* Scores are documented to end at one million. */
 #define MU_SCORE_INFINITY 1000000
 
+static_assert(MU_MEMBERS_COUNT_MAX <= MU_NODES_COUNT_MAX, "every member is a node");
 static_assert(MU_FRAGMENT_SIZE_MAX + 1024 <= MU_MESSAGE_SIZE_MAX,
               "a fragment and its header fit into a message");
 static_assert(2 * MU_CONFIG_SIZE_MAX + 2 * MU_REVISIONS_SIZE_MAX <

@@ -668,6 +668,19 @@ nodes_merge(struct reader *reader, const struct mu_config *config)
     }
 }
 
+static int
+check_nodes_count(const struct reader *reader, struct mu_errbuf *err)
+{
+    if (reader->nodes.count > MU_NODES_COUNT_MAX) {
+        mu_errbuf_set(err,
+                      "too many nodes: the configuration and the status name %zu, and a "
+                      "cluster can have at most %d",
+                      reader->nodes.count, MU_NODES_COUNT_MAX);
+        return -E2BIG;
+    }
+    return 0;
+}
+
 static uint32_t
 node_find(const struct reader *reader, const char *name)
 {
@@ -727,7 +740,6 @@ snapshot_make(struct reader *reader, const struct mu_config *config,
     const char *date = mu_doc_get(cib, "execution-date");
     int64_t date_s;
 
-    nodes_merge(reader, config);
     flights_resolve(reader);
     status->nodes =
         mu_arena_copy(reader->arena, reader->nodes.items,
@@ -782,6 +794,10 @@ mu_cib_status_read_cib(struct mu_arena *arena, struct mu_span xml,
     }
     if (r == 0) {
         r = mu_config_read(arena, doc, strictness, &config, err);
+    }
+    if (r == 0) {
+        nodes_merge(&reader, config);
+        r = check_nodes_count(&reader, err);
     }
     if (r == 0) {
         *ret_snapshot =

@@ -73,6 +73,12 @@ mu_config_nodes_read(struct mu_config_reader *reader)
                                     "there are two nodes of this name");
             continue;
         }
+        if (nodes.count == MU_NODES_COUNT_MAX) {
+            /* A stored configuration must still open, with all its nodes. */
+            mu_config_reader_reject(reader, section, -E2BIG,
+                                    "too many nodes: a cluster can have at most %d",
+                                    MU_NODES_COUNT_MAX);
+        }
         *mu_vec_add(reader->arena, &nodes) = node;
     }
     config->nodes = nodes.items;

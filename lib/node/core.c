@@ -86,7 +86,7 @@ static void
 nodelist_set(struct mu_core *core, const struct mu_node_id_name *nodes,
              uint32_t count)
 {
-    mu_assert(count <= MU_NODES_COUNT_MAX);
+    mu_assert(count <= MU_MEMBERS_COUNT_MAX);
     mu_arena_reset(&core->nodelist_arena);
     core->nodelist =
         mu_arena_new(&core->nodelist_arena, struct mu_body_node, count + 1);

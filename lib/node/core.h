@@ -66,7 +66,7 @@ struct mu_core_splits {
     struct mu_core_split {
         uint32_t node_id;
         int64_t wall_ms; /* When it was last found. */
-    } items[MU_NODES_COUNT_MAX];
+    } items[MU_MEMBERS_COUNT_MAX];
     uint32_t count;
 };
 const struct mu_core_splits *mu_core_get_splits(const struct mu_core *core);

@@ -204,7 +204,7 @@ struct mu_core_job_stamp {
 /* What the disk holds. Owner: storage.c. */
 struct mu_core_storage {
     uint64_t promised_epoch;
-    uint32_t promised_ids[MU_NODES_COUNT_MAX];
+    uint32_t promised_ids[MU_MEMBERS_COUNT_MAX];
     uint32_t promised_count;
     uint64_t promised_view;   /* The view in which PROMISED was sent. */
     uint64_t covered_epoch;   /* The record that the promise covers. */
@@ -225,7 +225,7 @@ struct mu_core_storage {
     struct mu_core_step step;   /* Under way, if it has an index. */
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
-    uint32_t epoch_persist_ids[MU_NODES_COUNT_MAX];
+    uint32_t epoch_persist_ids[MU_MEMBERS_COUNT_MAX];
     uint32_t epoch_persist_count;
     struct mu_span kept;           /* As in the newest promise written. */
     struct mu_arena kept_arena;    /* Holds it. */
@@ -243,9 +243,9 @@ struct mu_core_membership {
     struct mu_ring_id ring;
     struct mu_instant ring_begun;
     struct mu_instant ring_contested; /* When the newest such began; or 0. */
-    uint32_t ring_nodes[MU_NODES_COUNT_MAX];
+    uint32_t ring_nodes[MU_MEMBERS_COUNT_MAX];
     uint32_t ring_nodes_count;
-    struct mu_group_member members[MU_NODES_COUNT_MAX];
+    struct mu_group_member members[MU_MEMBERS_COUNT_MAX];
     uint32_t members_count;
     bool is_in_group;         /* We are among 'members'. */
     bool has_quorum_news;     /* Corosync has said whether it is quorate. */
@@ -263,11 +263,11 @@ struct mu_core_membership {
     struct mu_instant let_in_deadline; /* Of the others, who have a view. */
     struct mu_instant objection_deadline; /* Who was left out can object until
                                              then to a start from a disk. */
-    struct mu_core_hello hellos[MU_NODES_COUNT_MAX];
+    struct mu_core_hello hellos[MU_MEMBERS_COUNT_MAX];
     uint32_t hellos_count;
-    struct mu_group_member excluded[MU_NODES_COUNT_MAX];
+    struct mu_group_member excluded[MU_MEMBERS_COUNT_MAX];
     uint32_t excluded_count;
-    struct mu_group_member others[MU_NODES_COUNT_MAX]; /* Have a view without
+    struct mu_group_member others[MU_MEMBERS_COUNT_MAX]; /* Have a view without
                                                           us. */
     uint32_t others_count;
     struct mu_instant synced_due; /* When we say that we have the state; 0: said. */
@@ -281,7 +281,7 @@ struct mu_core_membership {
 
 /* Forced operation. Owners: force.c and conflict.c. */
 struct mu_core_force {
-    uint32_t confirmed_ids[MU_NODES_COUNT_MAX]; /* Confirmed off while we wait. */
+    uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
     uint32_t confirmed_count;
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
@@ -295,7 +295,7 @@ struct mu_core_outbox {
     uint64_t next_sequence;
     uint64_t own_sequence;    /* Of the message of ours that is being applied;
                                  0: of another. */
-    struct mu_core_partial partials[MU_NODES_COUNT_MAX];
+    struct mu_core_partial partials[MU_MEMBERS_COUNT_MAX];
     struct mu_arena partial_arena; /* Reset whenever no part is waiting. */
     struct mu_arena held_arena; /* While syncing. */
     MU_VEC(struct mu_core_held) held;
@@ -354,7 +354,7 @@ struct mu_core_jobs {
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
     struct mu_instant pick_sent;
-    struct mu_core_drain drains[MU_NODES_COUNT_MAX];
+    struct mu_core_drain drains[MU_MEMBERS_COUNT_MAX];
     uint32_t drains_count;
 };
 

@@ -60,7 +60,7 @@ partial_get(struct mu_core *core, uint32_t node_id, const struct mu_msg *msg)
     struct mu_core_partial *unused = NULL;
     bool is_idle = true;
 
-    for (size_t i = 0; i < MU_NODES_COUNT_MAX; i++) {
+    for (size_t i = 0; i < MU_MEMBERS_COUNT_MAX; i++) {
         struct mu_core_partial *partial = &core->outbox.partials[i];
 
         if (partial->sequence == 0) {

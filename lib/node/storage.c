@@ -48,14 +48,14 @@ struct promise {
     uint64_t epoch;
     uint64_t covered_epoch;
     uint64_t covered_index;
-    uint32_t ids[MU_NODES_COUNT_MAX];
+    uint32_t ids[MU_MEMBERS_COUNT_MAX];
     uint32_t count;
     struct mu_span kept; /* As encoded by kept_visit(). */
 };
 
 struct kept {
     struct mu_state *state;
-    uint32_t down_ids[MU_NODES_COUNT_MAX]; /* Nodes that are known to run nothing. */
+    uint32_t down_ids[MU_MEMBERS_COUNT_MAX]; /* Nodes that are known to run nothing. */
     uint32_t down_count;
     struct mu_ring_id ring; /* In which that was known. */
     const char *boot_id;    /* Ring ids can repeat after a power loss. */
@@ -120,7 +120,7 @@ static void
 ids_visit(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
 {
     mu_archive_count(archive, count);
-    if (*count > MU_NODES_COUNT_MAX) {
+    if (*count > MU_MEMBERS_COUNT_MAX) {
         mu_assert(archive->reader);
         archive->reader->has_failed = true;
         *count = 0;
@@ -403,7 +403,7 @@ down_list(const struct mu_state *state, uint32_t *ids)
 static bool
 is_kept_empty(const struct mu_state *state)
 {
-    uint32_t ids[MU_NODES_COUNT_MAX];
+    uint32_t ids[MU_MEMBERS_COUNT_MAX];
 
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
            down_list(state, ids) == 0;

@@ -61,7 +61,7 @@ static void
 members_set(struct mu_core *core, const struct mu_group_member *members,
             uint32_t count)
 {
-    mu_assert(count <= MU_NODES_COUNT_MAX);
+    mu_assert(count <= MU_MEMBERS_COUNT_MAX);
     core->membership.members_count = count;
     core->membership.is_in_group = false;
     for (uint32_t i = 0; i < count; i++) {
@@ -87,7 +87,7 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
 {
     uint32_t stayed = stayed_count(core, event);
 
-    mu_assert(event->ring_nodes_count <= MU_NODES_COUNT_MAX);
+    mu_assert(event->ring_nodes_count <= MU_MEMBERS_COUNT_MAX);
     if (core->phase == MU_CORE_SYNCING) {
         state_give_up(core);
     }
@@ -328,7 +328,7 @@ split_record(struct mu_core *core, uint32_t node_id)
     while (at < splits->count && splits->items[at].node_id != node_id) {
         at++;
     }
-    if (at < MU_NODES_COUNT_MAX) {
+    if (at < MU_MEMBERS_COUNT_MAX) {
         splits->items[at] = (struct mu_core_split){node_id, core->wall_ms};
         splits->count += at == splits->count;
         core->is_changed = true;
@@ -372,7 +372,7 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
                  (hello ? hello->is_outside
                         : !decoded.is_hot || !mu_view_is_excluded(core, node_id, pid));
     if (!hello) {
-        if (core->membership.hellos_count >= MU_NODES_COUNT_MAX) {
+        if (core->membership.hellos_count >= MU_MEMBERS_COUNT_MAX) {
             return;
         }
         hello = &core->membership.hellos[core->membership.hellos_count++];
@@ -402,7 +402,7 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
     uint32_t kept = 0;
 
     if (!mu_body_decode(&core->scratch, body, mu_body_exclude, &exclude) ||
-        core->membership.excluded_count >= MU_NODES_COUNT_MAX ||
+        core->membership.excluded_count >= MU_MEMBERS_COUNT_MAX ||
         mu_view_is_excluded(core, exclude.node_id, exclude.pid)) {
         return;
     }
@@ -467,7 +467,7 @@ hellos_learn(struct mu_core *core, const struct mu_body_view *view)
             continue;
         }
         if (!hello) {
-            if (core->membership.hellos_count >= MU_NODES_COUNT_MAX) {
+            if (core->membership.hellos_count >= MU_MEMBERS_COUNT_MAX) {
                 return;
             }
             hello = &core->membership.hellos[core->membership.hellos_count++];
@@ -640,7 +640,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
     bool is_expected;
 
     if (!mu_body_decode(&core->scratch, body, mu_body_view, &view) ||
-        view.members_count == 0 || view.members_count > MU_NODES_COUNT_MAX) {
+        view.members_count == 0 || view.members_count > MU_MEMBERS_COUNT_MAX) {
         return;
     }
     if (core->phase == MU_CORE_SYNCING &&
@@ -852,7 +852,7 @@ is_nodelist_news(const struct mu_core *core)
 
         is_news |= node ? strcmp(node->name, listed->name) != 0 &&
                               mu_apply_may_rename(state, listed->name)
-                        : state->nodes_count < MU_NODES_COUNT_MAX;
+                        : state->nodes_count < MU_MEMBERS_COUNT_MAX;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         is_news |= mu_apply_is_unlisted(&state->nodes[i], core->nodelist, core->nodelist_count);

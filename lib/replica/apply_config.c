@@ -220,7 +220,7 @@ mu_apply_stored(struct mu_apply *apply, const struct mu_body_stored *body)
         return;
     }
     if (body->is_stored) {
-        if (proposal->acked_count < MU_NODES_COUNT_MAX) {
+        if (proposal->acked_count < MU_MEMBERS_COUNT_MAX) {
             proposal->acked[proposal->acked_count++] = apply->sender_id;
         }
         refusal_take_back(proposal, apply->sender_id);
@@ -260,7 +260,7 @@ mu_apply_ask_members(struct mu_state *state, bool is_new_epoch)
         uint32_t id = state->members[i].node_id;
 
         if (!ids_have(proposal->asked, proposal->asked_count, id) &&
-            proposal->asked_count < MU_NODES_COUNT_MAX) {
+            proposal->asked_count < MU_MEMBERS_COUNT_MAX) {
             proposal->asked[proposal->asked_count++] = id;
         }
     }

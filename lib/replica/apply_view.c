@@ -50,7 +50,7 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
             known->name = mu_state_text(state, listed->name);
         }
         if (listed->id != 0 && *listed->name && !known &&
-            state->nodes_count < MU_NODES_COUNT_MAX) {
+            state->nodes_count < MU_MEMBERS_COUNT_MAX) {
             struct mu_state_node *node =
                 mu_state_add_node(state, listed->id, listed->name);
 

@@ -22,7 +22,7 @@ static void
 visit_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
 {
     mu_archive_count(archive, count);
-    if (*count > MU_NODES_COUNT_MAX) {
+    if (*count > MU_MEMBERS_COUNT_MAX) {
         mu_assert(archive->reader);
         archive->reader->has_failed = true;
         *count = 0;

@@ -39,7 +39,7 @@ struct mu_body_hello {
     uint64_t state_index;   /* Newest configuration in the state; with
                                MU_HELLO_PROPOSED it is being decided. */
     uint64_t promised_epoch; /* On disk. */
-    uint32_t promised_ids[MU_NODES_COUNT_MAX]; /* With whom. */
+    uint32_t promised_ids[MU_MEMBERS_COUNT_MAX]; /* With whom. */
     uint32_t promised_count;
     uint64_t durable_epoch; /* Of the newest configuration on disk, */
     uint64_t durable_index; /* 0: none. */

@@ -165,7 +165,7 @@ executor_choose(const struct mu_state *state,
                 const struct mu_state_fence *fence, const struct step *step,
                 struct mu_arena *arena)
 {
-    uint32_t candidates[MU_NODES_COUNT_MAX];
+    uint32_t candidates[MU_MEMBERS_COUNT_MAX];
     uint32_t device = step->device;
     uint64_t before; /* Tries in earlier rounds. */
     uint32_t count = 0;

@@ -506,7 +506,7 @@ queue_release(struct mu_apply *apply, uint32_t queue)
 {
     struct mu_state *state = apply->state;
     uint32_t before = MU_PLAN_NONE;
-    uint32_t index = state->ready_head[queue];
+    uint32_t index = state->ready[queue].head;
 
     while (index != MU_PLAN_NONE) {
         enum limit limit = limit_find(state, &state->actions[index]);
@@ -517,12 +517,12 @@ queue_release(struct mu_apply *apply, uint32_t queue)
         }
         if (limit == LIMIT_NONE) {
             if (before == MU_PLAN_NONE) {
-                state->ready_head[queue] = next;
+                state->ready[queue].head = next;
             } else {
                 state->ready_next[before] = next;
             }
             if (next == MU_PLAN_NONE) {
-                state->ready_tail[queue] = before;
+                state->ready[queue].tail = before;
             }
             release(apply, index);
             return true;
@@ -543,9 +543,7 @@ advance(struct mu_apply *apply)
 
     while (is_released) {
         is_released = false;
-        for (uint32_t i = 0; i <= state->nodes_count; i++) {
-            uint32_t queue = i < state->nodes_count ? i : MU_NODES_COUNT_MAX;
-
+        for (uint32_t queue = 0; queue < state->ready_count; queue++) {
             while (!state->is_plan_dropped && queue_release(apply, queue)) {
                 is_released = true;
             }

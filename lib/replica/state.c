@@ -167,15 +167,31 @@ mu_state_set_zone(struct mu_state *state, const struct mu_zone *zone)
     }
 }
 
+/* Returns the position in 'nodes' that 'id' has or would get. */
+static uint32_t
+node_position(const struct mu_state *state, uint32_t id)
+{
+    uint32_t low = 0;
+    uint32_t high = state->nodes_count;
+
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+
+        if (state->nodes[middle].id < id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
 const struct mu_state_node *
 mu_state_find_node(const struct mu_state *state, uint32_t id)
 {
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].id == id) {
-            return &state->nodes[i];
-        }
-    }
-    return NULL;
+    uint32_t at = node_position(state, id);
+
+    return at < state->nodes_count && state->nodes[at].id == id ? &state->nodes[at] : NULL;
 }
 
 const struct mu_state_node *
@@ -192,40 +208,28 @@ mu_state_find_node_by_name(const struct mu_state *state, const char *name)
 struct mu_state_node *
 mu_state_get_node(struct mu_state *state, uint32_t id)
 {
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].id == id) {
-            return &state->nodes[i];
-        }
-    }
-    return NULL;
+    const struct mu_state_node *found = mu_state_find_node(state, id);
+
+    return found ? &state->nodes[found - state->nodes] : NULL;
 }
 
 struct mu_state_node *
 mu_state_add_node(struct mu_state *state, uint32_t id, const char *name)
 {
-    struct mu_state_node *nodes;
-    uint32_t at = 0;
+    uint32_t at = node_position(state, id);
 
-    mu_assert(!mu_state_get_node(state, id));
+    mu_assert(!mu_state_find_node(state, id));
     mu_assert(state->nodes_count < MU_NODES_COUNT_MAX);
-    nodes = mu_arena_new(state->arena, struct mu_state_node,
-                         state->nodes_count + 1);
-    while (at < state->nodes_count && state->nodes[at].id < id) {
-        nodes[at] = state->nodes[at];
-        at++;
-    }
-    for (uint32_t i = at; i < state->nodes_count; i++) {
-        nodes[i + 1] = state->nodes[i];
-    }
-    nodes[at].id = id;
-    nodes[at].name = mu_state_text(state, name);
-    nodes[at].boot_id = "";
-    state->nodes = nodes;
+    MU_ROWS_ROOM(state->arena, state->nodes, state->nodes_count, state->nodes_capacity);
+    memmove(&state->nodes[at + 1], &state->nodes[at],
+            (state->nodes_count - at) * sizeof(*state->nodes));
+    state->nodes[at] =
+        (struct mu_state_node){.id = id, .name = mu_state_text(state, name), .boot_id = ""};
     state->nodes_count++;
     if (state->actions_count > 0) {
         mu_state_index_plan(state); /* Queues are numbered as nodes are. */
     }
-    return &nodes[at];
+    return &state->nodes[at];
 }
 
 const struct mu_state_member *
@@ -577,8 +581,10 @@ mu_state_index_plan(struct mu_state *state)
         }
     }
     state->ready_next = mu_arena_new(state->arena, uint32_t, count + 1);
-    for (uint32_t i = 0; i <= MU_NODES_COUNT_MAX; i++) {
-        state->ready_head[i] = state->ready_tail[i] = MU_PLAN_NONE;
+    state->ready_count = state->nodes_count + 1;
+    state->ready = mu_arena_new(state->arena, struct mu_state_queue, state->ready_count);
+    for (uint32_t i = 0; i < state->ready_count; i++) {
+        state->ready[i] = (struct mu_state_queue){MU_PLAN_NONE, MU_PLAN_NONE};
     }
     for (uint32_t i = 0; i < count; i++) {
         if (state->actions[i].run == MU_RUN_WAITING &&
@@ -605,19 +611,15 @@ void
 mu_state_queue_action(struct mu_state *state, uint32_t index)
 {
     const struct mu_state_action *action = &state->actions[index];
-    uint32_t queue = MU_NODES_COUNT_MAX;
-    uint32_t *link;
+    const struct mu_state_node *node =
+        action->kind == MU_ACTION_RESOURCE ? mu_state_find_node(state, action->node_id) : NULL;
+    struct mu_state_queue *queue =
+        &state->ready[node ? (uint32_t)(node - state->nodes) : state->ready_count - 1];
+    uint32_t *link = &queue->head;
 
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (action->kind == MU_ACTION_RESOURCE &&
-            state->nodes[i].id == action->node_id) {
-            queue = i;
-        }
-    }
-    link = &state->ready_head[queue];
     if (*link != MU_PLAN_NONE &&
-        goes_before(state, state->ready_tail[queue], index)) {
-        link = &state->ready_next[state->ready_tail[queue]];
+        goes_before(state, queue->tail, index)) {
+        link = &state->ready_next[queue->tail];
     }
     while (*link != MU_PLAN_NONE && goes_before(state, *link, index)) {
         link = &state->ready_next[*link];
@@ -625,7 +627,7 @@ mu_state_queue_action(struct mu_state *state, uint32_t index)
     state->ready_next[index] = *link;
     *link = index;
     if (state->ready_next[index] == MU_PLAN_NONE) {
-        state->ready_tail[queue] = index;
+        queue->tail = index;
     }
 }
 

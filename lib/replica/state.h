@@ -267,11 +267,11 @@ struct mu_state_proposal {
     uint64_t index;            /* The revision it would become. */
     uint64_t origin_incarnation;
     uint64_t request;
-    uint32_t acked[MU_NODES_COUNT_MAX]; /* Node ids that have it on disk. */
+    uint32_t acked[MU_MEMBERS_COUNT_MAX]; /* Node ids that have it on disk. */
     uint32_t acked_count;
-    uint32_t refused[MU_NODES_COUNT_MAX]; /* Node ids that cannot store it. */
+    uint32_t refused[MU_MEMBERS_COUNT_MAX]; /* Node ids that cannot store it. */
     uint32_t refused_count;
-    uint32_t asked[MU_NODES_COUNT_MAX]; /* Node ids that may have stored it:
+    uint32_t asked[MU_MEMBERS_COUNT_MAX]; /* Node ids that may have stored it:
                                            members since it was proposed. */
     uint32_t asked_count;
     uint32_t needed_count;     /* The fewest that could have decided it so far. */
@@ -295,6 +295,12 @@ struct mu_state_job_entry {
     uint64_t request;     /* for which request; 0: none. */
     uint32_t node_id;     /* LOST: which. */
     struct mu_span bytes;
+};
+
+/* Actions that only a limit holds back, highest priority first. */
+struct mu_state_queue {
+    uint32_t head; /* Index of an action; MU_PLAN_NONE: the queue is empty. */
+    uint32_t tail;
 };
 
 struct mu_state {
@@ -328,6 +334,7 @@ struct mu_state {
     uint32_t members_count;
     struct mu_state_node *nodes;
     uint32_t nodes_count;
+    uint32_t nodes_capacity;
     struct mu_state_history *histories;
     uint32_t histories_count;
     uint32_t histories_capacity;
@@ -380,11 +387,9 @@ struct mu_state {
     uint32_t *successors_start;     /* Per action and one more: into the next. */
     uint32_t *successors;           /* Actions that wait for an action. */
     uint32_t *ready_next;           /* Per action: the next in its queue. */
-    uint32_t ready_head[MU_NODES_COUNT_MAX + 1]; /* Queues of actions that only
-                                       a limit holds back: one per position in
-                                       'nodes', and one for those that no limit
-                                       concerns. Highest priority first. */
-    uint32_t ready_tail[MU_NODES_COUNT_MAX + 1];
+    struct mu_state_queue *ready;   /* One per position in 'nodes', and a last one for
+                                       the actions that no limit concerns. */
+    uint32_t ready_count;
 };
 
 /* Makes 'state' empty: no nodes, no configuration, position 0. Its rows grow

@@ -256,7 +256,7 @@ static void
 visit_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
 {
     mu_archive_count(archive, count);
-    if (*count > MU_NODES_COUNT_MAX) {
+    if (*count > MU_MEMBERS_COUNT_MAX) {
         archive->reader->has_failed = true;
         *count = 0;
     }
@@ -389,7 +389,8 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     visit_proposal(archive, &state->proposal);
     MU_ARCHIVE_ROWS(archive, state->members, state->members_count, ignored,
                visit_member);
-    MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, ignored, visit_node);
+    MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, state->nodes_capacity,
+                    visit_node);
     MU_ARCHIVE_ROWS(archive, state->histories, state->histories_count,
                state->histories_capacity, visit_history);
     MU_ARCHIVE_ROWS(archive, state->flights, state->flights_count,
@@ -429,6 +430,18 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         mu_job_table_visit_digests(archive, &state->jobs);
     }
     (void)ignored; /* Those rows are copied when they grow. */
+}
+
+/* Every encoded node is a voter, and lookups rely on the order. */
+static bool
+nodes_are_sound(const struct mu_state *state)
+{
+    for (uint32_t i = 1; i < state->nodes_count; i++) {
+        if (state->nodes[i - 1].id >= state->nodes[i].id) {
+            return false;
+        }
+    }
+    return state->nodes_count <= MU_MEMBERS_COUNT_MAX;
 }
 
 /* An encoded plan must be a graph over its own actions. */
@@ -479,7 +492,7 @@ mu_state_decode(struct mu_state *state, struct mu_span bytes)
     visit_state(&archive, state, false);
     xml = mu_reader_span(&reader);
     if (!mu_reader_is_done(&reader) || !plan_is_sound(state) ||
-        state->nodes_count > MU_NODES_COUNT_MAX ||
+        !nodes_are_sound(state) ||
         !mu_revision_is_sound(&state->revisions, state->config_index) ||
         (xml.size > 0 && mu_state_set_config(state, xml, NULL) < 0)) {
         mu_state_init(state, state->arena, state->config_arena);

@@ -12,8 +12,8 @@
 #include "replica/state.h"
 
 struct order {
-    uint32_t positions[MU_NODES_COUNT_MAX]; /* In state->nodes, sorted. */
-    uint32_t indexes[MU_NODES_COUNT_MAX];   /* The other way round. */
+    const struct mu_state_node **sorted; /* By name. */
+    uint32_t *indexes;                   /* Into 'sorted', per position in state->nodes. */
 };
 
 const struct mu_snapshot *
@@ -41,24 +41,32 @@ mu_state_make_snapshot(const struct mu_state *state, uint32_t coordinator,
     return snapshot;
 }
 
-static void
-order_make(const struct mu_state *state, struct order *order)
+static int
+name_cmp(const void *a, const void *b)
 {
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        uint32_t at = i;
+    const struct mu_state_node *left = *(const struct mu_state_node *const *)a;
+    const struct mu_state_node *right = *(const struct mu_state_node *const *)b;
+    int order = mu_text_natural_cmp(left->name, right->name);
 
-        while (at > 0 &&
-               mu_text_natural_cmp(
-                   state->nodes[order->positions[at - 1]].name,
-                   state->nodes[i].name) > 0) {
-            order->positions[at] = order->positions[at - 1];
-            at--;
-        }
-        order->positions[at] = i;
-    }
+    return order != 0 ? order : (left->id > right->id) - (left->id < right->id);
+}
+
+static struct order
+order_make(const struct mu_state *state, struct mu_arena *arena)
+{
+    struct order order = {
+        .sorted = mu_arena_new(arena, const struct mu_state_node *, state->nodes_count + 1),
+        .indexes = mu_arena_new(arena, uint32_t, state->nodes_count + 1)};
+
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        order->indexes[order->positions[i]] = i;
+        order.sorted[i] = &state->nodes[i];
     }
+    qsort((void *)order.sorted, state->nodes_count, sizeof(const struct mu_state_node *),
+          name_cmp);
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        order.indexes[order.sorted[i] - state->nodes] = i;
+    }
+    return order;
 }
 
 static const char *
@@ -519,15 +527,13 @@ const struct mu_status *
 mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
 {
     struct mu_status *status = mu_arena_new(arena, struct mu_status, 1);
-    struct order order;
+    const struct order order = order_make(state, arena);
 
-    order_make(state, &order);
     status->nodes =
         mu_arena_new(arena, struct mu_status_node, state->nodes_count + 1);
     status->nodes_count = state->nodes_count;
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        node_fill(state, &state->nodes[order.positions[i]], arena,
-                  &status->nodes[i]);
+        node_fill(state, order.sorted[i], arena, &status->nodes[i]);
     }
     if (state->config) {
         absent_nodes_fill(state->config, arena, status);

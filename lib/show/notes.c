@@ -75,7 +75,7 @@ struct mu_notes {
     uint64_t jobs_decided;
     int64_t job_ended_ms; /* When the newest run of a job had ended. */
     int32_t next_call_id;
-    int64_t splits_ms[MU_NODES_COUNT_MAX]; /* Like sight->splits; 0: not noted. */
+    int64_t splits_ms[MU_MEMBERS_COUNT_MAX]; /* Like sight->splits; 0: not noted. */
     struct seen_node nodes[MU_NODES_COUNT_MAX];
     struct seen_node nodes_next[MU_NODES_COUNT_MAX]; /* While remembering. */
     uint32_t nodes_count;

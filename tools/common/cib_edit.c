@@ -387,7 +387,7 @@ mu_cib_edit_after(const struct mu_cib_edit *edit)
 }
 
 static unsigned
-count_nodes(const struct mu_doc *doc)
+count_nodes(const struct mu_doc *doc, bool is_members_only)
 {
     const struct mu_doc_element *configuration =
         mu_doc_is(mu_doc_root(doc), "configuration")
@@ -399,19 +399,44 @@ count_nodes(const struct mu_doc *doc)
 
     node = node ? mu_doc_first_named(node, "node") : NULL;
     for (; node; node = mu_doc_next_named(node, "node")) {
-        count++;
+        const char *type = mu_doc_get(node, "type");
+
+        count += !is_members_only || !type || strcmp(type, "remote") != 0;
     }
     return count;
+}
+
+/* A configuration that is past a limit already may be changed if it does not grow. */
+static int
+check_nodes_count(struct mu_cib_edit *edit, bool is_members_only)
+{
+    unsigned limit = is_members_only ? MU_MEMBERS_COUNT_MAX : MU_NODES_COUNT_MAX;
+    unsigned count = count_nodes(edit->doc, is_members_only);
+    unsigned count_before;
+    struct mu_doc *doc;
+
+    if (count <= limit || mu_doc_parse(mu_cib_edit_before(edit), &doc, NULL)) {
+        return MU_TOOL_OK;
+    }
+    count_before = count_nodes(doc, is_members_only);
+    mu_doc_free(doc);
+    if (count <= count_before) {
+        return MU_TOOL_OK;
+    }
+    return mu_tool_fail(edit->tool,
+                        "refused: %u nodes are more than the %u that a cluster can "
+                        "have%s; nothing has changed",
+                        count, limit, is_members_only ? " as Corosync members" : "");
 }
 
 /* What is written must be readable again, and must fit a cluster. */
 static int
 check_limits(struct mu_cib_edit *edit)
 {
-    unsigned count = count_nodes(edit->doc);
     struct mu_text_buffer text;
     struct mu_errbuf err = {0};
     struct mu_doc *doc;
+    int code;
 
     mu_text_buffer_init(&text, &edit->tool->arena);
     mu_doc_write_file(edit->doc, &text);
@@ -420,20 +445,8 @@ check_limits(struct mu_cib_edit *edit)
                             err.text);
     }
     mu_doc_free(doc);
-    if (count <= MU_NODES_COUNT_MAX ||
-        mu_doc_parse(mu_cib_edit_before(edit), &doc, NULL)) {
-        return MU_TOOL_OK;
-    }
-    /* One that is too large already can be made smaller. */
-    if (count > count_nodes(doc)) {
-        mu_doc_free(doc);
-        return mu_tool_fail(edit->tool,
-                            "refused: %u nodes are more than the %d that a "
-                            "cluster can have; nothing has changed",
-                            count, MU_NODES_COUNT_MAX);
-    }
-    mu_doc_free(doc);
-    return MU_TOOL_OK;
+    code = check_nodes_count(edit, false);
+    return code ? code : check_nodes_count(edit, true);
 }
 
 static int

@@ -25,7 +25,7 @@
 struct check {
     struct mu_tool *tool;
     const struct mu_snapshot *snapshot;
-    struct mu_machine machines[MU_NODES_COUNT_MAX];
+    struct mu_machine machines[MU_MEMBERS_COUNT_MAX];
     uint32_t machines_count;
     json_t *answers; /* What the machines point into; null without them. */
     struct mu_findings findings;
@@ -185,7 +185,7 @@ survey(struct check *check)
     mu_muster_ipc_close(ipc);
     json_array_foreach(check->answers, i, one)
     {
-        if (check->machines_count < MU_NODES_COUNT_MAX) {
+        if (check->machines_count < MU_MEMBERS_COUNT_MAX) {
             machine_read(check, &check->machines[check->machines_count++], one);
         }
     }

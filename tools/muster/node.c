@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/limits.h"
 #include "crm/edit.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
@@ -15,8 +16,6 @@
 #include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
-
-enum { NODES_COUNT_MAX = 128 };
 
 /* A change of nodes in the configuration. */
 struct node_change {
@@ -157,14 +156,18 @@ node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
             const char *name = mu_doc_get(one, "uname");
 
             if (mu_doc_is(one, "node") && name &&
-                *ret_count < NODES_COUNT_MAX) {
+                *ret_count < MU_NODES_COUNT_MAX) {
                 ret_names[(*ret_count)++] = mu_arena_strdup(&tool->arena, name);
             }
         }
         mu_cib_edit_close(&edit);
         return MU_TOOL_OK;
     }
-    for (int i = 0; i < argc && i < NODES_COUNT_MAX; i++) {
+    if (argc > MU_NODES_COUNT_MAX) {
+        return mu_tool_usage(tool, "too many nodes: a cluster can have at most %d",
+                             MU_NODES_COUNT_MAX);
+    }
+    for (int i = 0; i < argc; i++) {
         if (argv[i][0] == '-') {
             return mu_tool_usage(tool, "%s: is no node", argv[i]);
         }
@@ -285,7 +288,7 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
     bool is_on = strcmp(value, "on") == 0;
     bool is_transient = false;
     bool was_transient = false;
-    const char *names[NODES_COUNT_MAX];
+    const char **names = mu_arena_new(&tool->arena, const char *, MU_NODES_COUNT_MAX);
     const char *until = NULL;
     const char *span = NULL;
     struct node_change change;
@@ -326,7 +329,7 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_node_maintenance(struct mu_tool *tool, int argc, char **argv)
 {
-    const char *names[NODES_COUNT_MAX];
+    const char **names = mu_arena_new(&tool->arena, const char *, MU_NODES_COUNT_MAX);
     struct node_change change = {
         .kind = CHANGE_MAINTENANCE, .nodes = names, .is_on = tool->datum != NULL};
     int code = node_names(tool, argc, argv, names, &change.nodes_count);

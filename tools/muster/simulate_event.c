@@ -135,7 +135,8 @@ node_find(struct mu_simulation *simulation, const char *name,
           uint32_t *ret_node)
 {
     const struct mu_status *status = simulation->snapshot->status;
-    const char *names[MU_NODES_COUNT_MAX + 1] = {NULL};
+    const char **names =
+        mu_arena_new(&simulation->tool->arena, const char *, status->nodes_count + 1);
     const char *nearest;
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
@@ -143,9 +144,7 @@ node_find(struct mu_simulation *simulation, const char *name,
             *ret_node = i;
             return MU_TOOL_OK;
         }
-        if (i < MU_NODES_COUNT_MAX) {
-            names[i] = status->nodes[i].name;
-        }
+        names[i] = status->nodes[i].name;
     }
     nearest = mu_tool_nearest(name, names);
     return mu_tool_fail(simulation->tool, "%s: there is no such node%s%s%s",
