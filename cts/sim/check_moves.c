@@ -45,6 +45,8 @@ is_healthy(struct mu_sim *sim, const struct mu_state *state,
            const struct mu_state_flight *stop)
 {
     uint32_t resource = mu_sim_agent_resource(sim, stop->resource);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
@@ -55,9 +57,7 @@ is_healthy(struct mu_sim *sim, const struct mu_state *state,
             return false;
         }
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
-
+    while ((row = mu_state_next_history(state, &cursor))) {
         if (row->slot == MU_SLOT_FAILURE && row->rc != MU_RC_OK &&
             strcmp(row->resource, stop->resource) == 0) {
             return false;

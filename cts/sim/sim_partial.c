@@ -201,11 +201,10 @@ void
 mu_sim_partial_check(struct mu_sim *sim, uint32_t node)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
 
-    for (uint32_t i = 0; sim->partials.is_played && i < state->histories_count;
-         i++) {
-        const struct mu_state_history *row = &state->histories[i];
-
+    while (sim->partials.is_played && (row = mu_state_next_history(state, &cursor))) {
         if (row->rc == MU_RC_NOT_INSTALLED &&
             strcmp(row->op_name, "stop") == 0 &&
             find_site(sim, row->resource)) {

@@ -189,7 +189,7 @@ START_TEST(what_is_as_it_was_is_not_told_again)
     ck_assert_int_eq(mu_alert_queue_decode(&book, bytes), 0);
     ck_assert_uint_eq(book.runs_count, 8);
     state.next_call_id = 1;
-    state.histories_count = 0;
+    (void)mu_state_forget(&state, &(struct mu_state_filter){0});
     result(OURS, "monitor", 0, 0, 7);
     ck_assert_uint_eq(look(), 0);
     result(OURS, "monitor", 10000, 0, 0);

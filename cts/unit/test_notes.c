@@ -13,6 +13,7 @@ static struct mu_state state;
 static struct mu_revision revision;
 static struct mu_state_node nodes[2];
 static struct mu_state_history histories[2];
+static struct mu_state_node_history node_history; /* Of node 1. */
 static struct mu_state_flight flights[2];
 static struct mu_state_fence fence;
 static struct mu_state_action action;
@@ -32,7 +33,9 @@ setup(void)
     }
     state.nodes = nodes;
     state.nodes_count = 2;
-    state.histories = histories;
+    node_history = (struct mu_state_node_history){.node_id = 1, .rows = histories};
+    state.node_histories = &node_history;
+    state.node_histories_count = 1;
     state.flights = flights;
     state.actions = &action;
     state.view = 7;
@@ -125,7 +128,7 @@ start_ends(int32_t rc)
                                              .rc = rc,
                                              .exit_reason = "",
                                              .exec_ms = 40};
-    state.histories_count = 1;
+    node_history.count = 1;
 }
 
 /* A person who sees a start at night must be able to go back, link by link, to
@@ -295,7 +298,7 @@ START_TEST(a_failed_monitor_begins_a_timeline)
                                   .rc = 7,
                                   .status = MU_OP_STATUS_DONE,
                                   .exit_reason = ""};
-    state.histories_count = 1;
+    node_history.count = 1;
     ck_assert_str_eq(text_of(look(3000, false), "text"),
                      "monitor of web on node1: not running (0 ms)");
     answer = mu_notes_build(history, 100);
@@ -320,7 +323,7 @@ START_TEST(a_failed_start_is_noted_once)
                                                  .status = MU_OP_STATUS_DONE,
                                                  .exit_reason = ""};
     }
-    state.histories_count = 2;
+    node_history.count = 2;
     ck_assert_str_eq(text_of(look(3000, false), "text"), "start of web on node1: failed (0 ms)");
     answer = mu_notes_build(history, 100);
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "notes")), before + 1);

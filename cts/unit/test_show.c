@@ -18,6 +18,7 @@ static struct mu_state state;
 static struct mu_revision revision;
 static struct mu_state_node nodes[3];
 static struct mu_state_history histories[8];
+static struct mu_state_node_history node_history; /* Of node 1. */
 static struct mu_status status;
 static struct mu_status_node status_nodes[3];
 static struct mu_plan_node plan_nodes[3];
@@ -75,7 +76,9 @@ setup(void)
     }
     state.nodes = nodes;
     state.nodes_count = 3;
-    state.histories = histories;
+    node_history = (struct mu_state_node_history){.node_id = 1, .rows = histories};
+    state.node_histories = &node_history;
+    state.node_histories_count = 1;
     state.members_count = 3;
     state.config = config;
     state.config_epoch = 12;
@@ -233,7 +236,7 @@ START_TEST(what_devices_answered_is_told_before_it_matters)
                                              .resource = "f",
                                              .op_name = "start",
                                              .slot = MU_SLOT_LAST};
-    state.histories_count = 1;
+    node_history.count = 1;
     for (uint32_t i = 0; i < 3; i++) {
         members[i].node_id = i + 1;
     }
@@ -537,7 +540,7 @@ fail_web(void)
                                              .status = MU_OP_STATUS_DONE,
                                              .changed_ms = 5000,
                                              .exit_reason = "disk \xff full"};
-    state.histories_count = 1;
+    node_history.count = 1;
 }
 
 /* A failure that the cluster has mended stays visible, but nobody need get up

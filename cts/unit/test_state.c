@@ -1181,9 +1181,9 @@ START_TEST(a_cleanup_does_not_lose_what_still_runs_and_is_not_configured)
                                  .resource = "",
                                  .node = "",
                                  .request = 2});
-    ck_assert_uint_eq(state.histories_count, 1);
-    ck_assert_str_eq(state.histories[0].op_name, "monitor");
-    ck_assert_int_eq(state.histories[0].rc, 0);
+    ck_assert_uint_eq(mu_state_node_history(&state, 1)->count, 1);
+    ck_assert_str_eq(mu_state_node_history(&state, 1)->rows[0].op_name, "monitor");
+    ck_assert_int_eq(mu_state_node_history(&state, 1)->rows[0].rc, 0);
 }
 END_TEST
 
@@ -1233,7 +1233,7 @@ START_TEST(a_move_that_was_lost_from_sight_may_have_arrived)
                      MU_HOLD_YES);
     mu_apply_node_lost(&apply, &state.nodes[1]);
     record(3, "web", "monitor", 7);
-    state.histories[state.histories_count - 1].call_id = 99;
+    mu_state_get_node_history(&state, 3)->rows[0].call_id = 99;
     ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[2], "web"),
                      MU_HOLD_YES);
     ck_assert(!may_start(1, "web"));

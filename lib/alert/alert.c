@@ -389,25 +389,6 @@ mu_alert_describe_result(const struct mu_state *state, const struct mu_state_his
     return draft_end(&draft, MU_ALERT_RESOURCE, is_good ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
-/* The first row of 'node_id', or where it would stand. */
-static uint32_t
-first_row(const struct mu_state *state, uint32_t node_id)
-{
-    uint32_t low = 0;
-    uint32_t high = state->histories_count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (state->histories[middle].node_id < node_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 /* A success that was forgotten as soon as it was known: the last stop of what is
  * not configured any more. */
 static void
@@ -441,15 +422,13 @@ look_at_results(struct look *look)
     /* A new cluster counts from the beginning. */
     int32_t first =
         state->next_call_id < seen->next_call_id ? 0 : seen->next_call_id;
+    const struct mu_state_node_history *history = mu_state_node_history(state, look->node_id);
 
     if (state->next_call_id == seen->next_call_id) {
         return;
     }
-    for (uint32_t i = first_row(state, look->node_id);
-         i < state->histories_count &&
-         state->histories[i].node_id == look->node_id;
-         i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
 
         /* A failure stands in two slots. */
         if (row->call_id >= first && row->slot != MU_SLOT_FAILURE &&

@@ -219,9 +219,10 @@ find_failures(struct update *update)
 {
     const struct mu_state *state = update->input->state;
     int32_t first = update->incidents->next_call_id;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
 
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    while ((row = mu_state_next_history(state, &cursor))) {
         const struct mu_state_node *node;
         struct mu_alert_fault *fault;
 

@@ -62,11 +62,13 @@ flight_of(const struct mu_core *core, const char *resource)
 static bool
 is_known(const struct mu_core *core, const char *resource)
 {
-    for (uint32_t i = 0; i < core->state.histories_count; i++) {
-        const struct mu_state_history *row = &core->state.histories[i];
+    const struct mu_state_node_history *history =
+        mu_state_node_history(&core->state, core->node_id);
 
-        if (row->node_id == core->node_id &&
-            strcmp(row->resource, resource) == 0) {
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (strcmp(row->resource, resource) == 0) {
             return true;
         }
     }
@@ -930,15 +932,16 @@ static void
 recurring_refresh(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
+    const struct mu_state_node_history *history = mu_state_node_history(state, core->node_id);
 
     core->execution.is_recurring_stale = false;
     for (size_t i = 0; i < core->execution.recurring.count; i++) {
         core->execution.recurring.items[i].is_wanted = false;
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
 
-        if (row->node_id == core->node_id && row->slot == MU_SLOT_RECURRING) {
+        if (row->slot == MU_SLOT_RECURRING) {
             recurring_add(core, row);
         }
     }

@@ -28,6 +28,7 @@ static void
 node_reset(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
+    struct mu_state_node_history *history;
     const char *resource = NULL;
     bool is_left = false;
     uint32_t kept = 0;
@@ -41,27 +42,30 @@ node_reset(struct mu_apply *apply, struct mu_state_node *node)
             i++;
         }
     }
-    for (i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
-        bool is_ours = row->node_id == node->id;
+    history = mu_state_get_node_history(state, node->id);
+    if (!history) {
+        return;
+    }
+    for (i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
 
-        if (is_ours && (!resource || strcmp(resource, row->resource) != 0)) {
+        if (!resource || strcmp(resource, row->resource) != 0) {
             resource = row->resource;
             is_left = mu_state_find_primitive(state->config, resource) ==
                           MU_CONFIG_NONE &&
                       mu_safety_hold(state, node, resource) == MU_HOLD_YES;
         }
-        if (!is_ours || (is_left && row->slot != MU_SLOT_RECURRING)) {
-            state->histories[kept++] = *row;
+        if (is_left && row->slot != MU_SLOT_RECURRING) {
+            history->rows[kept++] = *row;
         }
-        if (is_ours && is_left && row->status == MU_OP_STATUS_PENDING) {
+        if (is_left && row->status == MU_OP_STATUS_PENDING && kept > 0) {
             /* Its end will never be known: it counts as running. */
-            state->histories[kept - 1].op_name = mu_state_text(state, "monitor");
-            state->histories[kept - 1].status = MU_OP_STATUS_DONE;
-            state->histories[kept - 1].rc = 0;
+            history->rows[kept - 1].op_name = mu_state_text(state, "monitor");
+            history->rows[kept - 1].status = MU_OP_STATUS_DONE;
+            history->rows[kept - 1].rc = 0;
         }
     }
-    state->histories_count = kept;
+    history->count = kept;
 }
 
 /* A joiner has the state: from now on it can be asked for things. What it ran

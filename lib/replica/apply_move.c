@@ -147,18 +147,18 @@ bool
 mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
                      const char *resource)
 {
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
     bool is_any = false;
     uint32_t i = 0;
 
-    while (i < state->histories_count) {
-        const struct mu_state_history row = state->histories[i++];
+    while (i < history->count) {
+        const struct mu_state_history row = history->rows[i++];
         struct mu_state_history key = {.resource = row.resource,
                                        .slot = MU_SLOT_LAST};
         const struct mu_state_history *there;
         const struct mu_state_node *target;
 
-        if (row.node_id != node->id || row.slot != MU_SLOT_LAST ||
-            row.status == MU_OP_STATUS_PENDING ||
+        if (row.slot != MU_SLOT_LAST || row.status == MU_OP_STATUS_PENDING ||
             strcmp(row.op_name, "migrate_to") != 0 ||
             (resource && strcmp(row.resource, resource) != 0)) {
             continue;
@@ -172,7 +172,6 @@ mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
         if (there && there->call_id < row.call_id &&
             target_forget(state, target->id, row.resource)) {
             is_any = true;
-            i = 0; /* Rows have moved; what is forgotten is not found again. */
         }
     }
     return is_any;

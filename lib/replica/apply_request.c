@@ -57,10 +57,12 @@ static bool
 has_failed(const struct mu_state *state, const struct mu_state_node *node,
            const char *resource)
 {
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-        if (row->node_id == node->id && strcmp(row->resource, resource) == 0 &&
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (strcmp(row->resource, resource) == 0 &&
             mu_evidence_is_failure(row)) {
             return true;
         }
@@ -125,6 +127,33 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     }
     (void)mu_apply_moves_doubt(state, node, filter.resource);
     return mu_state_forget(state, &filter) > 0;
+}
+
+/* Cleans up 'resource' (MU_CONFIG_NONE: all) on 'node'; returns whether a row changed. */
+static bool
+cleanup_node(struct mu_apply *apply, struct mu_state_node *node, uint32_t resource,
+             bool is_all)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    bool is_changed = false;
+    uint32_t i = 0;
+
+    while (i < history->count) {
+        const struct mu_state_history *row = &history->rows[i];
+        bool is_move = *row->migrate_target != '\0';
+
+        if ((resource == MU_CONFIG_NONE ||
+             mu_apply_belongs_to(state->config, row->resource, resource)) &&
+            cleanup_one(apply, node, row->resource, is_all)) {
+            /* Its rows were those from 'i' on. After a move all replicas start over. */
+            i = is_move ? 0 : i;
+            is_changed = true;
+        } else {
+            i++;
+        }
+    }
+    return is_changed;
 }
 
 static bool
@@ -241,26 +270,11 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
-        uint32_t k = 0;
 
         if (*body->node && strcmp(body->node, node->name) != 0) {
             continue;
         }
-        while (k < state->histories_count) {
-            const struct mu_state_history *row = &state->histories[k];
-            bool is_move = *row->migrate_target != '\0';
-
-            if (row->node_id == node->id &&
-                (resource == MU_CONFIG_NONE ||
-                 mu_apply_belongs_to(config, row->resource, resource)) &&
-                cleanup_one(apply, node, row->resource, body->is_all)) {
-                /* Its rows were those from 'k' on, and those of a move's target. */
-                k = is_move ? 0 : k;
-                is_changed = true;
-            } else {
-                k++;
-            }
-        }
+        is_changed |= cleanup_node(apply, node, resource, body->is_all);
         is_changed |= counts_clear(state, node, config, resource);
         /* A refresh of everything is no word against a lock. */
         if (body->is_all && *body->node && *body->resource) {
@@ -455,19 +469,13 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     struct mu_state *state = apply->state;
     const struct mu_state_node *found =
         mu_state_find_node_by_name(state, body->node);
-    const struct mu_state_history *last = NULL;
+    const struct mu_state_history *last =
+        found ? mu_evidence_find_last(state, found->id, body->resource) : NULL;
     struct mu_state_history *row;
     struct mu_state_history key = {.slot = MU_SLOT_FAILURE,
                                    .resource = body->resource,
                                    .op_name = "asyncmon"};
 
-    for (uint32_t i = 0; found && i < state->histories_count; i++) {
-        if (state->histories[i].node_id == found->id &&
-            state->histories[i].slot == MU_SLOT_LAST &&
-            strcmp(state->histories[i].resource, body->resource) == 0) {
-            last = &state->histories[i];
-        }
-    }
     if (!last) {
         mu_errbuf_set(err, "resource \"%s\": it is not known on node \"%s\"",
                       body->resource, body->node);

@@ -69,10 +69,10 @@ reload_write(struct mu_state *state, const struct mu_state_flight *flight,
                                          .resource = flight->resource,
                                          .slot = MU_SLOT_LAST,
                                          .op_name = ""};
-    const struct mu_state_history *found = mu_state_find_history(state, &key);
+    struct mu_state_history *found = mu_state_get_history(state, &key);
 
     if (found) {
-        params_write(state, &state->histories[found - state->histories], body);
+        params_write(state, found, body);
     }
 }
 

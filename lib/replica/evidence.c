@@ -93,13 +93,12 @@ says_unpromoted(const struct mu_state_history *row)
 static const struct mu_state_history *
 later_look(const struct mu_state *state, const struct mu_state_history *last)
 {
-    const struct mu_state_history *end = state->histories + state->histories_count;
+    const struct mu_state_node_history *history = mu_state_node_history(state, last->node_id);
+    const struct mu_state_history *end = history->rows + history->count;
     const struct mu_state_history *newest = last;
 
     for (const struct mu_state_history *row = last + 1;
-         row < end && row->node_id == last->node_id &&
-         strcmp(row->resource, last->resource) == 0;
-         row++) {
+         row < end && strcmp(row->resource, last->resource) == 0; row++) {
         if (row->interval_ms > 0 && row->call_id > newest->call_id &&
             (says_promoted(row) || says_unpromoted(row))) {
             newest = row;

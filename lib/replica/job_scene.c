@@ -166,12 +166,13 @@ services_count(const struct making *making, const struct mu_state_node *node,
 {
     const struct mu_state *state = making->state;
     struct names names = {0};
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
         uint32_t primitive;
 
-        if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
+        if (row->slot != MU_SLOT_LAST ||
             strcmp(row->class_name, "stonith") == 0 ||
             mu_safety_hold(state, node, row->resource) != MU_HOLD_YES) {
             continue;
@@ -271,15 +272,16 @@ mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *
 {
     const struct mu_state_node *node = mu_state_find_node(state, run->node_id);
     bool is_gone = false;
+    const struct mu_state_node_history *history = mu_state_node_history(state, run->node_id);
 
     if (!*resource || !node || !state->config) {
         return false;
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
         enum mu_hold hold;
 
-        if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
+        if (row->slot != MU_SLOT_LAST ||
             !is_part_of(state->config,
                         mu_state_find_primitive(state->config, row->resource),
                         resource)) {

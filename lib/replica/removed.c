@@ -329,11 +329,10 @@ is_stopping(const struct mu_state *state, const struct mu_state_history *row)
 static void
 presumptions_withdraw(struct mu_state *state)
 {
-    uint32_t i = 0;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
 
-    while (i < state->histories_count) {
-        const struct mu_state_history *row = &state->histories[i++];
-
+    while ((row = mu_state_next_history(state, &cursor))) {
         if (mu_evidence_is_presumed(state, row) && row->status != MU_OP_STATUS_PENDING &&
             mu_state_find_primitive(state->config, row->resource) != MU_CONFIG_NONE &&
             !mu_evidence_has_former_agent(state, row) &&
@@ -341,7 +340,7 @@ presumptions_withdraw(struct mu_state *state)
             (void)mu_state_forget(state,
                                   &(struct mu_state_filter){.node_id = row->node_id,
                                                             .resource = row->resource});
-            i--;
+            cursor.row--;
         }
     }
 }

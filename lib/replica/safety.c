@@ -190,10 +190,12 @@ static bool
 is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
               const char *id)
 {
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-        if (row->node_id == node->id && is_instance_of(row->resource, id)) {
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (is_instance_of(row->resource, id)) {
             return true;
         }
     }
@@ -288,11 +290,12 @@ has_promoted(const struct mu_state *state, const struct mu_state_node *node,
              uint32_t primitive)
 {
     const char *id = state->config->resources[primitive].id;
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
 
-        if (row->node_id == node->id && row->slot == MU_SLOT_LAST &&
+        if (row->slot == MU_SLOT_LAST &&
             is_instance_of(row->resource, id) &&
             may_be_promoted(state, primitive, row)) {
             return true;
@@ -311,13 +314,13 @@ promote_is_safe(const struct mu_state *state,
     uint32_t primitive =
         mu_state_find_primitive(state->config, action->resource);
     int32_t left = promoted_max(state, primitive);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
 
     if (primitive == MU_CONFIG_NONE) {
         return true; /* Removed: it is not promoted any more. */
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
-
+    while ((row = mu_state_next_history(state, &cursor))) {
         if (row->slot != MU_SLOT_LAST ||
             !is_instance_of(row->resource,
                             state->config->resources[primitive].id) ||
@@ -594,6 +597,7 @@ mu_safety_may_leave(const struct mu_state *state,
                     const struct mu_state_node *node, struct mu_errbuf *err)
 {
     const char *unseen = unseen_find(state, node);
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
     for (uint32_t i = 0; i < state->flights_count; i++) {
         const struct mu_state_flight *flight = &state->flights[i];
@@ -611,10 +615,10 @@ mu_safety_may_leave(const struct mu_state *state,
         mu_errbuf_set(err, "parts of jobs run there");
         return false;
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
 
-        if (row->node_id == node->id && row->slot == MU_SLOT_LAST &&
+        if (row->slot == MU_SLOT_LAST &&
             strcmp(row->class_name, "stonith") != 0 &&
             mu_evidence_hold(state, row) == MU_HOLD_YES &&
             is_managed(state, row->resource)) {
@@ -651,14 +655,15 @@ mu_safety_is_left_alone(const struct mu_state *state,
 {
     bool is_all = is_in_maintenance(state, node);
     bool is_any = mu_safety_has_runs(state, node->id);
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
     if (is_any && !is_all && are_runs_awaited(state)) {
         return false;
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
 
-        if (row->node_id != node->id || row->slot != MU_SLOT_LAST ||
+        if (row->slot != MU_SLOT_LAST ||
             strcmp(row->class_name, "stonith") == 0 ||
             mu_evidence_hold(state, row) != MU_HOLD_YES) {
             continue;

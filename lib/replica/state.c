@@ -251,15 +251,72 @@ mu_state_get_member(struct mu_state *state, uint32_t node_id)
     return found ? &state->members[found - state->members] : NULL;
 }
 
+/* Returns the position in 'node_histories' that 'node_id' has or would get. */
+static uint32_t
+node_history_position(const struct mu_state *state, uint32_t node_id)
+{
+    uint32_t low = 0;
+    uint32_t high = state->node_histories_count;
+
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+
+        if (state->node_histories[middle].node_id < node_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static struct mu_state_node_history *
+node_history_find(const struct mu_state *state, uint32_t node_id)
+{
+    uint32_t at = node_history_position(state, node_id);
+
+    return at < state->node_histories_count && state->node_histories[at].node_id == node_id
+               ? &state->node_histories[at]
+               : NULL;
+}
+
+const struct mu_state_node_history *
+mu_state_node_history(const struct mu_state *state, uint32_t node_id)
+{
+    static const struct mu_state_node_history empty = {0};
+    const struct mu_state_node_history *history = node_history_find(state, node_id);
+
+    return history ? history : &empty;
+}
+
+struct mu_state_node_history *
+mu_state_get_node_history(struct mu_state *state, uint32_t node_id)
+{
+    return node_history_find(state, node_id);
+}
+
+static struct mu_state_node_history *
+node_history_put(struct mu_state *state, uint32_t node_id)
+{
+    uint32_t at = node_history_position(state, node_id);
+
+    if (at == state->node_histories_count || state->node_histories[at].node_id != node_id) {
+        MU_ROWS_ROOM(state->arena, state->node_histories, state->node_histories_count,
+                     state->node_histories_capacity);
+        memmove(&state->node_histories[at + 1], &state->node_histories[at],
+                (state->node_histories_count - at) * sizeof(*state->node_histories));
+        state->node_histories[at] = (struct mu_state_node_history){.node_id = node_id};
+        state->node_histories_count++;
+    }
+    return &state->node_histories[at];
+}
+
+/* Orders the entries of one node. */
 static int
 history_cmp(const struct mu_state_history *a, const struct mu_state_history *b)
 {
-    int order;
+    int order = strcmp(a->resource, b->resource);
 
-    if (a->node_id != b->node_id) {
-        return a->node_id < b->node_id ? -1 : 1;
-    }
-    order = strcmp(a->resource, b->resource);
     if (order != 0) {
         return order;
     }
@@ -276,57 +333,70 @@ history_cmp(const struct mu_state_history *a, const struct mu_state_history *b)
 }
 
 static uint32_t
-history_find(const struct mu_state *state, const struct mu_state_history *key,
+history_find(const struct mu_state_node_history *history, const struct mu_state_history *key,
              bool *ret_found)
 {
     uint32_t low = 0;
-    uint32_t high = state->histories_count;
+    uint32_t high = history->count;
 
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
 
-        if (history_cmp(&state->histories[middle], key) < 0) {
+        if (history_cmp(&history->rows[middle], key) < 0) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    *ret_found = low < state->histories_count &&
-                 history_cmp(&state->histories[low], key) == 0;
+    *ret_found = low < history->count &&
+                 history_cmp(&history->rows[low], key) == 0;
     return low;
+}
+
+static struct mu_state_history *
+history_lookup(const struct mu_state *state, const struct mu_state_history *key)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, key->node_id);
+    bool is_found;
+    uint32_t at = history_find(history, key, &is_found);
+
+    return is_found ? &history->rows[at] : NULL;
 }
 
 const struct mu_state_history *
 mu_state_find_history(const struct mu_state *state,
                       const struct mu_state_history *key)
 {
-    bool is_found;
-    uint32_t at = history_find(state, key, &is_found);
+    return history_lookup(state, key);
+}
 
-    return is_found ? &state->histories[at] : NULL;
+struct mu_state_history *
+mu_state_get_history(struct mu_state *state, const struct mu_state_history *key)
+{
+    return history_lookup(state, key);
 }
 
 struct mu_state_history *
 mu_state_put_history(struct mu_state *state, const struct mu_state_history *key)
 {
+    struct mu_state_node_history *history = node_history_put(state, key->node_id);
     bool is_found;
-    uint32_t at = history_find(state, key, &is_found);
+    uint32_t at = history_find(history, key, &is_found);
     struct mu_state_history *row;
 
     if (!is_found) {
-        MU_ROWS_ROOM(state->arena, state->histories, state->histories_count,
-                     state->histories_capacity);
-        memmove(&state->histories[at + 1], &state->histories[at],
-                (state->histories_count - at) * sizeof(*state->histories));
-        state->histories_count++;
-        row = &state->histories[at];
+        MU_ROWS_ROOM(state->arena, history->rows, history->count, history->capacity);
+        memmove(&history->rows[at + 1], &history->rows[at],
+                (history->count - at) * sizeof(*history->rows));
+        history->count++;
+        row = &history->rows[at];
         *row = (struct mu_state_history){
             .node_id = key->node_id,
             .resource = mu_state_text(state, key->resource),
             .slot = key->slot,
         };
     }
-    row = &state->histories[at];
+    row = &history->rows[at];
     row->op_name = mu_state_text(state, key->op_name);
     row->interval_ms = key->interval_ms;
     row->class_name = key->class_name ? key->class_name : "";
@@ -342,9 +412,6 @@ static bool
 filter_matches(const struct mu_state_filter *filter,
                const struct mu_state_history *row)
 {
-    if (filter->node_id != 0 && row->node_id != filter->node_id) {
-        return false;
-    }
     if (filter->resource && strcmp(row->resource, filter->resource) != 0) {
         return false;
     }
@@ -364,19 +431,36 @@ filter_matches(const struct mu_state_filter *filter,
     return true;
 }
 
-uint32_t
-mu_state_forget(struct mu_state *state, const struct mu_state_filter *filter)
+static uint32_t
+node_history_forget(struct mu_state_node_history *history,
+                    const struct mu_state_filter *filter)
 {
     uint32_t kept = 0;
     uint32_t forgotten;
 
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        if (!filter_matches(filter, &state->histories[i])) {
-            state->histories[kept++] = state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (!filter_matches(filter, &history->rows[i])) {
+            history->rows[kept++] = history->rows[i];
         }
     }
-    forgotten = state->histories_count - kept;
-    state->histories_count = kept;
+    forgotten = history->count - kept;
+    history->count = kept;
+    return forgotten;
+}
+
+uint32_t
+mu_state_forget(struct mu_state *state, const struct mu_state_filter *filter)
+{
+    uint32_t forgotten = 0;
+
+    if (filter->node_id != 0) {
+        struct mu_state_node_history *history = node_history_find(state, filter->node_id);
+
+        return history ? node_history_forget(history, filter) : 0;
+    }
+    for (uint32_t i = 0; i < state->node_histories_count; i++) {
+        forgotten += node_history_forget(&state->node_histories[i], filter);
+    }
     return forgotten;
 }
 

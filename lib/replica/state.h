@@ -99,6 +99,21 @@ struct mu_state_history {
     bool was_promoted; /* Or may have been, before this. LAST only. */
 };
 
+/* The operation history of one node. It is not part of the node's row, because it outlives
+ * the removal of the node from the nodelist. */
+struct mu_state_node_history {
+    uint32_t node_id;
+    uint32_t count;
+    uint32_t capacity;
+    struct mu_state_history *rows; /* Sorted by resource and slot. */
+};
+
+/* A position among the history entries of all nodes. Zero is the first. */
+struct mu_state_history_cursor {
+    uint32_t node;
+    uint32_t row;
+};
+
 /* An agent's operation that has been released and has not answered. */
 struct mu_state_flight {
     uint64_t op_id;
@@ -335,9 +350,9 @@ struct mu_state {
     struct mu_state_node *nodes;
     uint32_t nodes_count;
     uint32_t nodes_capacity;
-    struct mu_state_history *histories;
-    uint32_t histories_count;
-    uint32_t histories_capacity;
+    struct mu_state_node_history *node_histories; /* Sorted by node id. */
+    uint32_t node_histories_count;
+    uint32_t node_histories_capacity;
     struct mu_state_flight *flights;
     uint32_t flights_count;
     uint32_t flights_capacity;
@@ -453,6 +468,25 @@ void mu_state_index_plan(struct mu_state *state);
 /* Puts an action that waits for nothing any more into its queue. */
 void mu_state_queue_action(struct mu_state *state, uint32_t index);
 
+/* Returns the history of a node; never null. If it has entries, the result follows later
+ * changes until another node gets its first entry. */
+const struct mu_state_node_history *mu_state_node_history(const struct mu_state *state,
+                                                          uint32_t node_id);
+
+/* Returns the entry at 'cursor' and advances it, node by node. Null at the end. */
+static inline struct mu_state_history *
+mu_state_next_history(const struct mu_state *state, struct mu_state_history_cursor *cursor)
+{
+    for (; cursor->node < state->node_histories_count; cursor->node++, cursor->row = 0) {
+        const struct mu_state_node_history *history = &state->node_histories[cursor->node];
+
+        if (cursor->row < history->count) {
+            return &history->rows[cursor->row++];
+        }
+    }
+    return NULL;
+}
+
 /* Returns the history entry with the key of 'key' (node, resource, slot, and for
  * recurring ones name and interval), or null. */
 const struct mu_state_history *
@@ -466,6 +500,12 @@ struct mu_state_node *mu_state_add_node(struct mu_state *state, uint32_t id,
                                         const char *name);
 struct mu_state_member *mu_state_get_member(struct mu_state *state,
                                             uint32_t node_id);
+/* Null if the node has no history. */
+struct mu_state_node_history *mu_state_get_node_history(struct mu_state *state,
+                                                        uint32_t node_id);
+/* Null if there is no entry with the key of 'key'. */
+struct mu_state_history *mu_state_get_history(struct mu_state *state,
+                                              const struct mu_state_history *key);
 /* Finds or makes the row, and writes down what was done and by which agent; that is
  * borrowed from 'key'. The rest is the caller's to say. */
 struct mu_state_history *

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "base/rows.h"
 #include "replica/body.h"
 #include "replica/state.h"
 #include "wire/archive.h"
@@ -87,6 +88,68 @@ visit_history(struct mu_archive *archive, struct mu_state_history *row)
     mu_archive_text(archive, &row->migrate_target);
     if (archive->reader) {
         row->parts = mu_state_no_parts();
+    }
+}
+
+/* Each node gets its part of 'rows'. False if the rows are not sorted by node. */
+static bool
+histories_split(struct mu_state *state, struct mu_state_history *rows, uint32_t count)
+{
+    struct mu_state_node_history *history = NULL;
+
+    state->node_histories = NULL;
+    state->node_histories_count = state->node_histories_capacity = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (history && rows[i].node_id < history->node_id) {
+            return false;
+        }
+        if (!history || rows[i].node_id != history->node_id) {
+            MU_ROWS_ROOM(state->arena, state->node_histories, state->node_histories_count,
+                         state->node_histories_capacity);
+            history = &state->node_histories[state->node_histories_count++];
+            *history =
+                (struct mu_state_node_history){.node_id = rows[i].node_id, .rows = &rows[i]};
+        }
+        history->capacity = ++history->count;
+    }
+    return true;
+}
+
+/* The histories of all nodes are encoded as one list. */
+static void
+visit_histories(struct mu_archive *archive, struct mu_state *state)
+{
+    struct mu_state_history_cursor cursor = {0};
+    struct mu_state_history *rows = NULL;
+    struct mu_state_history *row;
+    uint32_t count = 0;
+    uint32_t ignored;
+
+    if (archive->reader) {
+        MU_ARCHIVE_ROWS(archive, rows, count, ignored, visit_history);
+        (void)ignored; /* A node's rows are copied when they grow. */
+        if (!histories_split(state, rows, count)) {
+            archive->reader->has_failed = true;
+        }
+        return;
+    }
+    for (uint32_t i = 0; i < state->node_histories_count; i++) {
+        count += state->node_histories[i].count;
+    }
+    mu_archive_count(archive, &count);
+    while ((row = mu_state_next_history(state, &cursor))) {
+        visit_history(archive, row);
+    }
+}
+
+static void
+visit_histories_promoted(struct mu_archive *archive, struct mu_state *state)
+{
+    struct mu_state_history_cursor cursor = {0};
+    struct mu_state_history *row;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        mu_archive_bool(archive, &row->was_promoted);
     }
 }
 
@@ -331,6 +394,17 @@ visit_parts(struct mu_archive *archive, struct mu_state_parts *parts)
 }
 
 static void
+visit_histories_parts(struct mu_archive *archive, struct mu_state *state)
+{
+    struct mu_state_history_cursor cursor = {0};
+    struct mu_state_history *row;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        visit_parts(archive, &row->parts);
+    }
+}
+
+static void
 visit_job_entry(struct mu_archive *archive, struct mu_state_job_entry *entry)
 {
     entry->type = (enum mu_job_entry_type)mu_archive_enum(archive, entry->type,
@@ -371,9 +445,7 @@ visit_appendix(struct mu_archive *archive, struct mu_state *state)
     MU_ARCHIVE_ROWS(archive, state->damped, state->damped_count, ignored,
                     visit_damped);
     (void)ignored; /* Those rows are copied when they grow. */
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        visit_parts(archive, &state->histories[i].parts);
-    }
+    visit_histories_parts(archive, state);
     visit_jobs(archive, state);
     visit_tickets_attributes(archive, state);
 }
@@ -391,8 +463,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
                visit_member);
     MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, state->nodes_capacity,
                     visit_node);
-    MU_ARCHIVE_ROWS(archive, state->histories, state->histories_count,
-               state->histories_capacity, visit_history);
+    visit_histories(archive, state);
     MU_ARCHIVE_ROWS(archive, state->flights, state->flights_count,
                state->flights_capacity, visit_flight);
     MU_ARCHIVE_ROWS(archive, state->fences, state->fences_count, ignored,
@@ -410,9 +481,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     visit_appendix(archive, state);
     mu_job_table_visit_refused(archive, &state->jobs);
     visit_removed(archive, state);
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        mu_archive_bool(archive, &state->histories[i].was_promoted);
-    }
+    visit_histories_promoted(archive, state);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         mu_archive_bool(archive, &state->nodes[i].is_unheard);
     }

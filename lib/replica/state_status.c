@@ -128,44 +128,31 @@ op_cmp(const void *a, const void *b)
     return strcmp(left->id, right->id);
 }
 
-/* Rows are sorted by node and resource: each run of them is one resource. */
+/* Rows are sorted by resource: each run of them is one resource. */
 static void
 histories_fill(const struct mu_state *state, uint32_t node_id,
                struct mu_arena *arena, struct mu_status_node *to)
 {
-    struct mu_status_resource *resources;
-    struct mu_status_op *ops;
-    uint32_t first = 0;
-    uint32_t last;
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+    struct mu_status_resource *resources =
+        mu_arena_new(arena, struct mu_status_resource, history->count + 1);
+    struct mu_status_op *ops = mu_arena_new(arena, struct mu_status_op, history->count + 1);
 
-    while (first < state->histories_count &&
-           state->histories[first].node_id < node_id) {
-        first++;
-    }
-    last = first;
-    while (last < state->histories_count &&
-           state->histories[last].node_id == node_id) {
-        last++;
-    }
-    resources = mu_arena_new(arena, struct mu_status_resource,
-                             last - first + 1);
-    ops = mu_arena_new(arena, struct mu_status_op, last - first + 1);
     to->resources = resources;
-    for (uint32_t i = first; i < last; i++) {
-        const struct mu_state_history *row = &state->histories[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
         struct mu_status_resource *resource;
 
-        if (i == first ||
-            strcmp(row->resource, state->histories[i - 1].resource) != 0) {
+        if (i == 0 || strcmp(row->resource, history->rows[i - 1].resource) != 0) {
             resource = &resources[to->resources_count++];
             resource->id = row->resource;
             resource->class_name = row->class_name;
             resource->provider = null_if_empty(row->provider);
             resource->type = row->type;
-            resource->ops = &ops[i - first];
+            resource->ops = &ops[i];
         }
         resource = &resources[to->resources_count - 1];
-        op_fill(row, arena, &ops[i - first]);
+        op_fill(row, arena, &ops[i]);
         resource->ops_count++;
     }
     for (uint32_t i = 0; i < to->resources_count; i++) {

@@ -22,9 +22,11 @@ is_fencing_stuck(const struct mu_state *state)
 static bool
 has_failed(const struct mu_state *state, const char *resource)
 {
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        if (state->histories[i].slot == MU_SLOT_FAILURE &&
-            strcmp(state->histories[i].resource, resource) == 0) {
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (row->slot == MU_SLOT_FAILURE && strcmp(row->resource, resource) == 0) {
             return true;
         }
     }

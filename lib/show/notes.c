@@ -441,10 +441,12 @@ compare_config(struct pass *pass)
 static unsigned
 slots_count(const struct mu_state *state, int32_t call_id)
 {
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        count += state->histories[i].call_id == call_id;
+    while ((row = mu_state_next_history(state, &cursor))) {
+        count += row->call_id == call_id;
     }
     return count;
 }
@@ -600,13 +602,13 @@ static void
 compare_results(struct pass *pass)
 {
     const struct mu_state *state = pass->state;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *one;
 
     if (state->next_call_id == pass->history->next_call_id) {
         return;
     }
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *one = &state->histories[i];
-
+    while ((one = mu_state_next_history(state, &cursor))) {
         if (one->call_id >= pass->history->next_call_id && !is_copy_of_failure(state, one)) {
             note_result(pass, one);
         }

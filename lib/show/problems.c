@@ -631,10 +631,10 @@ static void
 add_failures(struct report *report)
 {
     const struct mu_state *state = report->sight->state;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *one;
 
-    for (uint32_t i = 0; i < state->histories_count; i++) {
-        const struct mu_state_history *one = &state->histories[i];
-
+    while ((one = mu_state_next_history(state, &cursor))) {
         if (one->slot == MU_SLOT_FAILURE) {
             add_failure(report, one);
         }
