@@ -649,7 +649,8 @@ on_changed(void *user)
     const char *trouble = mu_ring_trouble(driver->ring);
 
     mu_api_changed(driver->api);
-    if (mu_core_is_quorate(driver->core) && state->members_count == state->nodes_count) {
+    if (mu_core_is_quorate(driver->core) &&
+        state->members_count == mu_state_count_voters(state)) {
         mu_ring_unblock_end(&driver->device_votes);
     }
     /* It costs a plan: once for many changes, and only where somebody is told. */
@@ -665,7 +666,7 @@ on_changed(void *user)
         mu_text_format(status, sizeof(status), "%s, %u of %u nodes present",
                        mu_core_is_quorate(driver->core) ? "quorate"
                                                         : "without quorum",
-                       state->members_count, state->nodes_count);
+                       state->members_count, mu_state_count_voters(state));
     }
     if (strcmp(status, driver->status) != 0) {
         memcpy(driver->status, status, sizeof(status));
@@ -1119,12 +1120,14 @@ is_map_taken(const struct mu_driver *driver)
 {
     const struct mu_state *state = mu_core_get_state(driver->core);
     struct mu_node_id_name nodes[MU_MEMBERS_COUNT_MAX];
-    const struct mu_ring_map map = {.nodes = nodes,
-                                    .nodes_count = state->nodes_count};
+    struct mu_ring_map map = {.nodes = nodes};
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        nodes[i] = (struct mu_node_id_name){state->nodes[i].id,
-                                            state->nodes[i].name};
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (mu_state_is_voter(node)) {
+            nodes[map.nodes_count++] = (struct mu_node_id_name){node->id, node->name};
+        }
     }
     return mu_digest_is_equal(map_digest(&map), driver->map_digest);
 }

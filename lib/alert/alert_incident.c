@@ -633,7 +633,7 @@ is_first_waiting(const struct update *update, const char *awaited)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        if (node->id < update->input->node_id &&
+        if (mu_state_is_voter(node) && node->id < update->input->node_id &&
             !strstr(list, mu_text_make(update->scratch, ", %s,", node->name))) {
             return false;
         }

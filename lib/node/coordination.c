@@ -128,7 +128,8 @@ is_waiting_for_nodes(const struct mu_state *state)
         return false;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].state == MU_NODE_STATE_UNKNOWN) {
+        if (mu_state_is_voter(&state->nodes[i]) &&
+            state->nodes[i].state == MU_NODE_STATE_UNKNOWN) {
             return true;
         }
     }
@@ -148,8 +149,8 @@ is_torn(const struct mu_core *core)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        lost += node->state == MU_NODE_STATE_UNCLEAN && state->wall_ms >= node->since_ms &&
-                state->wall_ms - node->since_ms < TORN_MS;
+        lost += mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN &&
+                state->wall_ms >= node->since_ms && state->wall_ms - node->since_ms < TORN_MS;
     }
     for (uint32_t i = 0; lost > 0 && i < state->fences_count; i++) {
         lost -= state->fences[i].state == MU_FENCE_RUNNING;
@@ -174,8 +175,9 @@ rejoin_wait_ms(const struct mu_core *core)
         const struct mu_state_node *node = &state->nodes[i];
         int64_t left_ms = node->since_ms + mu_view_rounds_ms(core) - state->wall_ms;
 
-        if (node->state == MU_NODE_STATE_UNCLEAN && !mu_view_has_ring_node(core, node->id) &&
-            state->wall_ms >= node->since_ms && left_ms > wait_ms) {
+        if (mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN &&
+            !mu_view_has_ring_node(core, node->id) && state->wall_ms >= node->since_ms &&
+            left_ms > wait_ms) {
             wait_ms = left_ms;
         }
     }
@@ -221,7 +223,8 @@ is_cluster_shutdown_partial(const struct mu_core *core)
         return false;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
+        if (mu_state_is_voter(&state->nodes[i]) &&
+            state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
             return true;
         }
     }

@@ -372,7 +372,7 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
             kept.down_ids[absent++] = node->id;
         }
     }
-    if (absent == 0 || state->members_count + absent != state->nodes_count) {
+    if (absent == 0 || state->members_count + absent != mu_state_count_voters(state)) {
         return;
     }
     for (uint32_t i = 0; i < absent; i++) {
@@ -392,7 +392,8 @@ down_list(const struct mu_state *state, uint32_t *ids)
 
     for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_KEPT_DOWN && i < state->nodes_count;
          i++) {
-        if (state->nodes[i].state == MU_NODE_STATE_DOWN &&
+        if (mu_state_is_voter(&state->nodes[i]) &&
+            state->nodes[i].state == MU_NODE_STATE_DOWN &&
             !mu_state_find_member(state, state->nodes[i].id)) {
             ids[count++] = state->nodes[i].id;
         }

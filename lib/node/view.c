@@ -852,7 +852,7 @@ is_nodelist_news(const struct mu_core *core)
 
         is_news |= node ? strcmp(node->name, listed->name) != 0 &&
                               mu_apply_may_rename(state, listed->name)
-                        : state->nodes_count < MU_MEMBERS_COUNT_MAX;
+                        : mu_apply_may_add_voter(state);
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         is_news |= mu_apply_is_unlisted(&state->nodes[i], core->nodelist, core->nodelist_count);

@@ -314,8 +314,10 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
 bool
 mu_apply_may_complete(const struct mu_state *state)
 {
-    return state->is_forced || 2 * state->members_count > state->nodes_count ||
-           (2 * state->members_count == state->nodes_count && mu_apply_are_others_down(state));
+    uint32_t voters = mu_state_count_voters(state);
+
+    return state->is_forced || 2 * state->members_count > voters ||
+           (2 * state->members_count == voters && mu_apply_are_others_down(state));
 }
 
 void
@@ -338,7 +340,7 @@ mu_apply_completeness(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->members_count; i++) {
         promised += state->members[i].has_promised ? 1 : 0;
     }
-    is_majority = promised >= state->nodes_count / 2 + 1;
+    is_majority = promised >= mu_state_majority(state);
     state->is_complete =
         state->is_quorate && state->members_count > 0 &&
         (is_majority || (promised == state->members_count &&

@@ -76,6 +76,8 @@ void mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view);
 
 /* Tells whether a view gives a node the new name 'name' from its nodelist. */
 bool mu_apply_may_rename(const struct mu_state *state, const char *name);
+/* Tells whether the limits let a view add a node from its nodelist. */
+bool mu_apply_may_add_voter(const struct mu_state *state);
 /* Tells whether a view with 'nodelist' removes 'node'. */
 bool mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node *nodelist,
                           uint32_t count);

@@ -238,11 +238,11 @@ mu_apply_stored(struct mu_apply *apply, const struct mu_body_stored *body)
     mu_apply_settle_proposal(apply);
 }
 
-/* A majority of all nodes; where fewer are a complete view, all of it. */
+/* A majority of all voters; where fewer are a complete view, all of it. */
 static uint32_t
 votes_needed(const struct mu_state *state)
 {
-    uint32_t majority = state->nodes_count / 2 + 1;
+    uint32_t majority = mu_state_majority(state);
 
     return state->members_count < majority ? state->members_count : majority;
 }
@@ -407,7 +407,7 @@ proposal_commit(struct mu_apply *apply)
     outcome->incarnation = proposal.origin_incarnation;
     outcome->request = proposal.request;
     outcome->text = mu_text_make(apply->scratch, "durable on %u of %u nodes",
-                                 proposal.acked_count, state->nodes_count);
+                                 proposal.acked_count, mu_state_count_voters(state));
     outcome->revision =
         mu_text_make(apply->scratch, "%lld.%lld", (long long)state->admin_epoch,
                      (long long)state->config_epoch);
@@ -421,14 +421,14 @@ proposal_commit(struct mu_apply *apply)
 }
 
 /* Only a complete view decides: in another one the nodes that are not here may
- * decide otherwise. A majority of all nodes must have it; where fewer are a
+ * decide otherwise. A majority of all voters must have it; where fewer are a
  * complete view, all of its members. */
 void
 mu_apply_settle_proposal(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     const struct mu_state_proposal *proposal = &state->proposal;
-    uint32_t majority = state->nodes_count / 2 + 1;
+    uint32_t majority = mu_state_majority(state);
     uint32_t present = 0;
 
     if (!proposal->is_present || !state->is_complete) {
@@ -461,7 +461,7 @@ incomplete_explain(const struct mu_state *state, const char *what,
         mu_errbuf_set(err, "cannot change %s: musterd runs on only %u of %u nodes; run "
                            "\"muster cluster start\" on more of them, or \"muster cluster "
                            "force-start\" if the others stay off",
-                      what, state->members_count, state->nodes_count);
+                      what, state->members_count, mu_state_count_voters(state));
         return -EPROTO;
     }
     if (!mu_apply_may_complete(state) ||

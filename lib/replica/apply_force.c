@@ -20,7 +20,7 @@ mu_apply_are_others_down(const struct mu_state *state)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        if (!mu_state_find_member(state, node->id) &&
+        if (mu_state_is_voter(node) && !mu_state_find_member(state, node->id) &&
             node->state != MU_NODE_STATE_DOWN &&
             !mu_state_is_left_alone(node)) {
             return false;
@@ -32,7 +32,7 @@ mu_apply_are_others_down(const struct mu_state *state)
 bool
 mu_apply_is_fencing_only(const struct mu_state *state)
 {
-    return state->is_forced && 2 * state->members_count <= state->nodes_count &&
+    return state->is_forced && 2 * state->members_count <= mu_state_count_voters(state) &&
            !mu_apply_are_others_down(state);
 }
 
@@ -167,10 +167,10 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
         mu_apply_ask_members(state, true);
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_VIEW, NULL,
                        "%u of %u nodes accept changes without a majority",
-                       state->members_count, state->nodes_count);
+                       state->members_count, mu_state_count_voters(state));
     }
     mu_errbuf_set(err, "the cluster runs on %u of %u nodes%s",
-                  state->members_count, state->nodes_count,
+                  state->members_count, mu_state_count_voters(state),
                   confirmed.length ? confirmed.data : "");
     return 0;
 }

@@ -215,7 +215,7 @@ find_unreached(const struct mu_state *state, const char *name)
         const struct mu_state_node *node = &state->nodes[i];
 
         if ((!*name || strcmp(name, node->name) == 0) &&
-            node->state != MU_NODE_STATE_DOWN && !mu_state_find_member(state, node->id)) {
+            node->state != MU_NODE_STATE_DOWN && !mu_state_is_reachable(state, node->id)) {
             return node;
         }
     }

@@ -21,6 +21,13 @@ mu_apply_may_rename(const struct mu_state *state, const char *name)
 }
 
 bool
+mu_apply_may_add_voter(const struct mu_state *state)
+{
+    return mu_state_count_voters(state) < MU_MEMBERS_COUNT_MAX &&
+           state->nodes_count < MU_NODES_COUNT_MAX;
+}
+
+bool
 mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node *nodelist,
                      uint32_t count)
 {
@@ -29,7 +36,8 @@ mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node
             return false;
         }
     }
-    return node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN;
+    return mu_state_is_voter(node) &&
+           (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN);
 }
 
 /* Nodes come and go with Corosync's nodelist; one that may still run something
@@ -39,7 +47,7 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
 {
     struct mu_state *state = apply->state;
     /* Who is added to a cluster that lives has run nothing of it. */
-    bool is_living = state->nodes_count > 0;
+    bool is_living = mu_state_count_voters(state) > 0;
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < view->nodelist_count; i++) {
@@ -50,7 +58,7 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
             known->name = mu_state_text(state, listed->name);
         }
         if (listed->id != 0 && *listed->name && !known &&
-            state->nodes_count < MU_MEMBERS_COUNT_MAX) {
+            mu_apply_may_add_voter(state)) {
             struct mu_state_node *node =
                 mu_state_add_node(state, listed->id, listed->name);
 
@@ -258,7 +266,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
-        if (!view_has(view, node->id)) {
+        if (mu_state_is_voter(node) && !view_has(view, node->id)) {
             node_leave(apply, node, ring_has(view, node->id));
         }
     }
@@ -293,7 +301,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
                    "view %llu: %u of %u nodes, %s, epoch %llu",
                    (unsigned long long)view->number, view->members_count,
-                   state->nodes_count,
+                   mu_state_count_voters(state),
                    view->is_quorate ? "quorate" : "no quorum",
                    (unsigned long long)view->epoch);
     mu_apply_touch(apply);

@@ -134,6 +134,9 @@ static bool
 may_execute(const struct mu_state *state, const struct mu_state_fence *fence,
             const struct mu_state_node *node)
 {
+    if (!mu_state_is_voter(node)) {
+        return false;
+    }
     return node->state == MU_NODE_STATE_ACTIVE ||
            node->state == MU_NODE_STATE_LEAVING ||
            (node->id == fence->target_id && mu_state_find_member(state, node->id));
@@ -806,8 +809,8 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence)
     int64_t own;
     int64_t theirs;
 
-    if (state->nodes_count != 2 || state->members_count != 1 || !target ||
-        state->members[0].node_id == target->id) {
+    if (mu_state_count_voters(state) != 2 || state->members_count != 1 || !target ||
+        !mu_state_is_voter(target) || state->members[0].node_id == target->id) {
         return 0;
     }
     self = mu_state_find_node(state, state->members[0].node_id);

@@ -73,7 +73,7 @@ is_known(const struct mu_state *state, const struct mu_state_node *node,
 {
     bool is_running = row && row->rc == 0 && strcmp(row->op_name, "stop") != 0;
 
-    return row && (is_running || mu_state_find_member(state, node->id));
+    return row && (is_running || mu_state_is_reachable(state, node->id));
 }
 
 static bool

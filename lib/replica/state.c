@@ -251,6 +251,42 @@ mu_state_get_member(struct mu_state *state, uint32_t node_id)
     return found ? &state->members[found - state->members] : NULL;
 }
 
+uint32_t
+mu_state_count_voters(const struct mu_state *state)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        count += mu_state_is_voter(&state->nodes[i]);
+    }
+    return count;
+}
+
+uint32_t
+mu_state_majority(const struct mu_state *state)
+{
+    return mu_state_count_voters(state) / 2 + 1;
+}
+
+const struct mu_state_node *
+mu_state_find_executor(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
+    if (node && !mu_state_is_voter(node)) {
+        node = mu_state_find_node(state, node->executor_id);
+    }
+    return node && mu_state_is_voter(node) ? node : NULL;
+}
+
+bool
+mu_state_is_reachable(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *executor = mu_state_find_executor(state, node_id);
+
+    return executor && mu_state_find_member(state, executor->id);
+}
+
 /* Returns the position in 'node_histories' that 'node_id' has or would get. */
 static uint32_t
 node_history_position(const struct mu_state *state, uint32_t node_id)

@@ -37,6 +37,11 @@ enum mu_node_state {
                                  person, or left in order. */
 };
 
+/* A node is where resources run. A voter is a node in Corosync's nodelist; only a voter
+ * can be a member of a view, and only voters count for a majority.
+ *
+ * No message creates a remote node yet, and the encoding for other daemons has no place
+ * for 'is_remote' and 'executor_id'. */
 struct mu_state_node {
     uint32_t id;
     const char *name;
@@ -54,6 +59,8 @@ struct mu_state_node {
                                was last known to run nothing. */
     bool was_fenced;        /* DOWN because of a fencing. */
     bool is_unheard;        /* LOST_GRACE: it may have done more than is recorded. */
+    bool is_remote;         /* It is no voter; see mu_state_is_voter(). */
+    uint32_t executor_id;   /* Remote: see mu_state_find_executor(). Else 0. */
     struct mu_pair *attributes; /* Transient, sorted by name. */
     uint32_t attributes_count;
 };
@@ -588,6 +595,26 @@ const struct mu_state_member *mu_state_find_member(const struct mu_state *state,
 /* Returns the node with 'id', or null. */
 const struct mu_state_node *mu_state_find_node(const struct mu_state *state,
                                                uint32_t id);
+
+static inline bool
+mu_state_is_voter(const struct mu_state_node *node)
+{
+    return !node->is_remote;
+}
+
+/* Returns the number of voters, present or not. Every majority is derived from it. */
+uint32_t mu_state_count_voters(const struct mu_state *state);
+
+/* Returns the smallest number that is more than half of the voters. */
+uint32_t mu_state_majority(const struct mu_state *state);
+
+/* Returns the voter that executes and reports the operations of the node with 'node_id':
+ * for a voter, the node itself. Null if the node is unknown or has no executor. */
+const struct mu_state_node *mu_state_find_executor(const struct mu_state *state,
+                                                   uint32_t node_id);
+
+/* Tells whether the executor of the node with 'node_id' is a member of the view. */
+bool mu_state_is_reachable(const struct mu_state *state, uint32_t node_id);
 
 /* Returns the index of the node called 'name' in config->nodes, or
  * MU_CONFIG_NONE. */

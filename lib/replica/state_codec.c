@@ -497,6 +497,10 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            mu_archive_bool(archive, &state->nodes[i].is_remote);
+            mu_archive_u32(archive, &state->nodes[i].executor_id);
+        }
     }
     (void)ignored; /* Those rows are copied when they grow. */
 }
@@ -545,6 +549,8 @@ mu_state_encode(const struct mu_state *state, struct mu_arena *arena)
 {
     struct mu_state copy = *state;
 
+    /* The receiver would take a remote node for a voter. */
+    mu_assert(mu_state_count_voters(state) == state->nodes_count);
     return state_write(&copy, arena);
 }
 

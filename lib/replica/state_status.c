@@ -281,6 +281,7 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->name = from->name;
     to->id = mu_text_make(arena, "%u", from->id);
     to->config_node = mu_state_find_configured(state, from->name);
+    to->is_remote = !mu_state_is_voter(from);
     to->attributes = from->attributes;
     to->attributes_count = from->attributes_count;
     if (!is_written_off(state, from)) {

@@ -212,7 +212,7 @@ add_cluster(struct report *report)
     }
     if (!sight->is_quorate) {
         uint32_t count = sight->state ? sight->state->members_count : 0;
-        uint32_t all = sight->state ? sight->state->nodes_count : 0;
+        uint32_t all = sight->state ? mu_state_count_voters(sight->state) : 0;
 
         add(report,
             &(struct problem){
