@@ -167,6 +167,13 @@ decide_apply(struct mu_apply *apply, const struct mu_body_decide *body)
     mu_runner_install(apply, body);
 }
 
+/* The message names no node: it is about its sender. */
+static void
+recurring_apply(struct mu_apply *apply, const struct mu_body_recurring *body)
+{
+    mu_apply_recurring(apply, apply->sender_id, body);
+}
+
 void
 mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
                  struct mu_span body)
@@ -192,10 +199,10 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
         APPLY_BODY(decide, decide_apply);
         break;
     case MU_MSG_RESULT:
-        APPLY_BODY(result, mu_apply_result);
+        APPLY_BODY(result, mu_apply_reported_result);
         break;
     case MU_MSG_RECURRING:
-        APPLY_BODY(recurring, mu_apply_recurring);
+        APPLY_BODY(recurring, recurring_apply);
         break;
     case MU_MSG_REQUEST:
         APPLY_BODY(request, mu_apply_request);

@@ -96,7 +96,11 @@ void mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body);
 /* Ends an operation that something else cannot wait for: it has said nothing. A
  * recurring one is repeated by its node. */
 void mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id);
-void mu_apply_recurring(struct mu_apply *apply,
+/* As mu_apply_result(), unless the sender is not the executor of the operation. */
+void mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *body);
+/* Records a changed result of a recurring operation on the node with 'node_id', if the
+ * sender is the executor of that node. */
+void mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
                         const struct mu_body_recurring *body);
 void mu_apply_request(struct mu_apply *apply,
                       const struct mu_body_request *body);

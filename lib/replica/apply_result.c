@@ -315,6 +315,28 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     }
 }
 
+static bool
+is_from_executor(const struct mu_apply *apply, uint32_t node_id)
+{
+    const struct mu_state_node *executor = mu_state_find_executor(apply->state, node_id);
+
+    return executor && executor->id == apply->sender_id &&
+           executor->incarnation == apply->sender_incarnation;
+}
+
+void
+mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *body)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_flight *flight = mu_state_get_flight(state, body->op_id);
+    const struct mu_state_fence *fence = mu_state_get_fence(state, body->op_id);
+    uint32_t node_id = flight ? flight->node_id : fence ? fence->executor_id : 0;
+
+    if (is_from_executor(apply, node_id) || mu_state_level(state) < MU_FEATURE_EXECUTOR) {
+        mu_apply_result(apply, body);
+    }
+}
+
 void
 mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
 {
@@ -337,11 +359,11 @@ mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
 }
 
 void
-mu_apply_recurring(struct mu_apply *apply, const struct mu_body_recurring *body)
+mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
+                   const struct mu_body_recurring *body)
 {
     struct mu_state *state = apply->state;
-    struct mu_state_node *node = mu_state_get_node(state, apply->sender_id);
-    const struct mu_state_history key = {.node_id = apply->sender_id,
+    const struct mu_state_history key = {.node_id = node_id,
                                          .resource = body->resource,
                                          .slot = MU_SLOT_RECURRING,
                                          .op_name = body->op_name,
@@ -352,7 +374,7 @@ mu_apply_recurring(struct mu_apply *apply, const struct mu_body_recurring *body)
     struct mu_status_mark mark;
     struct mu_status_op op;
 
-    if (!row || !node || node->incarnation != apply->sender_incarnation) {
+    if (!row || !is_from_executor(apply, node_id)) {
         return; /* Cancelled meanwhile. */
     }
     like = (struct mu_state_flight){.node_id = key.node_id,

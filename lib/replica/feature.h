@@ -34,6 +34,8 @@ enum {
     MU_FEATURE_KEPT_DOWN = 8,
     /* A member can report incidents for the whole cluster. */
     MU_FEATURE_INCIDENTS = 8,
+    /* A result counts only if the executor of the operation's node has sent it. */
+    MU_FEATURE_EXECUTOR = 8,
     /* start-delay delays operations that do not recur, and extends their deadline. */
     MU_FEATURE_START_DELAY = 8,
 };
