@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,11 +21,14 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "client/muster_ask.h"
+#include "client/connection.h"
 #include "daemon/job/job_run.h"
 #include "job/calendar.h"
 #include "job/spec.h"
+#include "sys/clock.h"
+#include "sys/nss.h"
 #include "sys/settings.h"
+#include "sys/spawn.h"
 #include "sys/zone.h"
 
 enum {
@@ -195,7 +197,7 @@ static int
 schedule_read(struct schedule *schedule)
 {
     const char *limit = parameter("limit", NULL);
-    const struct passwd *user;
+    struct mu_nss_user user;
     struct mu_errbuf err = {.text = ""};
     bool is_skipped = false;
     int code = choice_read("where", "here", "best", &schedule->is_here);
@@ -235,25 +237,15 @@ schedule_read(struct schedule *schedule)
         }
         (void)setenv("TZ", schedule->zone, 1);
     }
-    user = getpwnam(schedule->user);
-    if (!user) {
+    if (!mu_nss_find_user(schedule->user, &user)) {
         return refuse(OCF_ERR_INSTALLED, "user=%s: there is no such user on this node",
                       schedule->user);
     }
-    schedule->uid = user->pw_uid;
+    schedule->uid = user.uid;
     return OCF_SUCCESS;
 }
 
 /* ---- Asking the daemon ------------------------------------------------------------------ */
-
-static int64_t
-now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static void
 pause_ms(int64_t span_ms)
@@ -271,15 +263,15 @@ ask(json_t *request)
     char told[MU_ERRBUF_SIZE] = "";
 
     for (;;) {
-        struct mu_muster_ipc *ipc = NULL;
+        struct mu_connection *ipc = NULL;
         struct mu_errbuf err = {.text = ""};
         json_t *answer = NULL;
         json_t *result;
         const char *text;
-        int rc = mu_muster_ipc_open(NULL, ANSWER_MS, &ipc, &err);
+        int rc = mu_connection_open(NULL, ANSWER_MS, &ipc, &err);
 
-        rc = rc < 0 ? rc : mu_muster_ask(ipc, request, ANSWER_MS, &answer, &err);
-        mu_muster_ipc_close(ipc);
+        rc = rc < 0 ? rc : mu_connection_ask(ipc, request, ANSWER_MS, &answer, &err);
+        mu_connection_close(ipc);
         result = json_incref(json_object_get(answer, "result"));
         if (rc == 0 && result) {
             json_decref(answer);
@@ -367,7 +359,7 @@ serve(const struct schedule *schedule, int64_t due_s)
 static _Noreturn void
 work(const struct schedule *schedule)
 {
-    int64_t began_ms = now_ms();
+    int64_t began_ms = mu_clock_wall_ms();
     int64_t newest_ms;
     int64_t last_s;
 
@@ -377,7 +369,7 @@ work(const struct schedule *schedule)
     }
     last_s = newest_ms < 0 || !schedule->makes_up ? began_ms / 1000 : newest_ms / 1000;
     for (;;) {
-        int64_t now = now_ms();
+        int64_t now = mu_clock_wall_ms();
         struct mu_zone zone;
         int64_t due_s;
 
@@ -415,21 +407,8 @@ static _Noreturn void
 become(const struct schedule *schedule, int ready)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int null = open("/dev/null", O_RDWR);
     int fd;
 
-    (void)setsid();
-    if (chdir("/") < 0) {
-        _exit(EXIT_FAILURE);
-    }
-    for (int i = 0; i < 3; i++) {
-        (void)dup2(null, i);
-    }
-    for (int i = 3; i < 1024; i++) {
-        if (i != ready) {
-            (void)close(i);
-        }
-    }
     openlog("muster-schedule", LOG_PID, LOG_DAEMON);
     fd = open(schedule->lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0 || write(ready, "", 1) != 1) {
@@ -450,8 +429,14 @@ start(const struct schedule *schedule)
     if (holder_find(schedule->lock) > 0) {
         return OCF_SUCCESS;
     }
-    if (pipe(ends) < 0 || (pid = fork()) < 0) {
+    if (pipe(ends) < 0) {
         return refuse(OCF_ERR_GENERIC, "no process: %s", strerror(errno));
+    }
+    pid = mu_spawn_fork(&(struct mu_spawn_worker){
+        .options = {
+            MU_SPAWN_DETACHED, .closes_fds = true, .kept_fd = ends[1], .directory = "/"}});
+    if (pid < 0) {
+        return refuse(OCF_ERR_GENERIC, "no process: %s", strerror(-pid));
     }
     if (pid == 0) {
         become(schedule, ends[1]);
@@ -516,11 +501,11 @@ runs_end(const struct schedule *schedule)
 static int
 stop(const struct schedule *schedule)
 {
-    int64_t began_ms = now_ms();
+    int64_t began_ms = mu_clock_wall_ms();
     pid_t pid;
 
     while ((pid = holder_find(schedule->lock)) > 0) {
-        (void)kill(pid, now_ms() - began_ms < PATIENCE_MS ? SIGTERM : SIGKILL);
+        (void)kill(pid, mu_clock_wall_ms() - began_ms < PATIENCE_MS ? SIGTERM : SIGKILL);
         pause_ms(LOOK_MS);
     }
     while (runs_end(schedule) > 0) {

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "sys/clock.h"
 #include "sys/nss.h"
 #include "sys/passwd.h"
@@ -125,15 +125,15 @@ static enum rights
 find_own_rights(void)
 {
     static const char question[] = "{\"request\":\"nodes\"}";
-    struct mu_muster_ipc *daemon = NULL;
+    struct mu_connection *daemon = NULL;
     struct mu_errbuf err = {0};
     char *text = NULL;
-    int error = mu_muster_ipc_open(NULL, ASK_MS, &daemon, &err);
+    int error = mu_connection_open(NULL, ASK_MS, &daemon, &err);
 
     if (!error) {
-        error = mu_muster_ipc_request(daemon, question, strlen(question), ASK_MS, &text, &err);
+        error = mu_connection_request(daemon, question, ASK_MS, &text, &err);
     }
-    mu_muster_ipc_close(daemon);
+    mu_connection_close(daemon);
     if (!error) {
         json_t *answer = json_loads(text, 0, NULL);
         const json_t *code = json_object_get(json_object_get(answer, "error"), "code");

@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #include "base/errbuf.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "daemon/web/account.h"
 #include "daemon/web/action.h"
 #include "daemon/web/run.h"
@@ -53,19 +53,14 @@ static int
 frame_read(int fd)
 {
     unsigned char header[MU_FRAME_HEADER_SIZE];
-    size_t size;
+    struct mu_frame frame;
 
     if (recv(fd, header, sizeof(header), MSG_WAITALL) != (ssize_t)sizeof(header) ||
-        memcmp(header, "MUS1", 4) != 0) {
+        mu_frame_decode_header(header, REQUEST_SIZE_MAX, &frame) < 0 ||
+        recv(fd, request_text, frame.size, MSG_WAITALL) != (ssize_t)frame.size) {
         return -EBADMSG;
     }
-    size = (size_t)header[8] | (size_t)header[9] << 8 | (size_t)header[10] << 16 |
-           (size_t)header[11] << 24;
-    if (size > REQUEST_SIZE_MAX ||
-        recv(fd, request_text, size, MSG_WAITALL) != (ssize_t)size) {
-        return -EBADMSG;
-    }
-    request_text[size] = '\0';
+    request_text[frame.size] = '\0';
     return 0;
 }
 
@@ -117,7 +112,7 @@ ask(int fd, const json_t *question)
 {
     static const char *const allowed[] = {"hello", "nodes", "status", "history", "timeline"};
     const char *name = json_string_value(json_object_get(question, "request"));
-    struct mu_muster_ipc *daemon = NULL;
+    struct mu_connection *daemon = NULL;
     struct mu_errbuf err = {0};
     bool is_allowed = false;
     char *answer = NULL;
@@ -131,12 +126,12 @@ ask(int fd, const json_t *question)
         return refuse(fd, -EINVAL, "this cannot be asked from the page");
     }
     text = json_dumps(question, JSON_COMPACT);
-    error = text ? mu_muster_ipc_open(NULL, ASK_MS, &daemon, &err) : -ENOMEM;
+    error = text ? mu_connection_open(NULL, ASK_MS, &daemon, &err) : -ENOMEM;
     if (!error) {
-        error = mu_muster_ipc_request(daemon, text, strlen(text), ASK_MS, &answer,
+        error = mu_connection_request(daemon, text, ASK_MS, &answer,
                                       &err);
     }
-    mu_muster_ipc_close(daemon);
+    mu_connection_close(daemon);
     free(text);
     error = error ? refuse(fd, error, err.text)
                   : frame_write(fd, answer, strlen(answer));

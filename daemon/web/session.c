@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "sys/clock.h"
 
 enum {
@@ -26,7 +26,7 @@ enum {
 };
 
 struct session {
-    struct mu_muster_ipc *process; /* Null: the place is free. */
+    struct mu_connection *process; /* Null: the place is free. */
     struct mu_web_person person;
     int64_t began_ms;
     int64_t asked_ms;
@@ -53,7 +53,7 @@ mu_web_sessions_new(const char *socket)
 static void
 session_end(struct session *session)
 {
-    mu_muster_ipc_close(session->process);
+    mu_connection_close(session->process);
     explicit_bzero(session, sizeof(*session));
 }
 
@@ -63,7 +63,7 @@ is_alive(const struct session *session)
 {
     char byte;
     ssize_t count =
-        recv(mu_muster_ipc_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+        recv(mu_connection_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
 
     return count > 0 || (count < 0 && errno != ECONNRESET);
 }
@@ -154,7 +154,7 @@ session_evict(struct mu_web_sessions *people)
 
 /* Gives the process to a session. -EAGAIN when there are too many. */
 static int
-session_begin(struct mu_web_sessions *people, struct mu_muster_ipc *process,
+session_begin(struct mu_web_sessions *people, struct mu_connection *process,
               const struct mu_web_person *person)
 {
     struct session *free_one = NULL;
@@ -204,14 +204,14 @@ mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
                       struct mu_web_person *ret_person, struct mu_errbuf *err)
 {
     struct mu_web_person person = {0};
-    struct mu_muster_ipc *process = NULL;
+    struct mu_connection *process = NULL;
     char *text = json_dumps(request, JSON_COMPACT);
     char *answer = NULL;
-    int error = text ? mu_muster_ipc_open(people->socket, CONNECT_MS, &process, err)
+    int error = text ? mu_connection_open(people->socket, CONNECT_MS, &process, err)
                      : -ENOMEM;
 
     if (!error) {
-        error = mu_muster_ipc_request(process, text, strlen(text), LOGIN_MS, &answer,
+        error = mu_connection_request(process, text, LOGIN_MS, &answer,
                                       err);
     }
     if (error) {
@@ -231,7 +231,7 @@ mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
         error = -EAGAIN;
     }
     if (error) {
-        mu_muster_ipc_close(process);
+        mu_connection_close(process);
         return error;
     }
     *ret_person = person;
@@ -295,7 +295,7 @@ socket_give(int to, int fd)
 /* A new socket with the person's process at its other end. */
 static int
 process_reach(struct mu_web_sessions *people, const struct mu_web_person *person,
-              struct mu_muster_ipc **ret_ipc)
+              struct mu_connection **ret_ipc)
 {
     int ends[2];
     const struct session *session;
@@ -307,7 +307,7 @@ process_reach(struct mu_web_sessions *people, const struct mu_web_person *person
     (void)pthread_mutex_lock(&people->lock);
     session = session_find(people, person->secret);
     if (session) {
-        error = socket_give(mu_muster_ipc_get_fd(session->process), ends[1]);
+        error = socket_give(mu_connection_get_fd(session->process), ends[1]);
     }
     (void)pthread_mutex_unlock(&people->lock);
     (void)close(ends[1]);
@@ -315,25 +315,25 @@ process_reach(struct mu_web_sessions *people, const struct mu_web_person *person
         (void)close(ends[0]);
         return error;
     }
-    return mu_muster_ipc_adopt(ends[0], ret_ipc);
+    return mu_connection_adopt(ends[0], ret_ipc);
 }
 
 int
 mu_web_sessions_ask(struct mu_web_sessions *people, const struct mu_web_person *person,
                     const json_t *request, char **ret_answer, struct mu_errbuf *err)
 {
-    struct mu_muster_ipc *ipc = NULL;
+    struct mu_connection *ipc = NULL;
     char *text = json_dumps(request, JSON_COMPACT);
     int error = text ? process_reach(people, person, &ipc) : -ENOMEM;
 
     if (!error) {
-        error = mu_muster_ipc_request(ipc, text, strlen(text), ANSWER_MS, ret_answer,
+        error = mu_connection_request(ipc, text, ANSWER_MS, ret_answer,
                                       err);
     }
     if (error) {
         mu_errbuf_set(err, "no answer came; log in again if this goes on");
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     free(text);
     return error;
 }

@@ -11,7 +11,7 @@
 #include <time.h>
 
 #include "base/text.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "daemon/web/run.h"
 #include "sys/clock.h"
 
@@ -34,7 +34,7 @@ struct mu_web_watch {
     uint64_t changes;       /* From 1. */
 
     pthread_mutex_t status_lock; /* Of the next five. */
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     json_t *status; /* Null: musterd does not answer, or refuses. */
     char trouble[MU_WEB_READY_TEXT_SIZE]; /* Why, then. */
     char node[256]; /* Ours. */
@@ -73,10 +73,7 @@ wait_until(struct mu_web_watch *watch, int64_t deadline_ms)
 static int64_t
 steady_ms(void)
 {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return mu_clock_monotonic_us() / 1000;
 }
 
 uint64_t
@@ -110,9 +107,9 @@ reconnect(struct mu_web_watch *watch)
     struct mu_errbuf err = {0};
 
     (void)pthread_mutex_lock(&watch->status_lock);
-    mu_muster_ipc_close(watch->ipc);
+    mu_connection_close(watch->ipc);
     watch->ipc = NULL;
-    (void)!mu_muster_ipc_open(NULL, ASK_MS, &watch->ipc, &err); /* Else a check retries. */
+    (void)!mu_connection_open(NULL, ASK_MS, &watch->ipc, &err); /* Else a check retries. */
     (void)pthread_mutex_unlock(&watch->status_lock);
 }
 
@@ -135,13 +132,13 @@ listen_run(void *user)
     struct mu_web_watch *watch = user;
 
     for (;;) {
-        struct mu_muster_ipc *ipc = NULL;
+        struct mu_connection *ipc = NULL;
         struct mu_errbuf err = {0};
         char *text = NULL;
-        int error = mu_muster_ipc_open(NULL, ASK_MS, &ipc, &err);
+        int error = mu_connection_open(NULL, ASK_MS, &ipc, &err);
 
         if (!error) {
-            error = mu_muster_ipc_request(ipc, subscribe, strlen(subscribe), ASK_MS,
+            error = mu_connection_request(ipc, subscribe, ASK_MS,
                                           &text, &err);
         }
         if (!error && is_refusal(text)) {
@@ -154,10 +151,10 @@ listen_run(void *user)
             free(text);
             text = NULL;
             tell_change(watch);
-            error = mu_muster_ipc_next_event(ipc, -1, &text, &err);
+            error = mu_connection_next_event(ipc, -1, &text, &err);
         }
         free(text);
-        mu_muster_ipc_close(ipc);
+        mu_connection_close(ipc);
         tell_change(watch);
         pause_ms(RETRY_MS);
     }
@@ -177,15 +174,15 @@ request(struct mu_web_watch *watch, const char *question)
     int error = 0;
 
     if (!watch->ipc) {
-        error = mu_muster_ipc_open(NULL, ASK_MS, &watch->ipc, &err);
+        error = mu_connection_open(NULL, ASK_MS, &watch->ipc, &err);
     }
     if (!error) {
-        error = mu_muster_ipc_request(watch->ipc, question, strlen(question), ASK_MS,
+        error = mu_connection_request(watch->ipc, question, ASK_MS,
                                       &text, &err);
     }
     if (error) {
         mu_text_format(watch->trouble, sizeof(watch->trouble), "%s", err.text);
-        mu_muster_ipc_close(watch->ipc);
+        mu_connection_close(watch->ipc);
         watch->ipc = NULL;
         return NULL;
     }
@@ -199,7 +196,7 @@ request(struct mu_web_watch *watch, const char *question)
                        why ? why : "musterd gives no answer that can be read");
         /* A connection keeps its identity, even one from a failed name service lookup. */
         if (json_integer_value(json_object_get(refusal, "code")) == -EACCES) {
-            mu_muster_ipc_close(watch->ipc);
+            mu_connection_close(watch->ipc);
             watch->ipc = NULL;
         }
     }

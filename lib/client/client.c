@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/muster_ask.h"
+#include "client/connection.h"
 
 enum { TEXT_SIZE = 1024, NAME_SIZE = 256 };
 
 struct muster {
-    struct mu_muster_ipc *ipc; /* Null: it could not be opened. */
+    struct mu_connection *ipc; /* Null: it could not be opened. */
     char text[TEXT_SIZE];      /* About the newest error. */
 };
 
@@ -48,7 +48,7 @@ muster_open(struct muster **ret_muster, const char *socket, int timeout_ms)
     if (!muster) {
         return -ENOMEM;
     }
-    error = mu_muster_ipc_open(socket, timeout_ms, &muster->ipc, &err);
+    error = mu_connection_open(socket, timeout_ms, &muster->ipc, &err);
     return error ? fail(muster, error, err.text) : 0;
 }
 
@@ -56,7 +56,7 @@ void
 muster_close(struct muster *muster)
 {
     if (muster) {
-        mu_muster_ipc_close(muster->ipc);
+        mu_connection_close(muster->ipc);
         free(muster);
     }
 }
@@ -70,7 +70,7 @@ muster_error(const struct muster *muster)
 int
 muster_fd(const struct muster *muster)
 {
-    return muster->ipc ? mu_muster_ipc_get_fd(muster->ipc) : -1;
+    return muster->ipc ? mu_connection_get_fd(muster->ipc) : -1;
 }
 
 struct muster_value *
@@ -123,7 +123,7 @@ muster_ask(struct muster *muster, const struct muster_value *request,
     if (!request) {
         return fail(muster, -EINVAL, "there is no request: out of memory?");
     }
-    error = mu_muster_ask(muster->ipc, json_of(request), timeout_ms, &answer, &err);
+    error = mu_connection_ask(muster->ipc, json_of(request), timeout_ms, &answer, &err);
     if (error) {
         return fail(muster, error, err.text);
     }
@@ -155,7 +155,7 @@ muster_next_event(struct muster *muster, int timeout_ms,
     if (!muster->ipc) {
         return fail(muster, -ENOTCONN, "the connection could not be opened");
     }
-    error = mu_muster_ipc_next_event(muster->ipc, timeout_ms, &text, &err);
+    error = mu_connection_next_event(muster->ipc, timeout_ms, &text, &err);
     if (error) {
         return fail(muster, error, err.text);
     }

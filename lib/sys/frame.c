@@ -91,10 +91,10 @@ mu_frame_reader_add(struct mu_frame_reader *reader, size_t size)
     reader->end += size;
 }
 
-static int
-header_decode(const struct mu_frame_reader *reader, struct mu_frame *ret_frame)
+int
+mu_frame_decode_header(const unsigned char header[MU_FRAME_HEADER_SIZE], size_t size_max,
+                       struct mu_frame *ret_frame)
 {
-    const unsigned char *header = reader->data + reader->start;
     uint32_t kind = get32(header + 4);
     uint32_t size = get32(header + 8);
 
@@ -102,7 +102,7 @@ header_decode(const struct mu_frame_reader *reader, struct mu_frame *ret_frame)
         kind > MU_FRAME_REFUSAL) {
         return -EBADMSG;
     }
-    if (size > reader->size_max) {
+    if (size > size_max) {
         return -E2BIG;
     }
     ret_frame->kind = (enum mu_frame_kind)kind;
@@ -122,7 +122,7 @@ mu_frame_reader_next(struct mu_frame_reader *reader, struct mu_frame *ret_frame)
     if (count < MU_FRAME_HEADER_SIZE) {
         return 0;
     }
-    error = header_decode(reader, &frame);
+    error = mu_frame_decode_header(reader->data + reader->start, reader->size_max, &frame);
     if (error) {
         return error;
     }

@@ -58,6 +58,11 @@ struct mu_frame_reader {
 void mu_frame_encode_header(unsigned char header[MU_FRAME_HEADER_SIZE],
                             enum mu_frame_kind kind, uint32_t size);
 
+/* Reads the kind and the size from a header. 0, -EBADMSG, or -E2BIG if the size is over
+ * 'size_max'. */
+MU_NODISCARD int mu_frame_decode_header(const unsigned char header[MU_FRAME_HEADER_SIZE],
+                                        size_t size_max, struct mu_frame *ret_frame);
+
 /* Makes 'reader' empty; frames over 'size_max' are refused. */
 void mu_frame_reader_init(struct mu_frame_reader *reader, size_t size_max);
 

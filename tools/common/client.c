@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/muster_ask.h"
+#include "client/connection.h"
 #include "model/ringconf.h"
 #include "tools/common/field.h"
 
@@ -62,7 +62,7 @@ mu_client_refuse_file(const struct mu_tool *tool)
 }
 
 int
-mu_client_open(struct mu_tool *tool, struct mu_muster_ipc **ret_ipc)
+mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
 {
     struct mu_errbuf err = {0};
     int error;
@@ -70,7 +70,7 @@ mu_client_open(struct mu_tool *tool, struct mu_muster_ipc **ret_ipc)
     if (mu_client_refuse_file(tool)) {
         return MU_TOOL_FAILED;
     }
-    error = mu_muster_ipc_open(NULL, TIMEOUT_MS, ret_ipc, &err);
+    error = mu_connection_open(NULL, TIMEOUT_MS, ret_ipc, &err);
     if ((error == -ENOENT || error == -ECONNREFUSED) && is_alone(tool)) {
         mu_errbuf_set(&err, "musterd does not run, and corosync.conf names no "
                             "other machine: begin a cluster with \"muster "
@@ -85,7 +85,7 @@ int
 mu_client_ask(struct mu_tool *tool, json_t *request, json_t **ret_result)
 {
     struct mu_client_answer answer = {0};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code = mu_client_open(tool, &ipc);
 
     if (code) {
@@ -96,7 +96,7 @@ mu_client_ask(struct mu_tool *tool, json_t *request, json_t **ret_result)
                             tool->timeout_ms >= 0 ? tool->timeout_ms
                                                   : (int64_t)TIMEOUT_MS,
                             &answer);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (!code) {
         *ret_result = answer.result;
     }
@@ -130,13 +130,13 @@ read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
 }
 
 int
-mu_client_ask_on(struct mu_tool *tool, struct mu_muster_ipc *ipc,
+mu_client_ask_on(struct mu_tool *tool, struct mu_connection *ipc,
                  json_t *request, int64_t timeout_ms,
                  struct mu_client_answer *answer)
 {
     struct mu_errbuf err = {0};
     json_t *received = NULL;
-    int error = mu_muster_ask(ipc, request, timeout_ms, &received, &err);
+    int error = mu_connection_ask(ipc, request, timeout_ms, &received, &err);
 
     json_decref(request);
     if (error == -ETIMEDOUT && answer->takes_refusal) {
@@ -185,7 +185,7 @@ int
 mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code = mu_client_open(tool, &ipc);
 
     if (code) {
@@ -194,7 +194,7 @@ mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
     code = mu_client_ask_on(
         tool, ipc, json_pack("{s:s}", "request", "wait"),
         tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)SETTLE_MS, &answer);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     json_decref(answer.result);
     *ret_is_idle = code == MU_TOOL_OK;
     return code == MU_TOOL_FAILED ? MU_TOOL_OK : code;

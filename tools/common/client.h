@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "client/connection.h"
 #include "client/muster_ipc.h"
 #include "tools/common/tool.h"
 
@@ -32,7 +33,7 @@ MU_NODISCARD int mu_client_ask(struct mu_tool *tool, json_t *request,
 /* The same on a connection of the caller's, for several questions or events,
  * with a time-out (negative: none) and a place for refusals. */
 MU_NODISCARD int mu_client_ask_on(struct mu_tool *tool,
-                                  struct mu_muster_ipc *ipc, json_t *request,
+                                  struct mu_connection *ipc, json_t *request,
                                   int64_t timeout_ms,
                                   struct mu_client_answer *answer);
 
@@ -47,7 +48,7 @@ int mu_client_exit(int error);
 
 /* Connects; says what is wrong. Returns an exit code. */
 MU_NODISCARD int mu_client_open(struct mu_tool *tool,
-                                struct mu_muster_ipc **ret_ipc);
+                                struct mu_connection **ret_ipc);
 
 /* Adds to a request that changes something what asks for it and why: the
  * operator's message, or else the command line. */

@@ -153,7 +153,7 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
 {
     int64_t end_ms = mu_tool_now_ms() + timeout_ms;
     struct mu_client_answer answer = {0};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code = mu_client_open(tool, &ipc);
 
     *ret_status = NULL;
@@ -183,14 +183,14 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
         if (*ret_is_enough || mu_tool_now_ms() >= end_ms) {
             break;
         }
-        error = mu_muster_ipc_next_event(ipc, LOOK_MS, &event, &err);
+        error = mu_connection_next_event(ipc, LOOK_MS, &event, &err);
         free(event);
         if (error && error != -ETIMEDOUT) {
             (void)mu_tool_fail(tool, "%s", err.text);
             code = mu_client_exit(error);
         }
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (code) {
         json_decref(*ret_status);
         *ret_status = NULL;

@@ -14,7 +14,7 @@ enum {
 
 /* One entry for each node; '*ret_members' are to answer. */
 static int
-nodes_ask(struct mu_tool *tool, struct mu_muster_ipc *ipc, json_t *machines,
+nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
           uint32_t *ret_members)
 {
     struct mu_client_answer answer = {0};
@@ -64,7 +64,7 @@ answer_take(json_t *machines, const json_t *answer)
 }
 
 static int
-answers_read(struct mu_tool *tool, struct mu_muster_ipc *ipc, json_t *machines,
+answers_read(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
              uint32_t members, int64_t wait_ms)
 {
     int64_t deadline_ms = mu_tool_now_ms() + wait_ms;
@@ -80,7 +80,7 @@ answers_read(struct mu_tool *tool, struct mu_muster_ipc *ipc, json_t *machines,
         if (left_ms <= 0 || left_ms > wait_ms) {
             break; /* Too late, or the clock was set. */
         }
-        error = mu_muster_ipc_next_event(ipc, left_ms, &text, &err);
+        error = mu_connection_next_event(ipc, left_ms, &text, &err);
         if (error == -ETIMEDOUT) {
             break;
         }
@@ -104,7 +104,7 @@ mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query)
 }
 
 int
-mu_machines_ask(struct mu_tool *tool, struct mu_muster_ipc *ipc,
+mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
                 const struct mu_node_query *query, json_t **ret_machines)
 {
     struct mu_client_answer answer = {0};

@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "api/node_query.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "tools/common/tool.h"
 
 /* Returns the API request that sends 'query'; null is HOST_INFO. A new reference. */
@@ -22,7 +22,7 @@ json_t *mu_machines_request(struct mu_tool *tool, const struct mu_node_query *qu
  * "offset_ms", its clock less ours. A new reference on MU_TOOL_OK. Returns an
  * exit code. A null 'query' is HOST_INFO. */
 MU_NODISCARD int mu_machines_ask(struct mu_tool *tool,
-                                 struct mu_muster_ipc *ipc,
+                                 struct mu_connection *ipc,
                                  const struct mu_node_query *query,
                                  json_t **ret_machines);
 

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
-#include "client/muster_ask.h"
+#include "client/connection.h"
 #include "doc/doc.h"
 #include "tools/common/field.h"
 
@@ -19,16 +19,16 @@ ask(const char *name)
 {
     json_t *request = json_pack("{s:s}", "request", name);
     struct mu_errbuf err = {0};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     json_t *answer = NULL;
     json_t *result = NULL;
 
-    if (!mu_muster_ipc_open(NULL, TIMEOUT_MS, &ipc, &err)) {
-        if (!mu_muster_ask(ipc, request, TIMEOUT_MS, &answer, &err)) {
+    if (!mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err)) {
+        if (!mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err)) {
             result = json_incref(json_object_get(answer, "result"));
             json_decref(answer);
         }
-        mu_muster_ipc_close(ipc);
+        mu_connection_close(ipc);
     }
     json_decref(request);
     return result;

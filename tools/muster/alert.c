@@ -35,7 +35,7 @@ int
 mu_muster_alert_test(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_client_answer answer = {0};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     bool is_good;
     int code;
 
@@ -58,7 +58,7 @@ mu_muster_alert_test(struct mu_tool *tool, int argc, char **argv)
                                       "alert", argc > 0 ? argv[0] : NULL),
                             tool->timeout_ms >= 0 ? tool->timeout_ms : WAIT_MS,
                             &answer);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (code) {
         return code;
     }

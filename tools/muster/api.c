@@ -50,7 +50,7 @@ member_add(struct mu_tool *tool, json_t *request, const json_t *kind,
 
 /* Prints events, one in a line, until none comes in time. */
 static int
-follow(struct mu_tool *tool, struct mu_muster_ipc *ipc)
+follow(struct mu_tool *tool, struct mu_connection *ipc)
 {
     struct mu_errbuf err = {0};
     int error = 0;
@@ -58,7 +58,7 @@ follow(struct mu_tool *tool, struct mu_muster_ipc *ipc)
     while (!error) {
         char *text = NULL;
 
-        error = mu_muster_ipc_next_event(ipc, tool->timeout_ms, &text, &err);
+        error = mu_connection_next_event(ipc, tool->timeout_ms, &text, &err);
         if (!error) {
             mu_output_line(text);
             (void)fflush(stdout);
@@ -73,7 +73,7 @@ follow(struct mu_tool *tool, struct mu_muster_ipc *ipc)
 }
 
 static int
-ask(struct mu_tool *tool, struct mu_muster_ipc *ipc, int argc, char **argv)
+ask(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **argv)
 {
     struct mu_client_answer hello = {0};
     struct mu_client_answer answer = {0};
@@ -109,7 +109,7 @@ ask(struct mu_tool *tool, struct mu_muster_ipc *ipc, int argc, char **argv)
 int
 mu_muster_api_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code;
 
     if (tool->file) {
@@ -118,7 +118,7 @@ mu_muster_api_run(struct mu_tool *tool, int argc, char **argv)
     code = mu_client_open(tool, &ipc);
     if (!code) {
         code = ask(tool, ipc, argc, argv);
-        mu_muster_ipc_close(ipc);
+        mu_connection_close(ipc);
     }
     return code;
 }

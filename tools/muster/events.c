@@ -161,7 +161,7 @@ mu_muster_events_history(struct mu_tool *tool, int argc, char **argv)
 static int
 follow(struct mu_tool *tool)
 {
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     struct mu_errbuf err = {0};
     struct mu_client_answer answer = {0};
     char *text;
@@ -175,7 +175,7 @@ follow(struct mu_tool *tool)
                             -1, &answer);
     json_decref(answer.result);
     while (!code && !error) {
-        error = mu_muster_ipc_next_event(ipc, tool->timeout_ms, &text, &err);
+        error = mu_connection_next_event(ipc, tool->timeout_ms, &text, &err);
         if (!error) {
             json_t *note = json_loads(text, 0, NULL);
 
@@ -185,7 +185,7 @@ follow(struct mu_tool *tool)
             free(text);
         }
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (!code && error && error != -ETIMEDOUT) {
         (void)mu_tool_fail(tool, "%s", err.text);
         return mu_client_exit(error);

@@ -48,7 +48,7 @@ static int
 devices_ask(struct mu_tool *tool, json_t **ret_nodes)
 {
     json_t *machines = NULL;
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code;
 
     if (tool->file) {
@@ -61,7 +61,7 @@ devices_ask(struct mu_tool *tool, json_t **ret_nodes)
     }
     code = mu_machines_ask(tool, ipc, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING},
                            &machines);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (!code) {
         *ret_nodes = mu_fence_answers_judge(machines);
         json_decref(machines);

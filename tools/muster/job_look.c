@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
-#include "client/muster_ask.h"
+#include "client/connection.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -76,7 +76,7 @@ json_t *
 mu_job_look_running(struct mu_tool *tool)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_muster_ipc *ipc = NULL;
+    struct mu_connection *ipc = NULL;
     json_t *jobs;
 
     if (tool->file || mu_client_open(tool, &ipc) != MU_TOOL_OK) {
@@ -86,7 +86,7 @@ mu_job_look_running(struct mu_tool *tool)
                          RUNNING_MS, &answer) != MU_TOOL_OK) {
         answer.result = NULL; /* Of a version that knows no jobs. */
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     jobs = json_incref(json_object_get(answer.result, "jobs"));
     json_decref(answer.result);
     return jobs;
@@ -522,17 +522,17 @@ static int
 request_quietly(const char *name, uint64_t id, int64_t timeout_ms)
 {
     json_t *request = json_pack("{s:s, s:I}", "request", name, "id", (json_int_t)id);
-    struct mu_muster_ipc *ipc = NULL;
+    struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
     json_t *answer = NULL;
-    int error = mu_muster_ipc_open(NULL, timeout_ms, &ipc, &err);
+    int error = mu_connection_open(NULL, timeout_ms, &ipc, &err);
 
-    error = error ? error : mu_muster_ask(ipc, request, timeout_ms, &answer, &err);
+    error = error ? error : mu_connection_ask(ipc, request, timeout_ms, &answer, &err);
     if (!error && !json_object_get(answer, "result")) {
         error = (int)mu_field_number(json_object_get(answer, "error"), "code");
         error = error ? error : -EPROTO;
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     json_decref(answer);
     json_decref(request);
     return error;

@@ -89,7 +89,7 @@ show_status(struct mu_tool *tool, const json_t *status)
 static int
 watch_status(struct mu_tool *tool)
 {
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     struct mu_errbuf err = {0};
     struct mu_client_answer answer = {0};
     char *text;
@@ -113,15 +113,15 @@ watch_status(struct mu_tool *tool)
             (void)fflush(stdout);
             json_decref(answer.result);
             mu_arena_reset(&tool->arena);
-            error = mu_muster_ipc_next_event(ipc, -1, &text, &err);
+            error = mu_connection_next_event(ipc, -1, &text, &err);
             while (error == 0) {
                 /* Events come in bursts: draw once for all of them. */
                 free(text);
-                error = mu_muster_ipc_next_event(ipc, 20, &text, &err);
+                error = mu_connection_next_event(ipc, 20, &text, &err);
             }
         }
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     return code ? code : MU_TOOL_NO_DAEMON;
 }
 
@@ -169,7 +169,7 @@ mu_muster_look_wait(struct mu_tool *tool, int argc, char **argv)
     int64_t timeout_ms =
         tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)WAIT_MS;
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code;
 
     code = mu_client_open(tool, &ipc);
@@ -178,7 +178,7 @@ mu_muster_look_wait(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "wait"),
                             timeout_ms, &answer);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (code == MU_TOOL_FAILED && answer.error == -ETIMEDOUT) {
         char span[MU_TIME_SIZE];
 
@@ -201,20 +201,20 @@ mu_muster_look_wait(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_look_version(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_muster_ipc *ipc = NULL;
+    struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
     json_t *daemon = NULL;
     const char *version;
 
     /* Without a daemon the tool's own version is still an answer. */
-    if (mu_muster_ipc_open(NULL, 1000, &ipc, &err) == 0) {
+    if (mu_connection_open(NULL, 1000, &ipc, &err) == 0) {
         struct mu_client_answer answer = {.takes_refusal = true};
 
         (void)(mu_client_ask_on(tool, ipc,
                                 json_pack("{s:s}", "request", "version"), 1000,
                                 &answer) != MU_TOOL_OK);
         daemon = answer.result;
-        mu_muster_ipc_close(ipc);
+        mu_connection_close(ipc);
     }
     version = mu_field_text(daemon, "version");
     if (!mu_tool_answer(tool, json_pack("{s:s, s:s?}", "muster",

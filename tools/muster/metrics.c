@@ -357,7 +357,7 @@ add_live(struct mu_tool *tool, struct metrics *metrics)
 {
     struct mu_client_answer counts = {.takes_refusal = true};
     struct mu_client_answer status = {0};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     struct mu_text_buffer *text = &metrics->live;
     int code = mu_client_open(tool, &ipc);
 
@@ -378,7 +378,7 @@ add_live(struct mu_tool *tool, struct metrics *metrics)
     }
     metrics->status = status.result;
     json_decref(counts.result);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     return code;
 }
 

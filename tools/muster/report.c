@@ -43,7 +43,7 @@ struct agent {
 
 struct report {
     struct mu_tool *tool;
-    struct mu_muster_ipc *ipc; /* Null: no daemon. */
+    struct mu_connection *ipc; /* Null: no daemon. */
     struct mu_scrub scrub;
     struct mu_text_buffer manifest;
     MU_VEC(struct agent) agents;
@@ -564,13 +564,13 @@ mu_muster_report_run(struct mu_tool *tool, int argc, char **argv)
         (void)umask(mask);
         return code;
     }
-    if (mu_muster_ipc_open(NULL, ANSWER_MS, &report.ipc, &err)) {
+    if (mu_connection_open(NULL, ANSWER_MS, &report.ipc, &err)) {
         report.ipc = NULL;
         mu_text_buffer_add(&report.manifest, "no answers of musterd: %s\n",
                            err.text);
     }
     add_state(&report);
-    mu_muster_ipc_close(report.ipc);
+    mu_connection_close(report.ipc);
     add_agents(&report);
     add_machine(&report);
     add_manifest(&report);

@@ -67,7 +67,7 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
 {
     int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : STARTUP_MS;
     int64_t end_ms;
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
 
     if (argc > 1 || (argc == 1 && mu_text_parse_user_duration(argv[0], &wait_ms))) {
         return mu_tool_usage(tool, "%s: is no span of time such as 30 or 2min",
@@ -78,12 +78,12 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
         struct mu_client_answer answer = {.takes_refusal = true};
         bool is_up = false;
 
-        if (mu_muster_ipc_open(NULL, PAUSE_US / 1000, &ipc, NULL) == 0) {
+        if (mu_connection_open(NULL, PAUSE_US / 1000, &ipc, NULL) == 0) {
             is_up = mu_client_ask_on(tool, ipc,
                                      json_pack("{s:s}", "request", "status"),
                                      PAUSE_US / 100, &answer) == MU_TOOL_OK;
             json_decref(answer.result);
-            mu_muster_ipc_close(ipc);
+            mu_connection_close(ipc);
         }
         if (is_up) {
             return MU_TOOL_OK;

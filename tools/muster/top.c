@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "tools/common/capture.h"
 #include "tools/common/client.h"
 #include "tools/muster/commands.h"
@@ -36,7 +36,7 @@ enum {
 
 struct top {
     struct mu_tool *tool;
-    struct mu_muster_ipc *ipc; /* Null while there is no daemon. */
+    struct mu_connection *ipc; /* Null while there is no daemon. */
     struct mu_top_view view;
     struct mu_top_view_input input;
     json_t *status;
@@ -74,7 +74,7 @@ screen_open(const struct mu_tool *tool)
 static void
 lose(struct top *top)
 {
-    mu_muster_ipc_close(top->ipc);
+    mu_connection_close(top->ipc);
     top->ipc = NULL;
     top->input.trouble = top->status ? "no daemon, retrying; this was the "
                                        "state when it was last heard"
@@ -96,7 +96,7 @@ ask(struct top *top, const char *name)
         return NULL;
     }
     mu_text_format(request, sizeof(request), "{\"request\":\"%s\"}", name);
-    if (mu_muster_ipc_request(top->ipc, request, strlen(request), ANSWER_MS,
+    if (mu_connection_request(top->ipc, request, ANSWER_MS,
                               &text, &err)) {
         lose(top);
         return NULL;
@@ -120,7 +120,7 @@ fetch(struct top *top)
     if (!top->ipc) {
         json_t *history;
 
-        if (mu_muster_ipc_open(NULL, OPEN_MS, &top->ipc, &err)) {
+        if (mu_connection_open(NULL, OPEN_MS, &top->ipc, &err)) {
             top->ipc = NULL;
             lose(top);
             return;
@@ -356,7 +356,7 @@ take_events(struct top *top)
     char *text;
 
     for (unsigned i = 0; top->ipc && i < EVENTS_MAX; i++) {
-        int error = mu_muster_ipc_next_event(top->ipc, BURST_MS, &text, &err);
+        int error = mu_connection_next_event(top->ipc, BURST_MS, &text, &err);
 
         if (error == -ETIMEDOUT) {
             return;
@@ -380,7 +380,7 @@ turn(struct top *top)
     bool is_flying = json_array_size(json_object_get(top->plan, "flights")) > 0;
     struct pollfd fds[2] = {
         {.fd = STDIN_FILENO, .events = POLLIN},
-        {.fd = top->ipc ? mu_muster_ipc_get_fd(top->ipc) : -1,
+        {.fd = top->ipc ? mu_connection_get_fd(top->ipc) : -1,
          .events = POLLIN}};
     int key;
 
@@ -418,7 +418,7 @@ mu_muster_top_run(struct mu_tool *tool, int argc, char **argv)
         turn(&top);
     }
     (void)endwin();
-    mu_muster_ipc_close(top.ipc);
+    mu_connection_close(top.ipc);
     json_decref(top.status);
     json_decref(top.plan);
     json_decref(top.events);

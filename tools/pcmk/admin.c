@@ -171,7 +171,7 @@ static int
 print_state(struct mu_tool *tool, const struct call *call)
 {
     const char *node = call->argument;
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     json_t *machines = NULL;
     const json_t *machine;
     bool is_idle = false;
@@ -181,7 +181,7 @@ print_state(struct mu_tool *tool, const struct call *call)
         return mu_pcmk_exit_of(code);
     }
     code = mu_machines_ask(tool, ipc, NULL, &machines);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     machine = mu_field_find_any_case(machines, "node", node);
     if (code) {
         code = mu_pcmk_exit_of(code);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "client/muster_ipc.h"
+#include "client/act_as.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/names.h"
@@ -145,7 +145,7 @@ strike(struct mu_tool *tool, const struct mu_cib_request *request,
 static int
 user_become(const char *name)
 {
-    int error = mu_muster_ipc_become(name);
+    int error = mu_act_as_now(name);
 
     if (error == -ENOENT) {
         (void)fprintf(stderr, "cibadmin: --user=%s: there is no such user\n",

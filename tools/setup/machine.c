@@ -300,15 +300,15 @@ json_t *
 mu_setup_machine_status(struct mu_tool *tool)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code;
 
-    if (mu_muster_ipc_open(NULL, ASK_MS, &ipc, NULL)) {
+    if (mu_connection_open(NULL, ASK_MS, &ipc, NULL)) {
         return NULL;
     }
     code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "status"),
                             ASK_MS, &answer);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     return code ? NULL : answer.result;
 }
 

@@ -106,12 +106,12 @@ static int
 ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
 {
     const struct mu_node_query query = query_of(tool, change);
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     int code = mu_client_open(tool, &ipc);
 
     if (!code) {
         code = mu_machines_ask(tool, ipc, &query, ret_machines);
-        mu_muster_ipc_close(ipc);
+        mu_connection_close(ipc);
     }
     return code;
 }

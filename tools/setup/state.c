@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 #include "sys/retire.h"
 #include "sys/settings.h"
 #include "tools/setup/machine.h"
@@ -70,14 +70,14 @@ daemon_signal(void)
 {
     struct ucred peer = {0};
     socklen_t size = sizeof(peer);
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
 
-    if (mu_muster_ipc_open(NULL, ASK_MS, &ipc, NULL)) {
+    if (mu_connection_open(NULL, ASK_MS, &ipc, NULL)) {
         return false;
     }
-    (void)getsockopt(mu_muster_ipc_get_fd(ipc), SOL_SOCKET, SO_PEERCRED, &peer,
+    (void)getsockopt(mu_connection_get_fd(ipc), SOL_SOCKET, SO_PEERCRED, &peer,
                      &size);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     return peer.pid > 1 && kill(peer.pid, SIGTERM) == 0;
 }
 

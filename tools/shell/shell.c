@@ -480,14 +480,14 @@ static void
 find_node(struct shell *shell)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_muster_ipc *ipc = NULL;
+    struct mu_connection *ipc = NULL;
     const char *name = NULL;
 
     if (gethostname(shell->node, sizeof(shell->node) - 1)) {
         shell->node[0] = '\0';
     }
     if (shell->tool->file ||
-        mu_muster_ipc_open(NULL, ASK_NODE_MS, &ipc, NULL)) {
+        mu_connection_open(NULL, ASK_NODE_MS, &ipc, NULL)) {
         return;
     }
     if (mu_client_ask_on(shell->tool, ipc,
@@ -499,7 +499,7 @@ find_node(struct shell *shell)
         mu_text_format(shell->node, sizeof(shell->node), "%s", name);
     }
     json_decref(answer.result);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
 }
 
 /* "crm(live/node1)configure# "; a star tells of changes to be committed. */

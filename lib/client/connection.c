@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
-#include "client/muster_ipc.h"
+#include "client/connection.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <poll.h>
-#include <pwd.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +14,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/span.h"
-#include "base/text.h"
+#include "sys/clock.h"
 #include "sys/frame.h"
 
 #define RING_CONF "/etc/corosync/corosync.conf"
+
+enum {
+    JOIN_MS = 20000, /* A node that starts is in the cluster by then. */
+    JOIN_PAUSE_MS = 50,
+};
 
 /* An event that came while a response was waited for. */
 struct waiting_event {
@@ -28,7 +30,7 @@ struct waiting_event {
     char *json;
 };
 
-struct mu_muster_ipc {
+struct mu_connection {
     int fd;
     struct mu_frame_reader reader;
     struct waiting_event *events; /* Oldest first. */
@@ -42,10 +44,7 @@ static const char reconnect_hint[] =
 static int64_t
 now_ms(void)
 {
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return mu_clock_monotonic_us() / 1000;
 }
 
 /* Negative timeouts are for ever. */
@@ -57,10 +56,10 @@ deadline_of(int64_t timeout_ms)
 
 /* Waits for 'events' on the connection. 0, -ETIMEDOUT or another errno. */
 static int
-wait_for(const struct mu_muster_ipc *ipc, short events, int64_t deadline_ms)
+wait_for(const struct mu_connection *connection, short events, int64_t deadline_ms)
 {
     for (;;) {
-        struct pollfd poll_fd = {.fd = ipc->fd, .events = events};
+        struct pollfd poll_fd = {.fd = connection->fd, .events = events};
         int64_t left_ms = 60 * 1000;
         int rc;
 
@@ -105,10 +104,10 @@ connect_error(int error, const char *path, struct mu_errbuf *err)
 }
 
 static int
-connect_to(struct mu_muster_ipc *ipc, const struct sockaddr_un *address,
+connect_to(struct mu_connection *connection, const struct sockaddr_un *address,
            int64_t deadline_ms)
 {
-    while (connect(ipc->fd, (const struct sockaddr *)address,
+    while (connect(connection->fd, (const struct sockaddr *)address,
                    sizeof(*address)) < 0) {
         struct timespec pause = {.tv_nsec = 10 * 1000000};
 
@@ -127,52 +126,24 @@ connect_to(struct mu_muster_ipc *ipc, const struct sockaddr_un *address,
     return 0;
 }
 
-static struct {
-    const char *name; /* Null: the caller. */
-    const char *origin;
-} acting;
-
-int
-mu_muster_ipc_become(const char *name)
-{
-    const struct passwd *user = getpwnam(name);
-    uid_t uid;
-    gid_t gid;
-
-    if (!user) {
-        return -ENOENT;
-    }
-    uid = user->pw_uid;
-    gid = user->pw_gid;
-    if (uid != geteuid() &&
-        (initgroups(name, gid) || setgid(gid) || setuid(uid))) {
-        return -EPERM;
-    }
-    acting.name = NULL;
-    return 0;
-}
+static int (*open_hook)(struct mu_errbuf *err);
 
 void
-mu_muster_ipc_act_as(const char *name, const char *origin)
+mu_connection_set_open_hook(int (*hook)(struct mu_errbuf *err))
 {
-    acting.name = name;
-    acting.origin = origin;
+    open_hook = hook;
 }
 
 int
-mu_muster_ipc_open(const char *path, int64_t timeout_ms,
-                   struct mu_muster_ipc **ret_ipc, struct mu_errbuf *err)
+mu_connection_open(const char *path, int64_t timeout_ms,
+                   struct mu_connection **ret_connection, struct mu_errbuf *err)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct mu_muster_ipc *ipc;
-    int error = acting.name ? mu_muster_ipc_become(acting.name) : 0;
+    struct mu_connection *connection;
+    int error = open_hook ? open_hook(err) : 0;
 
     if (error) {
-        mu_errbuf_set(err, "%s=%s: %s; unset it to act as yourself",
-                      acting.origin, acting.name,
-                      error == -ENOENT ? "there is no such user"
-                                       : "only root can act as another user");
-        return -EACCES;
+        return error;
     }
     if (!path) {
         path = getenv("MUSTER_SOCKET");
@@ -184,38 +155,38 @@ mu_muster_ipc_open(const char *path, int64_t timeout_ms,
         return connect_error(-ENAMETOOLONG, path, err);
     }
     memcpy(address.sun_path, path, strlen(path));
-    ipc = calloc(1, sizeof(*ipc));
-    if (!ipc) {
+    connection = calloc(1, sizeof(*connection));
+    if (!connection) {
         return connect_error(-ENOMEM, path, err);
     }
-    mu_frame_reader_init(&ipc->reader, MU_FRAME_RESPONSE_SIZE_MAX);
-    ipc->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    error = ipc->fd < 0 ? -errno
-                        : connect_to(ipc, &address, deadline_of(timeout_ms));
+    mu_frame_reader_init(&connection->reader, MU_FRAME_RESPONSE_SIZE_MAX);
+    connection->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    error = connection->fd < 0 ? -errno
+                        : connect_to(connection, &address, deadline_of(timeout_ms));
     if (error) {
-        mu_muster_ipc_close(ipc);
+        mu_connection_close(connection);
         return connect_error(error, path, err);
     }
-    *ret_ipc = ipc;
+    *ret_connection = connection;
     return 0;
 }
 
 int
-mu_muster_ipc_adopt(int fd, struct mu_muster_ipc **ret_ipc)
+mu_connection_adopt(int fd, struct mu_connection **ret_connection)
 {
-    struct mu_muster_ipc *ipc = calloc(1, sizeof(*ipc));
+    struct mu_connection *connection = calloc(1, sizeof(*connection));
     int flags = fcntl(fd, F_GETFL);
 
-    if (!ipc || flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0) {
-        int error = ipc ? -errno : -ENOMEM;
+    if (!connection || flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0) {
+        int error = connection ? -errno : -ENOMEM;
 
-        free(ipc);
+        free(connection);
         (void)close(fd);
         return error;
     }
-    mu_frame_reader_init(&ipc->reader, MU_FRAME_RESPONSE_SIZE_MAX);
-    ipc->fd = fd;
-    *ret_ipc = ipc;
+    mu_frame_reader_init(&connection->reader, MU_FRAME_RESPONSE_SIZE_MAX);
+    connection->fd = fd;
+    *ret_connection = connection;
     return 0;
 }
 
@@ -242,20 +213,20 @@ connection_error(int error, struct mu_errbuf *err)
 /* Sends everything. -ECONNRESET when the daemon closed; it may have said why
  * before. */
 static int
-send_all(struct mu_muster_ipc *ipc, const void *data, size_t size,
+send_all(struct mu_connection *connection, const void *data, size_t size,
          int64_t deadline_ms)
 {
     const unsigned char *bytes = data;
 
     while (size > 0) {
-        ssize_t count = send(ipc->fd, bytes, size, MSG_NOSIGNAL);
+        ssize_t count = send(connection->fd, bytes, size, MSG_NOSIGNAL);
         int error = 0;
 
         if (count >= 0) {
             bytes += count;
             size -= (size_t)count;
         } else if (errno == EAGAIN) {
-            error = wait_for(ipc, POLLOUT, deadline_ms);
+            error = wait_for(connection, POLLOUT, deadline_ms);
         } else if (errno == EPIPE) {
             error = -ECONNRESET;
         } else if (errno != EINTR) {
@@ -270,26 +241,26 @@ send_all(struct mu_muster_ipc *ipc, const void *data, size_t size,
 
 /* Takes the next frame of any kind; borrowed until the next call. */
 static int
-frame_next(struct mu_muster_ipc *ipc, int64_t deadline_ms,
+frame_next(struct mu_connection *connection, int64_t deadline_ms,
            struct mu_frame *ret_frame)
 {
     int rc;
 
-    while ((rc = mu_frame_reader_next(&ipc->reader, ret_frame)) == 0) {
+    while ((rc = mu_frame_reader_next(&connection->reader, ret_frame)) == 0) {
         size_t space;
-        unsigned char *data = mu_frame_reader_space(&ipc->reader, &space);
+        unsigned char *data = mu_frame_reader_space(&connection->reader, &space);
         ssize_t count;
 
         if (!data) {
             return -ENOMEM;
         }
-        count = recv(ipc->fd, data, space, 0);
+        count = recv(connection->fd, data, space, 0);
         if (count > 0) {
-            mu_frame_reader_add(&ipc->reader, (size_t)count);
+            mu_frame_reader_add(&connection->reader, (size_t)count);
         } else if (count == 0) {
             return -ECONNRESET;
         } else if (errno == EAGAIN) {
-            int error = wait_for(ipc, POLLIN, deadline_ms);
+            int error = wait_for(connection, POLLIN, deadline_ms);
 
             if (error) {
                 return error;
@@ -314,9 +285,9 @@ copy_text(const struct mu_frame *frame)
 }
 
 static int
-event_keep(struct mu_muster_ipc *ipc, const struct mu_frame *frame)
+event_keep(struct mu_connection *connection, const struct mu_frame *frame)
 {
-    struct waiting_event **place = &ipc->events;
+    struct waiting_event **place = &connection->events;
     struct waiting_event *event = calloc(1, sizeof(*event));
 
     if (event) {
@@ -335,14 +306,14 @@ event_keep(struct mu_muster_ipc *ipc, const struct mu_frame *frame)
 
 /* Waits for a frame of 'kind'; events are kept unless they are wanted. */
 static int
-frame_wait(struct mu_muster_ipc *ipc, enum mu_frame_kind kind,
-           int64_t deadline_ms, char **ret_json, size_t *ret_size,
+frame_wait(struct mu_connection *connection, enum mu_frame_kind kind,
+           int64_t deadline_ms, struct mu_connection_reply *ret_reply,
            struct mu_errbuf *err)
 {
     for (;;) {
         struct mu_frame frame;
         char *json;
-        int error = frame_next(ipc, deadline_ms, &frame);
+        int error = frame_next(connection, deadline_ms, &frame);
 
         if (!error && frame.kind == MU_FRAME_REFUSAL) {
             mu_errbuf_set(err, "musterd refuses: %.*s",
@@ -353,13 +324,12 @@ frame_wait(struct mu_muster_ipc *ipc, enum mu_frame_kind kind,
         if (!error && frame.kind == kind) {
             json = copy_text(&frame);
             if (json) {
-                *ret_json = json;
-                *ret_size = frame.size;
+                *ret_reply = (struct mu_connection_reply){json, frame.size};
                 return 0;
             }
             error = -ENOMEM;
         } else if (!error && frame.kind == MU_FRAME_EVENT) {
-            error = event_keep(ipc, &frame);
+            error = event_keep(connection, &frame);
         } else if (!error) {
             error = -EBADMSG;
         }
@@ -369,94 +339,140 @@ frame_wait(struct mu_muster_ipc *ipc, enum mu_frame_kind kind,
     }
 }
 
-static int
-request(struct mu_muster_ipc *ipc, struct mu_span json, int64_t timeout_ms,
-        char **ret_bytes, size_t *ret_size, struct mu_errbuf *err)
+int
+mu_connection_request_bytes(struct mu_connection *connection, const char *json,
+                            int64_t timeout_ms, struct mu_connection_reply *ret_reply,
+                            struct mu_errbuf *err)
 {
     unsigned char header[MU_FRAME_HEADER_SIZE];
     int64_t deadline_ms = deadline_of(timeout_ms);
+    size_t size = strlen(json);
     int error;
 
-    if (json.size > MU_FRAME_REQUEST_SIZE_MAX) {
+    if (size > MU_FRAME_REQUEST_SIZE_MAX) {
         mu_errbuf_set(err,
                       "the request of %zu bytes is longer than the %d "
                       "that musterd takes",
-                      json.size, MU_FRAME_REQUEST_SIZE_MAX);
+                      size, MU_FRAME_REQUEST_SIZE_MAX);
         return -E2BIG;
     }
-    mu_frame_encode_header(header, MU_FRAME_REQUEST, (uint32_t)json.size);
-    error = send_all(ipc, header, sizeof(header), deadline_ms);
+    mu_frame_encode_header(header, MU_FRAME_REQUEST, (uint32_t)size);
+    error = send_all(connection, header, sizeof(header), deadline_ms);
     if (!error) {
-        error = send_all(ipc, json.data, json.size, deadline_ms);
+        error = send_all(connection, json, size, deadline_ms);
     }
     /* Whoever was refused learns it by reading, not by writing. */
     if (error && error != -ECONNRESET) {
         return connection_error(error, err);
     }
-    return frame_wait(ipc, MU_FRAME_RESPONSE, deadline_ms, ret_bytes, ret_size,
-                      err);
+    return frame_wait(connection, MU_FRAME_RESPONSE, deadline_ms, ret_reply, err);
 }
 
 int
-mu_muster_ipc_request(struct mu_muster_ipc *ipc, const char *json, size_t size,
-                      int64_t timeout_ms, char **ret_json,
-                      struct mu_errbuf *err)
+mu_connection_request(struct mu_connection *connection, const char *json, int64_t timeout_ms,
+                      char **ret_json, struct mu_errbuf *err)
 {
-    size_t answer_size;
+    struct mu_connection_reply reply = {0};
+    int error = mu_connection_request_bytes(connection, json, timeout_ms, &reply, err);
 
-    return request(ipc, (struct mu_span){(const unsigned char *)json, size},
-                   timeout_ms, ret_json, &answer_size, err);
+    if (!error) {
+        *ret_json = reply.data;
+    }
+    return error;
 }
 
-int
-mu_muster_ipc_request_bytes(struct mu_muster_ipc *ipc, const char *json,
-                            int64_t timeout_ms, char **ret_bytes,
-                            size_t *ret_size, struct mu_errbuf *err)
+/* The daemon refuses because it has not joined the cluster yet, and expects to do so
+ * within seconds. */
+static bool
+is_soon_ready(const json_t *answer)
 {
-    return request(
-        ipc, (struct mu_span){(const unsigned char *)json, strlen(json)},
-        timeout_ms, ret_bytes, ret_size, err);
+    return json_is_true(
+        json_object_get(json_object_get(answer, "error"), "soon"));
 }
 
 int
-mu_muster_ipc_next_event(struct mu_muster_ipc *ipc, int64_t timeout_ms,
+mu_connection_ask(struct mu_connection *connection, const json_t *request, int64_t timeout_ms,
+                  json_t **ret_answer, struct mu_errbuf *err)
+{
+    const struct timespec pause = {.tv_nsec = JOIN_PAUSE_MS * 1000000L};
+    int64_t left_ms =
+        timeout_ms < 0 || timeout_ms > JOIN_MS ? (int64_t)JOIN_MS : timeout_ms;
+    char *text = json_dumps(request, JSON_COMPACT);
+    json_t *answer = NULL;
+    int error = 0;
+
+    if (!text) {
+        mu_errbuf_set(err, "the words are not UTF-8; check the input");
+        return -EINVAL;
+    }
+    for (;;) {
+        char *received = NULL;
+
+        error = mu_connection_request(connection, text, timeout_ms, &received, err);
+        answer = error ? NULL : json_loads(received, JSON_ALLOW_NUL, NULL);
+        free(received);
+        if (error || left_ms <= 0 || !is_soon_ready(answer)) {
+            break;
+        }
+        json_decref(answer);
+        (void)nanosleep(&pause, NULL);
+        left_ms -= JOIN_PAUSE_MS;
+    }
+    free(text);
+    if (!error && !answer) {
+        mu_errbuf_set(err, "musterd gave no answer that this version of the tool "
+                           "understands; see: muster version");
+        error = -EPROTO;
+    }
+    if (!error) {
+        *ret_answer = answer;
+    }
+    return error;
+}
+
+int
+mu_connection_next_event(struct mu_connection *connection, int64_t timeout_ms,
                          char **ret_json, struct mu_errbuf *err)
 {
-    struct waiting_event *event = ipc->events;
-    size_t size;
+    struct waiting_event *event = connection->events;
+    struct mu_connection_reply reply = {0};
+    int error;
 
     if (event) {
-        ipc->events = event->next;
+        connection->events = event->next;
         *ret_json = event->json;
         free(event);
         return 0;
     }
-    return frame_wait(ipc, MU_FRAME_EVENT, deadline_of(timeout_ms), ret_json,
-                      &size, err);
+    error = frame_wait(connection, MU_FRAME_EVENT, deadline_of(timeout_ms), &reply, err);
+    if (!error) {
+        *ret_json = reply.data;
+    }
+    return error;
 }
 
 int
-mu_muster_ipc_get_fd(const struct mu_muster_ipc *ipc)
+mu_connection_get_fd(const struct mu_connection *connection)
 {
-    return ipc->fd;
+    return connection->fd;
 }
 
 void
-mu_muster_ipc_close(struct mu_muster_ipc *ipc)
+mu_connection_close(struct mu_connection *connection)
 {
-    if (!ipc) {
+    if (!connection) {
         return;
     }
-    if (ipc->fd >= 0) {
-        close(ipc->fd);
+    if (connection->fd >= 0) {
+        close(connection->fd);
     }
-    while (ipc->events) {
-        struct waiting_event *event = ipc->events;
+    while (connection->events) {
+        struct waiting_event *event = connection->events;
 
-        ipc->events = event->next;
+        connection->events = event->next;
         free(event->json);
         free(event);
     }
-    mu_frame_reader_done(&ipc->reader);
-    free(ipc);
+    mu_frame_reader_done(&connection->reader);
+    free(connection);
 }

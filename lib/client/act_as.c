@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "client/act_as.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "client/connection.h"
+#include "sys/nss.h"
+
+static const char *pending_name;
+static const char *pending_origin;
+
+int
+mu_act_as_now(const char *name)
+{
+    struct mu_nss_user user;
+
+    if (!mu_nss_find_user(name, &user)) {
+        return -ENOENT;
+    }
+    if (user.uid != geteuid() && mu_nss_become(&user) < 0) {
+        return -EPERM;
+    }
+    mu_connection_set_open_hook(NULL);
+    return 0;
+}
+
+static int
+on_connect(struct mu_errbuf *err)
+{
+    int error = mu_act_as_now(pending_name);
+
+    if (error) {
+        mu_errbuf_set(err, "%s=%s: %s; unset it to act as yourself", pending_origin,
+                      pending_name,
+                      error == -ENOENT ? "there is no such user"
+                                       : "only root can act as another user");
+    }
+    return error ? -EACCES : 0;
+}
+
+void
+mu_act_as_on_connect(const char *name, const char *origin)
+{
+    pending_name = name;
+    pending_origin = origin;
+    mu_connection_set_open_hook(on_connect);
+}
