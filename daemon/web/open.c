@@ -34,15 +34,14 @@ static enum MHD_Result
 parameter_take(void *context, enum MHD_ValueKind kind, const char *name, const char *value)
 {
     struct query *query = context;
-    const char **field = strcmp(name, "resource") == 0 ? &query->question.resource
-                         : strcmp(name, "role") == 0   ? &query->question.role
-                                                       : NULL;
+    bool is_role = strcmp(name, "role") == 0;
+    const char **field = is_role ? &query->question.role : &query->question.resource;
 
     (void)kind;
     if (!*name && !value) {
         return MHD_YES; /* A stray "&". */
     }
-    if (!field) {
+    if (!is_role && strcmp(name, "resource") != 0) {
         query->error = "unknown parameter; expected resource or role";
     } else if (!value || !*value) {
         query->error = "missing value; expected resource=RESOURCE or role=ROLE";
