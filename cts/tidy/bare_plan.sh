@@ -12,6 +12,7 @@ status=0
 
 # restrict PATTERN ALLOWED_PATHS PROBLEM
 restrict() {
+    # shellcheck disable=SC2013  # source paths contain no whitespace
     for file in $(grep -rlE --include='*.[ch]' "$1" lib daemon tools agents cts |
         grep -vE "^($2)"); do
         echo "$file: $3; see lib/sched/sched.h" >&2
