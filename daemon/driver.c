@@ -24,6 +24,7 @@
 #include "daemon/corosync/ring_unblock.h"
 #include "daemon/exec/exec.h"
 #include "daemon/job/job_link.h"
+#include "daemon/job/job_transfer.h"
 #include "daemon/services/alerts.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
@@ -71,6 +72,7 @@ struct mu_driver {
     struct mu_pcmk_files *pcmk_files;
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
+    struct mu_job_transfers *transfers;
     struct mu_notify notify;
     struct mu_watchdog watchdog;
     struct mu_loop_timer deadline; /* Of the core. */
@@ -186,6 +188,22 @@ api_submit(void *context, const struct mu_event_request *request)
     return driver->next_request++;
 }
 
+/* Returns the number of the request, or 0 if the queue is full. */
+static uint64_t
+node_query_send(struct mu_driver *driver, uint64_t client, const struct mu_node_query *query)
+{
+    struct mu_event_request request = {
+        .type = MU_REQUEST_SURVEY, .client = client, .user = "musterd"};
+    struct mu_arena arena;
+    uint64_t number;
+
+    mu_arena_init(&arena, 1 << 20);
+    request.name = mu_node_query_format(query, &arena);
+    number = api_submit(driver, &request);
+    mu_arena_done(&arena);
+    return number;
+}
+
 /* A reply is multicast in the agreed order, like its query. */
 static void
 node_reply_send(void *user, const struct mu_effect_survey *query, const char *text)
@@ -216,6 +234,7 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_survey *query
                  .wall_ms = mu_clock_wall_ms()},
         .api = driver->api,
         .jobs = driver->jobs,
+        .transfers = driver->transfers,
         .fence_checks = driver->fence_checks,
         .fence_watch = driver->fence_watch,
         .has_cluster_shutdown = &driver->has_cluster_shutdown,
@@ -277,7 +296,8 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_fence_watch_hear(driver->fence_watch, effect->survey.node,
                             effect->survey.facts);
         mu_readings_hear(driver->readings, effect->survey.node, effect->survey.facts);
-        if (effect->survey.is_for_us) {
+        if (effect->survey.is_for_us &&
+            !mu_job_transfers_take_reply(driver->transfers, &effect->survey)) {
             mu_api_facts(driver->api, &effect->survey);
         }
         break;
@@ -528,6 +548,18 @@ api_job(void *context, uint64_t client, const struct mu_job_entry *entry)
                : driver->next_request++;
 }
 
+static uint64_t
+api_job_output(void *context, uint64_t client, const struct mu_node_query *query)
+{
+    struct mu_driver *driver = context;
+    const struct mu_job_fetch fetch = {client, driver->next_request, *query,
+                                       strcmp(query->node, own_name(driver)) == 0};
+
+    return mu_job_transfers_fetch(driver->transfers, &fetch)
+               ? driver->next_request++
+               : node_query_send(driver, client, query);
+}
+
 static const struct mu_core *
 api_core(void *context)
 {
@@ -678,14 +710,7 @@ on_changed(void *user)
 static void
 fencing_ask(void *user)
 {
-    const struct mu_node_query query = {.type = MU_NODE_QUERY_FENCING};
-    struct mu_event_request request = {.type = MU_REQUEST_SURVEY, .user = "musterd"};
-    struct mu_arena arena;
-
-    mu_arena_init(&arena, 1 << 20);
-    request.name = mu_node_query_format(&query, &arena);
-    (void)api_submit(user, &request);
-    mu_arena_done(&arena);
+    (void)node_query_send(user, 0, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});
 }
 
 static void
@@ -735,6 +760,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .notify = api_notify,
         .submit = api_submit,
         .job = api_job,
+        .job_output = api_job_output,
         .core = api_core,
         .wall_ms = api_wall_ms,
         .cluster_name = api_cluster_name,
@@ -809,6 +835,42 @@ open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
     return mu_job_link_new(
         &(struct mu_job_link_config){driver->config.loop, folder, job_step, driver},
         &driver->jobs, err);
+}
+
+static void
+transfer_query_send(void *user, const struct mu_event_request *request)
+{
+    struct mu_driver *driver = user;
+
+    if (mu_request_queue_add(&driver->requests, request) < 0) {
+        mu_api_reply(driver->api, &(struct mu_effect_reply){
+                                      .client = request->client,
+                                      .request = request->request,
+                                      .error = -EAGAIN,
+                                      .text = "too many requests are waiting; try again later"});
+    }
+    arm_once(&driver->work, 0);
+}
+
+static void
+transfer_deliver(void *user, const struct mu_effect_survey *reply)
+{
+    const struct mu_driver *driver = user;
+
+    mu_api_facts(driver->api, reply);
+}
+
+static int
+open_transfers(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    driver->transfers = mu_job_transfers_new(&(struct mu_job_transfer_config){
+        driver->config.loop, driver->core, driver->jobs, driver->config.settings->transfer_port,
+        transfer_query_send, node_reply_send, transfer_deliver, driver});
+    if (!driver->transfers) {
+        mu_errbuf_set(err, "out of memory");
+        return -ENOMEM;
+    }
+    return 0;
 }
 
 /* What of the map the core has been told. */
@@ -1190,6 +1252,9 @@ mu_driver_new(const struct mu_driver_config *config,
         error = open_jobs(driver, err);
     }
     if (!error) {
+        error = open_transfers(driver, err);
+    }
+    if (!error) {
         error = open_ring(driver, err);
     }
     if (error) {
@@ -1247,6 +1312,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_event_log_close(driver->journal);
     mu_resilience_free(driver->outlook);
     mu_alerts_free(driver->alerts);
+    mu_job_transfers_free(driver->transfers);
     mu_job_link_free(driver->jobs);
     if (driver->exec) {
         mu_exec_free(driver->exec);

@@ -28,6 +28,9 @@ static const struct {
     {"job-output 18446744073709551615 32768 n2",
      {.type = MU_NODE_QUERY_JOB_OUTPUT, .node = "n2", .run = UINT64_MAX, .offset = 32768},
      MU_NODE_PERMISSION_ROOT},
+    {"job-output direct 7 0 n2",
+     {.type = MU_NODE_QUERY_JOB_TRANSFER, .node = "n2", .run = 7},
+     MU_NODE_PERMISSION_ROOT},
 };
 
 static const char *const denied[] = {

@@ -37,6 +37,11 @@ START_TEST(lines_are_taken_as_people_write_them)
     ck_assert_int_eq(take("state_folder = /srv/a b\n"), 0);
     ck_assert_int_eq(take("ocf_root = /ocf#1   # agents\n"), 0);
     ck_assert_int_eq(take("lsb_folder = \"/lsb # x\"  # scripts\n"), 0);
+    ck_assert_int_eq(settings.transfer_port, 5406);
+    ck_assert_int_eq(take("transfer_port = 65535"), 0);
+    ck_assert_int_eq(settings.transfer_port, 65535);
+    ck_assert_int_eq(take("transfer_port = none"), 0);
+    ck_assert_int_eq(settings.transfer_port, 0);
     ck_assert_int_eq(take("watchdog = /dev/watchdog"), 0);
     ck_assert_int_eq(take("watchdog = none"), 0);
     ck_assert_str_eq(settings.watchdog, "");
@@ -62,6 +67,8 @@ START_TEST(what_is_not_understood_is_refused_by_name)
     ck_assert_ptr_nonnull(strstr(err.text, "did you mean \"log_level\"?"));
     ck_assert_int_eq(take("watchdog = yes"), -EBADMSG);
     ck_assert_ptr_nonnull(strstr(err.text, "none"));
+    ck_assert_int_eq(take("transfer_port = 0"), -EBADMSG);
+    ck_assert_int_eq(take("transfer_port = 65536"), -EBADMSG);
     ck_assert_int_eq(take("memory_lock"), -EBADMSG);
     ck_assert_int_eq(take("memory_lock = maybe"), -EBADMSG);
     ck_assert_int_eq(take("run_folder = run"), -EBADMSG);

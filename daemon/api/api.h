@@ -18,6 +18,7 @@
 
 #include "alert/alert.h"
 #include "api/credentials.h"
+#include "api/node_query.h"
 #include "daemon/services/alerts.h"
 #include "daemon/services/resilience.h"
 #include "node/core.h"
@@ -43,6 +44,9 @@ struct mu_api_host {
 
     /* The same for what a client wants of jobs; 'entry' is copied. */
     uint64_t (*job)(void *context, uint64_t client, const struct mu_job_entry *entry);
+
+    /* The same for a query JOB_OUTPUT; mu_api_facts() brings the chunk. */
+    uint64_t (*job_output)(void *context, uint64_t client, const struct mu_node_query *query);
 
     /* The node's core, for reading. */
     const struct mu_core *(*core)(void *context);

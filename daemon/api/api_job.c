@@ -112,7 +112,7 @@ run_find(const struct mu_jobs *jobs, uint64_t id, uint32_t part, uint32_t *ret_n
     return 0;
 }
 
-/* Asks all nodes, in the order like all else: the one that has it answers. */
+/* Authorizes the client; the host gets the chunk from the node that has it. */
 void
 mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
 {
@@ -121,8 +121,6 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     json_int_t offset = json_integer_value(json_object_get(call->request, "offset"));
     struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
                                   .offset = offset > 0 ? (uint64_t)offset : 0};
-    struct mu_event_request wish = {
-        .type = MU_REQUEST_SURVEY, .client = call->client, .user = call->credentials->user};
     const struct mu_state *state = mu_api_state(api);
     const struct mu_job *job = state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id)
                                                : NULL;
@@ -156,8 +154,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     }
     query.run = number;
     mu_text_format(query.node, sizeof(query.node), "%s", node->name);
-    wish.name = mu_node_query_format(&query, &api->scratch);
-    number = api->host.submit(api->host.context, &wish);
+    number = api->host.job_output(api->host.context, call->client, &query);
     if (number == 0 || !mu_api_wait(api, call->client, number)) {
         mu_api_access_refuse(api, call->client, -EAGAIN,
                              "too many requests wait; try again in a moment");

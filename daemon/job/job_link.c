@@ -3,13 +3,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/job/job_chunk.h"
 #include "daemon/job/job_run.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -18,7 +18,6 @@ enum {
     WAITING_COUNT_MAX = 4096,
     ARENA_SIZE_MAX = 1 << 20,
     PATIENCE_MS = 10 * 1000,
-    OUTPUT_SIZE_MAX = 32 << 10, /* In one answer. */
 };
 
 /* A wish of a client, as bytes. */
@@ -199,29 +198,24 @@ mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
 char *
 mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset)
 {
-    static const char digits[] = "0123456789abcdef";
-    unsigned char *bytes;
+    unsigned char *bytes = malloc(MU_JOB_CHUNK_RING_SIZE);
     char *text;
-    int64_t size;
-    int length;
 
-    bytes = malloc(OUTPUT_SIZE_MAX);
-    text = malloc(2 * OUTPUT_SIZE_MAX + 128);
-    if (!bytes || !text) {
-        free(bytes);
-        free(text);
+    if (!bytes) {
         return NULL;
     }
-    size = mu_job_run_output(link->runner, number, offset, bytes, OUTPUT_SIZE_MAX);
-    length = snprintf(text, 100, "{\"offset\":%" PRIu64 ",\"size\":%" PRId64 ",\"data\":\"",
-                      offset, size < 0 ? -1 : size);
-    for (int64_t i = 0; i < size; i++) {
-        text[length++] = digits[bytes[i] >> 4];
-        text[length++] = digits[bytes[i] & 15];
-    }
-    memcpy(text + length, "\"}", 3);
+    text = mu_job_chunk_format(
+        offset, bytes,
+        mu_job_run_output(link->runner, number, offset, bytes, MU_JOB_CHUNK_RING_SIZE));
     free(bytes);
     return text;
+}
+
+void
+mu_job_link_output_path(const struct mu_job_link *link, uint64_t number,
+                        char path[MU_JOB_RUN_PATH_SIZE])
+{
+    mu_job_run_output_path(link->runner, number, path);
 }
 
 void

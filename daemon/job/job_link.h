@@ -12,6 +12,7 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
+#include "daemon/job/job_run.h"
 #include "node/effect.h"
 #include "node/event.h"
 #include "sys/loop.h"
@@ -45,6 +46,10 @@ void mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
 
 /* Returns the reply to the query JOB_OUTPUT as JSON text on the heap, or null. */
 char *mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset);
+
+/* Writes the path of the file that holds the output of a run. */
+void mu_job_link_output_path(const struct mu_job_link *link, uint64_t number,
+                             char path[MU_JOB_RUN_PATH_SIZE]);
 
 /* Forgets what waits; runs go on. Null is accepted. */
 void mu_job_link_free(struct mu_job_link *link);

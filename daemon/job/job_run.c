@@ -21,7 +21,7 @@
 #include "sys/log.h"
 
 enum {
-    PATH_SIZE = 512,
+    PATH_SIZE = MU_JOB_RUN_PATH_SIZE,
     ARENA_SIZE_MAX = 1 << 20,
     RESULT_SIZE_MAX = 2048,
     STARTS_COUNT_MAX = 3,
@@ -449,6 +449,13 @@ mu_job_run_taken(struct mu_job_runner *runner, uint64_t number)
     if (++runner->taken_count == TIDY_TAKEN_COUNT && runner->tidy_pid == 0) {
         mu_loop_timer_arm(&runner->tidy_timer, mu_clock_now());
     }
+}
+
+void
+mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
+                       char path[MU_JOB_RUN_PATH_SIZE])
+{
+    (void)path_of(runner, number, MU_JOB_RUN_OUTPUT, path);
 }
 
 int64_t

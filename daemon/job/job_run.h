@@ -34,7 +34,7 @@
 /* Seen from a run: the schedule that is started here has locked the file of its name. */
 #define MU_JOB_RUN_SCHEDULES "../../schedules"
 
-enum { MU_JOB_RUN_MARKER_SIZE = 40 };
+enum { MU_JOB_RUN_MARKER_SIZE = 40, MU_JOB_RUN_PATH_SIZE = 512 };
 
 /* Names the marker that each process of a run carries; see exec_tree.h. */
 static inline void
@@ -76,6 +76,10 @@ void mu_job_run_leave(struct mu_job_runner *runner, const char *resource);
 /* Everybody knows how it ended. What it printed is kept for seven days, and less when
  * all of it takes more than 1 GiB; see job_tidy.h. */
 void mu_job_run_taken(struct mu_job_runner *runner, uint64_t number);
+
+/* Writes the path of the file that holds the output of a run. */
+void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
+                            char path[MU_JOB_RUN_PATH_SIZE]);
 
 /* Reads what a run has printed from 'offset' on into 'buffer'. Returns how many bytes,
  * 0 at the end, or negative errno: -ENOENT when nothing is kept here. */

@@ -47,6 +47,13 @@ job_output_reply(const struct call *call)
     return mu_job_link_output(call->context->jobs, call->query.run, call->query.offset);
 }
 
+static char *
+job_transfer_reply(const struct call *call)
+{
+    return mu_job_transfers_offer(call->context->transfers, call->effect, &call->query,
+                                  call->context->host.node_id);
+}
+
 static char *(*const handlers[])(const struct call *call) = {
 #define QUERY(type, handler, name, argument, permission) handler##_reply,
 #include "api/node_query.def"

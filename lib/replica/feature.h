@@ -38,6 +38,8 @@ enum {
     MU_FEATURE_EXECUTOR = 8,
     /* start-delay delays operations that do not recur, and extends their deadline. */
     MU_FEATURE_START_DELAY = 8,
+    /* Job output travels over a direct connection. */
+    MU_FEATURE_JOB_TRANSFER = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -46,6 +46,7 @@ mu_settings_init(struct mu_settings *settings)
         .log_level = MU_TRACE_INFO,
         .state_folder = "/var/lib/muster",
         .run_folder = "/run/muster",
+        .transfer_port = 5406,
     };
 }
 
@@ -108,18 +109,32 @@ take_level(struct mu_settings *settings, const char *value,
     return -EBADMSG;
 }
 
+static int
+take_port(struct mu_settings *settings, const char *value, struct mu_errbuf *err)
+{
+    int64_t port = 0;
+
+    if (strcmp(value, "none") != 0 &&
+        (mu_text_parse_int64(value, &port) < 0 || port < 1 || port > UINT16_MAX)) {
+        mu_errbuf_set(err, "transfer_port: invalid value \"%s\"; expected a number from 1 "
+                           "to 65535, or \"none\"", value);
+        return -EBADMSG;
+    }
+    settings->transfer_port = (uint16_t)port;
+    return 0;
+}
+
 /* People write the names of other programs' settings, and dashes. */
 static int
 refuse_name(const char *name, struct mu_errbuf *err)
 {
+    static const char *const others[] = {"log_level", "memory_lock", "transfer_port"};
     size_t count = sizeof(text_settings) / sizeof(text_settings[0]);
     const char *nearest = NULL;
     unsigned least = 4;
 
-    for (size_t i = 0; i < count + 2; i++) {
-        const char *known = i == count       ? "log_level"
-                            : i == count + 1 ? "memory_lock"
-                                             : text_settings[i].name;
+    for (size_t i = 0; i < count + sizeof(others) / sizeof(others[0]); i++) {
+        const char *known = i < count ? text_settings[i].name : others[i - count];
         unsigned distance = mu_names_distance(name, known, least);
 
         if (distance < least) {
@@ -141,6 +156,9 @@ take_value(struct mu_settings *settings, const char *name, const char *value,
 
     if (strcmp(name, "log_level") == 0) {
         return take_level(settings, value, err);
+    }
+    if (strcmp(name, "transfer_port") == 0) {
+        return take_port(settings, value, err);
     }
     if (strcmp(name, "memory_lock") == 0) {
         if (mu_text_parse_bool(value, &settings->is_memory_locked) < 0) {

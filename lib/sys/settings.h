@@ -11,6 +11,7 @@
  * Invariant: no string is null; those that may be left out are empty. */
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/attr.h"
 #include "base/errbuf.h"
@@ -29,6 +30,7 @@ struct mu_settings {
     char watchdog[MU_SETTINGS_VALUE_SIZE];       /* watchdog: device, or empty:
                                                     none */
     bool is_memory_locked;                       /* memory_lock */
+    uint16_t transfer_port;                      /* transfer_port; 0: none */
 };
 
 /* Sets what holds without a file. */

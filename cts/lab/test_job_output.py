@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Job output travels between nodes outside the Corosync ring, and through the ring if
+the direct connection fails. "job wait" is notified, and survives a daemon restart."""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, HERE)
+from lab import Lab, LabTest, run_tests  # noqa: E402
+
+PORT = 5406
+SIZE = 4 << 20
+
+
+class JobOutput(LabTest):
+    """The jobs run on node2."""
+
+    large: str
+    digest: str
+
+    @classmethod
+    def make_lab(cls) -> Lab:
+        return Lab(3)
+
+    @classmethod
+    def prepare_lab(cls) -> None:
+        cls.lab.muster("node1", "configure", "property", "stonith-enabled=false")
+        cls.digest = cls.lab.shell(
+            "node2", f"head -c {SIZE} /dev/urandom | tee /run/random | sha256sum")
+        cls.large = cls.submit("cat /run/random")
+        cls.lab.muster("node1", "job", "wait", cls.large)
+
+    @classmethod
+    def submit(cls, script: str) -> str:
+        return str(cls.lab.muster("node1", "job", "submit", "--node", "node2", "--",
+                                  "sh", "-c", script).stdout.strip())
+
+    def ring_bytes(self) -> int:
+        """What node2 has sent to node1 through Corosync."""
+        return int(self.lab.shell(
+            "node2", "corosync-cmapctl -m stats -g stats.knet.node1.link0.tx_data_bytes"
+        ).split()[-1])
+
+    def fetch(self, node: str, clients: int = 1) -> int:
+        """Compares the output, and returns the ring traffic that it has caused."""
+        before = self.ring_bytes()
+        digests = self.lab.shell(node, f"for i in $(seq {clients}); do "
+                                 f"muster job output {self.large} | sha256sum & done; wait")
+        self.assertEqual(digests, self.digest * clients)
+        return self.ring_bytes() - before
+
+    def listeners(self) -> list[str]:
+        sockets = self.lab.shell("node2", f"ss -Htln sport = :{PORT}")
+        return [line.split()[3] for line in sockets.splitlines()]
+
+    def test_remote_output_bypasses_the_ring(self) -> None:
+        self.assertLess(self.fetch("node1", clients=3), SIZE // 8)
+        self.assertEqual(self.listeners(), [])
+
+    def test_local_output_bypasses_the_ring(self) -> None:
+        self.assertLess(self.fetch("node2"), SIZE // 8)
+
+    @unittest.skipUnless(shutil.which("nft"), "nftables is not installed")
+    def test_blocked_port_falls_back_to_the_ring(self) -> None:
+        lab = self.lab
+        lab.run("node2", "nft", "-f", "-", text=f"""table inet transfer {{
+chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
+}}
+""")
+        self.addCleanup(lab.run, "node2", "nft", "delete table inet transfer")
+        with ThreadPoolExecutor() as pool:
+            traffic = pool.submit(self.fetch, "node3")
+            listeners = lab.wait(self.listeners, "node2 offers the output")
+        self.assertEqual(listeners, [f"{lab.node('node2')['address']}:{PORT}"])
+        self.assertGreater(traffic.result(), SIZE)
+        lab.wait(lambda: not self.listeners(), "the unused offer expires")
+
+    def test_unknown_query_is_denied(self) -> None:
+        done = self.tool("api", "survey", "name=reboot")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn('node query "reboot" is unknown', done.stdout + done.stderr)
+
+    def test_more_waiters_than_the_daemon_notifies(self) -> None:
+        number = self.submit("sleep 3; exit 5")
+        codes = self.lab.shell("node1", "for i in $(seq 24); do "
+                               f"(muster job wait {number}; echo $?) & done; wait")
+        self.assertEqual(codes, "5\n" * 24)
+
+    def start(self, *words: str) -> "subprocess.Popen[str]":
+        command, environment = self.lab.command_in("node1", ["muster", *words])
+        process = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def test_wait_is_notified_and_survives_a_restart(self) -> None:
+        number = self.submit("until test -e /run/go; do sleep 0.1; done; echo done; exit 7")
+        waiter = self.start("job", "wait", number)
+        impatient = self.tool("job", "wait", number, "--timeout", "2")
+        self.assertIn("has not ended yet", impatient.stderr)
+        (daemon,) = self.lab.processes("node1", r"(^|/)musterd( |$)")
+        os.kill(daemon, signal.SIGKILL)
+        self.lab.wait_online(when="again")
+        request = self.start("api", "job-wait", f"id={number}")
+        self.assertNotEqual(self.tool("job", "wait", number, "--timeout", "1").returncode, 0)
+        self.assertIsNone(request.poll())
+        self.lab.run("node2", "touch", "/run/go")
+        self.assertEqual(request.wait(60), 0)
+        self.assertEqual(waiter.wait(60), 7)
+
+
+if __name__ == "__main__":
+    run_tests()

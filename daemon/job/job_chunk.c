@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/job/job_chunk.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+
+char *
+mu_job_chunk_format(uint64_t offset, const unsigned char *bytes, int64_t size)
+{
+    static const char digits[] = "0123456789abcdef";
+    char *text = malloc(2 * (size_t)(size > 0 ? size : 0) + MU_JOB_CHUNK_OVERHEAD);
+    char *end;
+
+    if (!text) {
+        return NULL;
+    }
+    mu_text_format(text, MU_JOB_CHUNK_OVERHEAD,
+                   "{\"offset\":%" PRIu64 ",\"size\":%" PRId64 ",\"data\":\"", offset,
+                   size < 0 ? -1 : size);
+    end = text + strlen(text);
+    for (int64_t i = 0; i < size; i++) {
+        *end++ = digits[bytes[i] >> 4];
+        *end++ = digits[bytes[i] & 15];
+    }
+    memcpy(end, "\"}", 3);
+    return text;
+}
