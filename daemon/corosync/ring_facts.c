@@ -16,6 +16,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/corosync/ring_map.h"
+#include "sys/clock.h"
 
 /* Everything else of the daemon waits as long. */
 enum { SECOND_NS = 1000000000, ANSWER_NS_MAX = 200000000 };
@@ -333,16 +334,11 @@ mu_ring_facts_free(struct mu_ring_facts *facts)
 static json_t *
 answer_await(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
-    struct timespec deadline;
+    const struct timespec deadline =
+        mu_clock_timespec(mu_clock_monotonic_us() + ANSWER_NS_MAX / 1000);
     json_t *answer = NULL;
     int error = 0;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &deadline);
-    deadline.tv_nsec += ANSWER_NS_MAX;
-    if (deadline.tv_nsec >= SECOND_NS) {
-        deadline.tv_sec++;
-        deadline.tv_nsec -= SECOND_NS;
-    }
     (void)pthread_mutex_lock(&facts->lock);
     ask_begin(facts, question, node_id);
     while (facts->is_asking && error == 0) {
