@@ -533,7 +533,7 @@ request_make(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
 }
 
 static int
-change_ask(const struct mu_cib_edit *edit, struct mu_muster_ipc *ipc, struct mu_span text,
+change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_span text,
            bool is_whole, struct mu_client_answer *answer)
 {
     json_t *request = request_make(edit, text, is_whole);
@@ -554,7 +554,7 @@ commit_cluster(struct mu_cib_edit *edit)
             : mu_doc_first_named(root, "configuration");
     struct mu_client_answer answer;
     struct mu_text_buffer text;
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     struct mu_span whole;
     int code = mu_client_open(tool, &ipc);
 
@@ -568,7 +568,7 @@ commit_cluster(struct mu_cib_edit *edit)
     if (code == MU_TOOL_FAILED && answer.error == -EBADMSG && edit->in_force.size > 0) {
         code = change_ask(edit, ipc, whole, true, &answer); /* It sees another text. */
     }
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     if (code == MU_TOOL_FAILED && answer.error == -ESTALE) {
         edit->was_refused = true;
         return code;

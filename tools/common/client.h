@@ -12,7 +12,6 @@
 
 #include "base/attr.h"
 #include "client/connection.h"
-#include "client/muster_ipc.h"
 #include "tools/common/tool.h"
 
 /* An answer, or a refusal for callers that can do something about it. */

@@ -159,31 +159,30 @@ picture_read(struct mu_tool *tool, int64_t timeout_ms,
 {
     struct mu_arena *arenas = mu_arena_new(&tool->arena, struct mu_arena, 2);
     struct mu_state *state = mu_arena_new(&tool->arena, struct mu_state, 1);
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     struct mu_errbuf err = {0};
-    char *bytes;
-    size_t size;
-    int r = mu_muster_ipc_open(NULL, timeout_ms, &ipc, &err);
+    struct mu_connection_reply reply;
+    int r = mu_connection_open(NULL, timeout_ms, &ipc, &err);
 
     if (r < 0) {
         return r;
     }
-    r = mu_muster_ipc_request_bytes(ipc, "{\"request\":\"state\"}", timeout_ms,
-                                    &bytes, &size, &err);
-    mu_muster_ipc_close(ipc);
+    r = mu_connection_request_bytes(ipc, "{\"request\":\"state\"}", timeout_ms,
+                                    &reply, &err);
+    mu_connection_close(ipc);
     if (r < 0) {
         return r;
     }
     mu_arena_init(&arenas[0], STATE_SIZE_MAX);
     mu_arena_init(&arenas[1], STATE_SIZE_MAX);
     mu_state_init(state, &arenas[0], &arenas[1]);
-    r = mu_state_dump_decode((struct mu_span){(const unsigned char *)bytes, size},
+    r = mu_state_dump_decode((struct mu_span){(const unsigned char *)reply.data, reply.size},
                              PACKAGE_VERSION, state, ret_coordinator);
     if (r < 0) {
         mu_arena_done(&arenas[0]); /* Else until the process ends. */
         mu_arena_done(&arenas[1]);
     }
-    free(bytes);
+    free(reply.data);
     *ret_state = state;
     return r;
 }

@@ -173,7 +173,7 @@ static int
 survey(struct check *check)
 {
     struct mu_tool *tool = check->tool;
-    struct mu_muster_ipc *ipc;
+    struct mu_connection *ipc;
     const json_t *one;
     size_t i;
     int code = mu_client_open(tool, &ipc);
@@ -182,7 +182,7 @@ survey(struct check *check)
         return code;
     }
     code = mu_machines_ask(tool, ipc, NULL, &check->answers);
-    mu_muster_ipc_close(ipc);
+    mu_connection_close(ipc);
     json_array_foreach(check->answers, i, one)
     {
         if (check->machines_count < MU_MEMBERS_COUNT_MAX) {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/muster_ipc.h"
+#include "client/act_as.h"
 #include "model/names.h"
 #include "tools/common/record.h"
 #include "tools/pcmk/pcmk.h"
@@ -172,7 +172,7 @@ user_note(void)
     const char *user = getenv("CIB_user");
 
     if (user && *user && !mu_names_is_among(user, "root hacluster")) {
-        mu_muster_ipc_act_as(user, "CIB_user");
+        mu_act_as_on_connect(user, "CIB_user");
     }
 }
 
