@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A rolling upgrade from the oldest supported release, under a database and jobs.
+
+The old release is built from the git history, unless MUSTER_OLD_TREE names a
+directory into which it was installed with "make install DESTDIR=...".
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, HERE)
+import test_database  # noqa: E402
+from lab import COMMAND_S, SKIPPED, Lab, run_tests  # noqa: E402
+
+OLD_COMMIT = "c74d3021c38e3dc021b384a729beffe1a8fff50c"  # Release 0.2.
+OLD_TREE = os.environ.get("MUSTER_OLD_TREE")
+GIT = ["git", "-c", "safe.directory=*", "-C", f"{HERE}/../.."]
+# The programs that run during the test: their installed paths, and the old make targets.
+PROGRAMS = {"/usr/sbin/musterd": "daemon/musterd",
+            "/usr/sbin/muster": "tools/muster",
+            "/usr/libexec/muster/muster-job": "daemon/muster-job",
+            "/usr/libexec/muster/pcmk/crm_attribute": "tools/crm_attribute"}
+# Runs in place of an agent, and records each call.
+RECORDER = """#!/bin/sh
+action=$1
+[ "$1" != notify ] ||
+    action=$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation
+echo "$(uname -n) $OCF_RESOURCE_INSTANCE $action $OCF_RESKEY_CRM_meta_interval" >>{log}
+exec {agent} "$@"
+"""
+# After any restart of a daemon, the peers of a clone instance are notified of its start
+# until the probe has found it running.
+HARMLESS = {"monitor", "meta-data", "pre-start"}
+# Records each run, and ends when the file "finish" exists.
+JOB = 'echo "$1" >>"$0/runs"; until [ -e "$0/finish" ]; do sleep 0.2; done; echo "$1"'
+
+
+def has_history():
+    return shutil.which("git") and subprocess.run(
+        [*GIT, "cat-file", "-e", OLD_COMMIT], stderr=subprocess.DEVNULL,
+        check=False).returncode == 0
+
+
+def build_old(source):
+    archive = subprocess.run([*GIT, "archive", OLD_COMMIT], stdout=subprocess.PIPE, check=True)
+    subprocess.run(["tar", "-xC", source], input=archive.stdout, check=True)
+    for command in (["autoreconf", "-i"],
+                    ["./configure", "--disable-dependency-tracking", "CFLAGS=-O0"],
+                    ["make", f"-j{len(os.sched_getaffinity(0))}", *PROGRAMS.values()]):
+        done = subprocess.run(command, cwd=source, capture_output=True, text=True,
+                              timeout=COMMAND_S, check=False)
+        if done.returncode:
+            raise RuntimeError(f"cannot build the old release: {command}: {done.stderr}")
+
+
+class RollingUpgrade(test_database.DatabaseTest):
+    """The nodes have the new release installed, with the old programs on top."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = tempfile.mkdtemp(prefix="muster-upgrade.")
+        os.chmod(cls.folder, 0o1777)
+        cls.addClassCleanup(shutil.rmtree, cls.folder, True)
+        with tempfile.TemporaryDirectory(prefix="muster-old.") as source:
+            if not OLD_TREE:
+                build_old(source)
+            for path, target in PROGRAMS.items():
+                shutil.copy(OLD_TREE + path if OLD_TREE else f"{source}/{target}", cls.folder)
+
+    @classmethod
+    def make_lab(cls):
+        lab = Lab(3, "--share", cls.folder, "--no-daemon")
+        lab.has_daemon = False
+        return lab
+
+    def prepare_lab(self):
+        agents = "/usr/lib/ocf/resource.d/heartbeat"
+        for node in self.lab.nodes:
+            for path in PROGRAMS:
+                self.lab.shell(node, f"mv {path} {path}.new &&"
+                               f" cp {self.folder}/{os.path.basename(path)} {path}")
+            self.lab.start_daemon(node)
+        for agent in "pgsql", "IPaddr2":
+            self.lab.install_agent(agent, RECORDER.format(
+                log=f"{self.folder}/calls", agent=f"{agents}/{agent}"))
+        self.make_database("node1")
+        self.lab.wait_online()
+        self.done("configure", "load", "update", "-",
+                  text=test_database.CONFIGURATION.replace("ocf:heartbeat:", "ocf:lab:"))
+        for node in self.lab.nodes:
+            self.done("node", "utilization", node, "set", "cpu", "8")  # Room for all jobs.
+
+    def lines(self, name):
+        with open(f"{self.folder}/{name}", "a+", encoding="ascii") as file:
+            file.seek(0)
+            return file.read().splitlines()
+
+    def start_job(self, name, node, asked):
+        number = self.good("job", "submit", "--node", node, "--",
+                           "sh", "-c", JOB, self.folder, name, node=asked).strip()
+        self.lab.wait(lambda: name in self.lines("runs"), f"job {name} runs")
+        return number
+
+    def upgrade(self, node):
+        """The lab has no systemd. Its init restarts a daemon that was killed, which leaves
+        the services running as "systemctl restart" does."""
+        old = self.lab.cluster(node)["version"]
+        for path in PROGRAMS:
+            self.lab.run(node, "mv", f"{path}.new", path)
+        self.lab.run(node, "pkill", "-KILL", "-x", "musterd")
+        self.lab.wait(lambda: self.lab.cluster(node).get("version", old) != old,
+                      f"{node} runs the new version")
+        self.lab.wait_online(when=f"after the upgrade of {node}")
+        self.settle(node)
+        seen = len(self.lines("calls"))
+        self.lab.wait(lambda: any(call.startswith(f"{node} db monitor ") and call[-2:] != " 0"
+                                  for call in self.lines("calls")[seen:]),
+                      f"{node} monitors its database again")
+
+    def test_no_service_is_touched_and_each_job_runs_once(self):
+        client = self.begin_client()
+        primary = self.wait_for_writes("at first")
+        self.wait_for_replica(primary)
+        jobs = {node: self.start_job(node, node, "node1") for node in self.lab.nodes}
+        self.settle()
+        seen = len(self.lines("calls"))
+        first_write = self.acknowledged()[-1]
+
+        # The primary goes second, so that it runs with each version in a mixed cluster.
+        first, last = (node for node in self.lab.nodes if node != primary)
+        for node, other in (first, last), (primary, last), (last, first):
+            self.upgrade(node)
+            self.assertEqual(self.wait_for_writes(f"after the upgrade of {node}"), primary)
+            jobs[f"after-{node}"] = self.start_job(f"after-{node}", other, node)
+            self.good("configure", "property", f"cluster-recheck-interval={len(jobs)}min",
+                      node=other)
+
+        self.lab.run("node1", "touch", f"{self.folder}/finish")
+        for name, number in jobs.items():
+            self.good("job", "wait", number)
+            self.assertEqual(self.good("job", "output", number), f"{name}\n")
+        self.assertCountEqual(self.lines("runs"), jobs)
+        self.end_client(client)
+        self.assert_nothing_lost(primary)
+        writes = [number for number in self.acknowledged() if number >= first_write]
+        self.assertEqual(len(writes), writes[-1] - first_write + 1, "a write was refused")
+        self.assertEqual([call for call in self.lines("calls")[seen:]
+                          if call.split()[2] not in HARMLESS], [])
+        self.assertEqual(self.lab.events("power-asked"), [])
+
+
+if __name__ == "__main__":
+    if not test_database.PROGRAMS:
+        print("PostgreSQL is not installed; cts/packages installs it where the"
+              " distribution has it")
+        sys.exit(SKIPPED)
+    if not OLD_TREE and not has_history():
+        print(f"the git history lacks the old release ({OLD_COMMIT}); fetch it, or set"
+              " MUSTER_OLD_TREE to an installed tree")
+        sys.exit(SKIPPED)
+    run_tests()
