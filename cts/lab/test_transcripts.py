@@ -30,7 +30,7 @@ def shape(lines):
     """What of an answer is the same each time."""
     result = []
     for line in lines:
-        line = re.sub(r"\bt\d+-\d+\b", "lab", line)
+        line = re.sub(r"\bt\d+-\d+\b", "lab", transcripts.mask_version(line))
         line = re.sub(r"\d{4}-\d\d-\d\d[ T][\d:.]+Z?", "TIME", line)
         line = re.sub(r"\d+(\.\d+)*", "N", line)
         line = re.sub(r"(N ?(ms|min|s|h|d|m)\b ?)+", "SPAN ", line)

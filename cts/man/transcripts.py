@@ -48,6 +48,11 @@ BLOCK = re.compile(r'(^\.\\" transcript (\S+)\n\.Bd [^\n]*\n)(.*?)(^\.Ed$)',
                    re.S | re.M)
 
 
+def mask_version(text: str) -> str:
+    """The manuals do not repeat the version of the package."""
+    return re.sub(r"\b(musterd?) \d+\.\d+\.\d+\b", r"\1 VERSION", text)
+
+
 def from_man(line):
     for written, meant in (("\\&", ""), ("\\-", "-"), ("\\(aq", "'"),
                            ("\\e", "\\")):
@@ -121,7 +126,7 @@ class FileRunner:
                               env=environment, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, check=False, timeout=TIMEOUT_S)
-        said = done.stdout.replace(self.folder, "~")
+        said = mask_version(done.stdout.replace(self.folder, "~"))
         return [line.rstrip().replace("\t", "    ")
                 for line in said.splitlines()]
 

@@ -4,6 +4,8 @@
  * prints for the same file. With REWRITE=1 in the environment they are written
  * anew, to be reviewed as a difference. */
 
+#include "config.h"
+
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -139,6 +141,16 @@ START_TEST(a_state_is_shown_in_the_frozen_form)
 }
 END_TEST
 
+static const char *
+version_mask(const char *text)
+{
+    const char *at = strstr(text, "muster-" PACKAGE_VERSION);
+
+    ck_assert_ptr_nonnull(at);
+    return mu_text_make(&arena, "%.*smuster-VERSION%s", (int)(at - text), text,
+                        at + strlen("muster-" PACKAGE_VERSION));
+}
+
 /* What fencing did is no part of a file; it comes with the daemon's answer. */
 START_TEST(fencing_of_a_live_cluster_is_told)
 {
@@ -171,7 +183,7 @@ START_TEST(fencing_of_a_live_cluster_is_told)
     mu_classic_text_write(&classic, &call.view, &text);
     mu_classic_options_read(&arena, 3, xml, &call);
     mu_classic_xml_write(&classic, &call.view, &text);
-    compare("calm-fencing.txt", text.data);
+    compare("calm-fencing.txt", version_mask(text.data));
     json_decref(fencing);
 }
 END_TEST

@@ -2,6 +2,8 @@
 /* Handlers of the requests that this daemon answers itself. lib/api/request_kind.c lists
  * all requests. */
 
+#include "config.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

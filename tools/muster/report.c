@@ -3,6 +3,8 @@
 /* Report: one archive with all that somebody needs who is to help, and none of
  * the secrets. */
 
+#include "config.h"
+
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>

@@ -1,0 +1,21 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# The version is set in configure.ac. Fails when the newest entry of debian/changelog has
+# another one, or when a source file or a manual repeats it.
+#
+# usage: version.sh; srcdir as make sets it.
+
+set -eu
+cd "${srcdir:-.}"
+version=$(sed -n 's/^AC_INIT(\[muster\], \[\([^]]*\)\].*/\1/p' configure.ac)
+packaged=$(sed -n '1s/^muster (\([^)]*\)).*/\1/p' debian/changelog)
+if [ -z "$version" ] || [ "$version" != "$packaged" ]; then
+    echo "configure.ac has version \"$version\", debian/changelog has \"$packaged\";" \
+        "add a changelog entry" >&2
+    exit 1
+fi
+if grep -rnwFI -- "$version" README agents daemon lib man tools --exclude-dir=.deps >&2; then
+    echo "these lines repeat the version; use PACKAGE_VERSION from config.h" >&2
+    exit 1
+fi
