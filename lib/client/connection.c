@@ -60,7 +60,7 @@ wait_for(const struct mu_connection *connection, short events, int64_t deadline_
 {
     for (;;) {
         struct pollfd poll_fd = {.fd = connection->fd, .events = events};
-        int64_t left_ms = 60 * 1000;
+        int64_t left_ms = 60000;
         int rc;
 
         if (deadline_ms != INT64_MAX && deadline_ms - now_ms() < left_ms) {
@@ -109,7 +109,7 @@ connect_to(struct mu_connection *connection, const struct sockaddr_un *address,
 {
     while (connect(connection->fd, (const struct sockaddr *)address,
                    sizeof(*address)) < 0) {
-        struct timespec pause = {.tv_nsec = 10 * 1000000};
+        struct timespec pause = {.tv_nsec = 10 * 1000000L};
 
         if (errno == EINTR) {
             continue;
