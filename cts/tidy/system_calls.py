@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Fail when the product bypasses lib/sys or lib/client, or a client uses the daemon's code.
+
+Exceptions are in system_calls.allow. Usage: system_calls.py; srcdir as make sets it.
+"""
+
+import os
+import re
+import sys
+from pathlib import Path
+from typing import NamedTuple
+
+
+class Rule(NamedTuple):
+    pattern: str
+    owners: tuple[str, ...]  # The path prefixes in which the pattern may occur.
+    remedy: str
+
+
+def calls(names: str) -> str:
+    return rf"(?<![\w.>])({names})\s*\("
+
+
+RULES = {
+    "spawn": Rule(calls("v?fork|clone3?|posix_spawnp?|popen|system|daemon"),
+                  ("lib/sys/spawn.c",), "use sys/spawn.h"),
+    "clock": Rule(calls("clock_gettime|gettimeofday|timespec_get|time"),
+                  ("lib/sys/clock.c",), "use sys/clock.h"),
+    "rename": Rule(calls("rename(at2?)?"), ("lib/sys/",), "use sys/atomic_file.h"),
+    "users": Rule(calls("f?get(pw|gr)(nam|uid|gid|ent)(_r)?|getgrouplist|initgroups"),
+                  ("lib/sys/nss.c", "lib/sys/passwd.c"), "use sys/nss.h or sys/passwd.h"),
+    "blocking": Rule(calls(r"mu_nss_\w+"), ("lib/sys/nss.", "lib/client/act_as.c", "tools/",
+                                            "agents/", "daemon/web/"),
+                     "musterd must not wait for the name service; use sys/passwd.h"),
+    "frames": Rule(calls(r"mu_frame_\w+"),
+                   ("lib/sys/frame.", "lib/client/connection.c", "daemon/api/"),
+                   "use client/connection.h"),
+    "daemon": Rule(r'#include "daemon/(?!web/)[^"]*"',
+                   ("daemon/",), "clients include only lib/ and their own headers"),
+}
+
+
+def without_text(source: str) -> str:
+    """Blank out comments and literals; keep line numbers and #include lines."""
+    tokens = r'''(#include "[^"]*")|/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*\''''
+    return re.sub(tokens, lambda found: found[1] or "\n" * found[0].count("\n"), source,
+                  flags=re.S)
+
+
+def is_owner(name: str, path: str) -> bool:
+    if name == "daemon" and path.startswith("daemon/web/"):
+        return False  # The web server is a client.
+    return path.startswith(RULES[name].owners)
+
+
+def main() -> int:
+    top = Path(os.environ.get("srcdir", "."))
+    lines = (top / "cts/tidy/system_calls.allow").read_text().splitlines()
+    allowed = {tuple(line.split()[:2]) for line in lines if not line.startswith("#")}
+    unused = set(allowed)
+    problems = []
+    for file in sorted(file for directory in ("agents", "daemon", "lib", "tools")
+                       for file in (top / directory).rglob("*.[ch]")):
+        path = str(file.relative_to(top))
+        code = without_text(file.read_text())
+        for name, rule in RULES.items():
+            for found in () if is_owner(name, path) else re.finditer(rule.pattern, code):
+                unused.discard((path, name))
+                if (path, name) not in allowed:
+                    line = code.count("\n", 0, found.start()) + 1
+                    problems.append(f"{path}:{line}: {found[0].rstrip('(')}: {rule.remedy}")
+    problems += [f"system_calls.allow: remove the unused entry \"{' '.join(entry)}\""
+                 for entry in sorted(unused)]
+    for problem in problems:
+        print(problem, file=sys.stderr)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
