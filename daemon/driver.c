@@ -274,9 +274,9 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_ring_send(driver->ring, &effect->send);
         break;
     case MU_EFFECT_EXEC:
-        if (strcmp(effect->exec.op_name, "stop") == 0) {
+        if (strcmp(effect->exec.op.name, "stop") == 0) {
             mu_job_link_leave(driver->jobs, mu_core_get_state(driver->core)->config,
-                              effect->exec.resource);
+                              effect->exec.op.resource);
         }
         mu_exec_start(driver->exec, &effect->exec);
         break;
@@ -422,7 +422,7 @@ or_null(const char *setting)
 }
 
 static void
-on_op_result(void *user, const struct mu_event_op_result *result)
+on_op_result(void *user, const struct mu_exec_result *result)
 {
     struct mu_event event = {.type = MU_EVENT_OP_RESULT, .op_result = *result};
 

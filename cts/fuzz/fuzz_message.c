@@ -67,7 +67,7 @@ keep(struct mad *mad, const struct mu_effect *effect)
         memset(answer, 0, sizeof(*answer));
         answer->type = MU_EVENT_OP_RESULT;
         answer->op_result.exec_id = effect->exec.exec_id;
-        answer->op_result.rc = effect->exec.interval_ms == 0 ? 7 : 0;
+        answer->op_result.rc = effect->exec.op.interval_ms == 0 ? 7 : 0;
         mad->answers_count++;
     }
 }

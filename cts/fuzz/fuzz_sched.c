@@ -31,7 +31,7 @@ plan_check(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
                   action->node < snapshot->status->nodes_count);
         mu_assert(action->primitive == MU_PLAN_NONE ||
                   action->primitive < snapshot->config->resources_count);
-        mu_assert(action->kind != MU_ACTION_RESOURCE || action->resource);
+        mu_assert(action->kind != MU_ACTION_RESOURCE || action->op.resource);
     }
     mu_assert(plan->nodes_count == snapshot->status->nodes_count);
     for (uint32_t i = 0; i < plan->after_count; i++) {

@@ -32,7 +32,7 @@ step(struct run *run)
 {
     char *text = *run->steps;
     char *colon = text ? strrchr(text, ':') : NULL;
-    struct mu_effect_exec effect = {.agent_class = MU_AGENT_SYSTEMD,
+    struct mu_exec_request effect = {.agent_class = MU_AGENT_SYSTEMD,
                                     .timeout_ms = OP_TIMEOUT_MS};
 
     if (!colon) {
@@ -48,13 +48,13 @@ step(struct run *run)
         return;
     }
     effect.type = run->unit;
-    effect.resource = run->unit;
-    effect.op_name = run->op_name;
+    effect.op.resource = run->unit;
+    effect.op.name = run->op_name;
     mu_exec_start(run->exec, &effect);
 }
 
 static void
-on_result(void *user, const struct mu_event_op_result *result)
+on_result(void *user, const struct mu_exec_result *result)
 {
     struct run *run = user;
 

@@ -76,9 +76,9 @@ main(int argc, char **argv)
                                                  .rsctmp_folder = "/tmp",
                                                  .log_file = "none"};
     struct mu_pair params[32];
-    struct mu_effect_exec effect = {.agent_class = MU_AGENT_FENCE,
+    struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
                                     .type = "true", /* Any program. */
-                                    .resource = "device",
+                                    .op.resource = "device",
                                     .target = "node1",
                                     .params = params};
     struct mu_agent_context context = {
@@ -113,7 +113,7 @@ main(int argc, char **argv)
         params[effect.params_count++] = (struct mu_pair){argv[i], value + 1};
     }
     context.arena = &arena;
-    effect.op_name = wish.op_name = argv[1];
+    effect.op.name = wish.op_name = argv[1];
     wish.params_count = effect.params_count;
     count = mu_ability_calls(&ability, &wish, calls, &err);
     for (int i = 0; i < count; i++) {

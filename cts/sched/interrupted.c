@@ -36,13 +36,13 @@ action_text(const struct look *look, const struct mu_action *action)
 
     return mu_text_make(
         look->arena, "%s %s%s%s%s on %s every %lld ms",
-        mu_plan_word(action->task, action->op_name), when ? when : "",
+        mu_plan_word(action->task, action->op.name), when ? when : "",
         when ? " " : "", when ? meta_of(action, "notify_operation") : "",
-        action->resource ? action->resource : "",
+        action->op.resource ? action->op.resource : "",
         action->node == MU_PLAN_NONE
             ? "no node"
             : look->snapshot->status->nodes[action->node].name,
-        (long long)action->interval_ms);
+        (long long)action->op.interval_ms);
 }
 
 static int
@@ -107,7 +107,7 @@ is_open(const struct look *look, const struct mu_status_notice *notice,
     for (uint32_t i = 0; i < look->plan->actions_count; i++) {
         const struct mu_action *action = &look->plan->actions[i];
         const char *name =
-            action->instance ? action->instance : action->resource;
+            action->instance ? action->instance : action->op.resource;
 
         if (action->kind != MU_ACTION_NODE && action->node != MU_PLAN_NONE &&
             name &&
@@ -157,7 +157,7 @@ notices_make(const struct look *look, uint32_t begun, struct mu_status *status)
         status->notices_count++;
         notice->op_id = i == begun ? OP_ID : action->in_flight;
         notice->has_ended = has_ended(look, action->in_flight);
-        notice->resource = action->resource;
+        notice->resource = action->op.resource;
         notice->node = action->node;
         notice->is_post = strcmp(meta_of(action, "notify_type"), "post") == 0;
         notice->task = meta_of(action, "notify_operation");
@@ -209,10 +209,10 @@ begin(const struct look *look, uint32_t begun)
     }
     status->flights[status->flights_count++] = (struct mu_status_flight){
         .op_id = OP_ID,
-        .resource =
-            action->kind == MU_ACTION_RESOURCE ? action->resource : NULL,
-        .task = action->op_name,
-        .interval_ms = action->interval_ms,
+        .op.resource =
+            action->kind == MU_ACTION_RESOURCE ? action->op.resource : NULL,
+        .op.name = action->op.name,
+        .op.interval_ms = action->op.interval_ms,
         .node = action->node,
         .migrate_source = meta_of(action, "migrate_source"),
         .migrate_target = meta_of(action, "migrate_target")};

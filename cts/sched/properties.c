@@ -208,7 +208,7 @@ starts_check(struct look *look, uint32_t start)
         }
         if (is_same(place, action) ||
             (place->node == action->node &&
-             strcmp(place->resource, action->resource) == 0)) {
+             strcmp(place->resource, action->op.resource) == 0)) {
             mu_text_buffer_add(look->found,
                                "twice: %s, which is active on %s before\n",
                                action_text(look->arena, look->snapshot, action),
@@ -234,7 +234,7 @@ static bool
 is_same(const struct mu_plan_placement *place, const struct mu_action *action)
 {
     return place->primitive == action->primitive &&
-           strcmp(place->resource, action->resource) == 0 &&
+           strcmp(place->resource, action->op.resource) == 0 &&
            strcmp(place->instance ? place->instance : "",
                   action->instance ? action->instance : "") == 0;
 }
@@ -331,7 +331,7 @@ is_ended(const struct look *look, const struct mu_plan_placement *place,
                                 (is_promotion && end->task == MU_TASK_DEMOTE);
 
         if (is_end && end->node == place->node &&
-            (!end->resource || strcmp(end->resource, place->resource) == 0) &&
+            (!end->op.resource || strcmp(end->op.resource, place->resource) == 0) &&
             comes_before(look, i, start)) {
             return true;
         }
@@ -521,7 +521,7 @@ may_reconsider(const struct look *look)
         may = action->kind == MU_ACTION_FENCE ||
               action->kind == MU_ACTION_NODE ||
               action->task == MU_TASK_DELETE ||
-              (action->task == MU_TASK_MONITOR && action->interval_ms == 0);
+              (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0);
     }
     return may;
 }
@@ -542,7 +542,7 @@ undone_check(struct look *look, const struct mu_snapshot *now,
             const struct mu_action *start = &look->plan->actions[k];
 
             if (is_start(start) && start->node == stop->node &&
-                strcmp(start->resource, stop->resource) == 0) {
+                strcmp(start->op.resource, stop->op.resource) == 0) {
                 mu_text_buffer_add(look->found, "settled: undone by %s\n",
                                    action_text(look->arena, now, stop));
             }
@@ -621,18 +621,18 @@ action_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     mu_text_buffer_init(&text, arena);
     mu_text_buffer_add(&text, "%s", mu_plan_task_name(action->task));
-    if (action->resource) {
+    if (action->op.resource) {
         mu_text_buffer_add(&text, " %s",
                            action->instance ? action->instance
-                                            : action->resource);
+                                            : action->op.resource);
     }
     if (action->node != MU_PLAN_NONE) {
         mu_text_buffer_add(&text, " on %s",
                            snapshot->status->nodes[action->node].name);
     }
-    if (action->interval_ms > 0) {
+    if (action->op.interval_ms > 0) {
         mu_text_buffer_add(&text, " every %lld ms",
-                           (long long)action->interval_ms);
+                           (long long)action->op.interval_ms);
     }
     mu_text_buffer_add(&text, "%s%s%s%s",
                        *meta_of(action, "notify_type") ? " " : "",

@@ -646,8 +646,8 @@ snapshot_add(struct scenario *scenario, struct mu_snapshot *snapshot)
                     &status->flights[status->flights_count++];
 
                 flight->op_id = (uint64_t)atoi(scenario->flights[j][0]);
-                flight->task = scenario->flights[j][1];
-                flight->resource = strcmp(scenario->flights[j][2], "-") == 0
+                flight->op.name = scenario->flights[j][1];
+                flight->op.resource = strcmp(scenario->flights[j][2], "-") == 0
                                        ? NULL
                                        : scenario->flights[j][2];
                 flight->node = i;
@@ -732,10 +732,10 @@ static void
 action_write(const struct mu_snapshot *snapshot,
              const struct mu_action *action, struct mu_text_buffer *text)
 {
-    const char *task = mu_plan_word(action->task, action->op_name);
-    const char *id = action->instance ? action->instance : action->resource;
+    const char *task = mu_plan_word(action->task, action->op.name);
+    const char *id = action->instance ? action->instance : action->op.resource;
 
-    if (action->task == MU_TASK_MONITOR && action->interval_ms == 0) {
+    if (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0) {
         task = "probe";
     }
     mu_text_buffer_add(text, "%s", task);
@@ -750,9 +750,9 @@ action_write(const struct mu_snapshot *snapshot,
         mu_text_buffer_add(text, " on %s",
                            snapshot->status->nodes[action->node].name);
     }
-    if (action->interval_ms > 0) {
+    if (action->op.interval_ms > 0) {
         mu_text_buffer_add(text, " every %ds",
-                           (int)(action->interval_ms / 1000));
+                           (int)(action->op.interval_ms / 1000));
     }
     if (action->in_flight) {
         mu_text_buffer_add(text, " (in flight)");
@@ -894,7 +894,7 @@ why_text(struct scenario *scenario, const struct mu_snapshot *snapshot,
     mu_text_buffer_init(&text, &scenario->arena);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
-        const char *id = action->instance ? action->instance : action->resource;
+        const char *id = action->instance ? action->instance : action->op.resource;
         const char *wait = mu_why_wait(&waits, i, false);
 
         if (action->cause &&
@@ -903,12 +903,12 @@ why_text(struct scenario *scenario, const struct mu_snapshot *snapshot,
               strcmp(snapshot->status->nodes[action->node].name, about) ==
                   0))) {
             mu_text_buffer_add(&text, "%s: %s\n",
-                               mu_plan_word(action->task, action->op_name),
+                               mu_plan_word(action->task, action->op.name),
                                action->cause);
             if (wait) {
                 mu_text_buffer_add(
                     &text, "%s after: %s\n",
-                    mu_plan_word(action->task, action->op_name), wait);
+                    mu_plan_word(action->task, action->op.name), wait);
             }
         }
     }

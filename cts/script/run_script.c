@@ -288,7 +288,7 @@ show_held(const struct script *script)
 
         if (mu_safety_holds_back(state, action, &why)) {
             fprintf(script->out, "  %s %s on n%" PRIu32 ": %s\n",
-                    mu_plan_word(action->task, action->op_name), action->resource,
+                    mu_plan_word(action->task, action->op.name), action->op.resource,
                     action->node_id, why.text);
         }
     }

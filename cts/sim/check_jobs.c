@@ -100,10 +100,10 @@ static bool
 are_actions_equal(const struct mu_action *a, const struct mu_action *b)
 {
     return a->kind == b->kind && a->task == b->task && a->node == b->node &&
-           a->interval_ms == b->interval_ms && a->timeout_ms == b->timeout_ms &&
+           a->op.interval_ms == b->op.interval_ms && a->timeout_ms == b->timeout_ms &&
            a->priority == b->priority && a->in_flight == b->in_flight &&
-           mu_text_equal_or_null(a->resource, b->resource) &&
-           mu_text_equal_or_null(a->op_name, b->op_name) &&
+           mu_text_equal_or_null(a->op.resource, b->op.resource) &&
+           mu_text_equal_or_null(a->op.name, b->op.name) &&
            a->after_count == b->after_count &&
            (a->after_count == 0 ||
             memcmp(a->after, b->after, a->after_count * sizeof(*a->after)) == 0);

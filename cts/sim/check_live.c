@@ -264,7 +264,7 @@ is_at_batch_limit(const struct mu_sim *sim)
         mu_sim_node_is_active(sim, node) ? mu_core_get_state(sim->nodes[node].core) : NULL;
     int32_t limit = state && state->config ? state->config->options.batch_limit : 0;
 
-    return limit > 0 && state->flights_count >= (uint32_t)limit;
+    return limit > 0 && state->pending_ops_count >= (uint32_t)limit;
 }
 
 /* One node may have to work through the jobs of all: no part hangs while others

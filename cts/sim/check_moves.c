@@ -24,14 +24,14 @@ fencing_find(const struct mu_state *state)
 }
 
 static bool
-is_started_elsewhere(const struct mu_state *state, const struct mu_state_flight *stop)
+is_started_elsewhere(const struct mu_state *state, const struct mu_pending_op *stop)
 {
     for (uint32_t i = 0; i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
 
         if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_START &&
             action->node_id != stop->node_id &&
-            strcmp(action->resource, stop->resource) == 0) {
+            strcmp(action->op.resource, stop->op.resource) == 0) {
             return true;
         }
     }
@@ -42,9 +42,9 @@ is_started_elsewhere(const struct mu_state *state, const struct mu_state_flight 
  * that stays. */
 static bool
 is_healthy(struct mu_sim *sim, const struct mu_state *state,
-           const struct mu_state_flight *stop)
+           const struct mu_pending_op *stop)
 {
-    uint32_t resource = mu_sim_agent_resource(sim, stop->resource);
+    uint32_t resource = mu_sim_agent_resource(sim, stop->op.resource);
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
 
@@ -53,13 +53,13 @@ is_healthy(struct mu_sim *sim, const struct mu_state *state,
 
         if (node->id == stop->node_id
                 ? node->state != MU_NODE_STATE_ACTIVE
-                : mu_safety_hold(state, node, stop->resource) == MU_HOLD_YES) {
+                : mu_safety_hold(state, node, stop->op.resource) == MU_HOLD_YES) {
             return false;
         }
     }
     while ((row = mu_state_next_history(state, &cursor))) {
         if (row->slot == MU_SLOT_FAILURE && row->rc != MU_RC_OK &&
-            strcmp(row->resource, stop->resource) == 0) {
+            strcmp(row->op.resource, stop->op.resource) == 0) {
             return false;
         }
     }
@@ -74,8 +74,8 @@ mu_check_moves(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     struct mu_check_released *before = &sim->checks.released[node];
     bool is_next = state->position == before->position + 1;
 
-    for (uint32_t i = 0; is_next && i < state->flights_count; i++) {
-        const struct mu_state_flight *stop = &state->flights[i];
+    for (uint32_t i = 0; is_next && i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *stop = &state->pending_ops[i];
         bool is_new = stop->task == MU_TASK_STOP && stop->node_id == node &&
                       stop->op_id >= before->next_op_id;
         const struct mu_state_action *fencing = is_new ? fencing_find(state) : NULL;
@@ -85,7 +85,7 @@ mu_check_moves(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
             mu_sim_fail(sim,
                         "L2: n%" PRIu32 " stops %s for a move that has to wait for the "
                         "fencing of n%" PRIu32,
-                        node, stop->resource, fencing->node_id);
+                        node, stop->op.resource, fencing->node_id);
         }
     }
     *before = (struct mu_check_released){state->position, state->next_op_id};

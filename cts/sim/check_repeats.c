@@ -65,7 +65,7 @@ is_all_known(const struct mu_state *state)
             return false;
         }
     }
-    return state->is_quorate && state->flights_count == 0 && state->config &&
+    return state->is_quorate && state->pending_ops_count == 0 && state->config &&
            state->config->options.fencing_enabled &&
            !state->config->options.maintenance_mode;
 }
@@ -87,7 +87,7 @@ stalemate_check(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
         }
         if (sim->checks.plans.held_version == state->version) {
             mu_sim_fail(sim, "L3: n%" PRIu32 " holds back %s %s for good: %s", node,
-                        mu_plan_task_name(action->task), action->resource, why.text);
+                        mu_plan_task_name(action->task), action->op.resource, why.text);
         }
         sim->checks.plans.held_version = state->version;
         return;

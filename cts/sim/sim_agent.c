@@ -111,7 +111,7 @@ find_node(const struct mu_sim *sim, const char *name)
 
 /* The last value of a name counts. */
 static const char *
-meta_of(const struct mu_effect_exec *effect, const char *name)
+meta_of(const struct mu_exec_request *effect, const char *name)
 {
     for (uint32_t i = effect->meta_count; i-- > 0;) {
         if (mu_text_equal(effect->meta[i].name, name)) {
@@ -122,9 +122,9 @@ meta_of(const struct mu_effect_exec *effect, const char *name)
 }
 
 static const char *
-about_make(struct mu_sim *sim, const struct mu_effect_exec *effect)
+about_make(struct mu_sim *sim, const struct mu_exec_request *effect)
 {
-    if (strcmp(effect->op_name, "notify") == 0) {
+    if (strcmp(effect->op.name, "notify") == 0) {
         return mu_text_make(&sim->world.arena, " (%s-%s)", meta_of(effect, "notify_type"),
                             meta_of(effect, "notify_operation"));
     }
@@ -133,7 +133,7 @@ about_make(struct mu_sim *sim, const struct mu_effect_exec *effect)
 
 /* What the agent is told of its clone. */
 static struct mu_digest
-clone_told(const struct mu_effect_exec *effect)
+clone_told(const struct mu_exec_request *effect)
 {
     static const char *const names[] = {"clone", "clone_max", "clone_node_max",
                                         "globally_unique", "notify"};
@@ -152,34 +152,34 @@ clone_told(const struct mu_effect_exec *effect)
  * Another configuration may make a clone of what was none. */
 static void
 check_told(struct mu_sim *sim, uint32_t node,
-           const struct mu_effect_exec *effect)
+           const struct mu_exec_request *effect)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
     struct mu_sim_instance *instance =
         &sim->agents
-             .instances[node][mu_sim_agent_resource(sim, effect->resource)];
+             .instances[node][mu_sim_agent_resource(sim, effect->op.resource)];
     struct mu_digest told = clone_told(effect);
     bool is_first = instance->told_index != state->config_index;
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (state->flights[i].node_id ==
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].node_id ==
                 mu_core_get_node_id(sim->nodes[node].core) &&
-            strcmp(state->flights[i].resource, effect->resource) == 0) {
+            strcmp(state->pending_ops[i].op.resource, effect->op.resource) == 0) {
             is_first = true;
         }
     }
     if (is_first) {
         instance->told_index = state->config_index;
-        instance->told_ms = effect->interval_ms;
+        instance->told_ms = effect->op.interval_ms;
         instance->told = told;
         return;
     }
-    if (instance->told_ms == effect->interval_ms &&
+    if (instance->told_ms == effect->op.interval_ms &&
         !mu_digest_is_equal(instance->told, told)) {
         mu_sim_fail(sim,
                     "n%" PRIu32 " repeats %s of %s and tells it something else "
                     "about its clone than at first",
-                    node, effect->op_name, effect->resource);
+                    node, effect->op.name, effect->op.resource);
     }
 }
 
@@ -203,7 +203,7 @@ op_kill(struct mu_sim *sim, struct mu_sim_op *op)
 
 void
 mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
-                  const struct mu_effect_exec *effect)
+                  const struct mu_exec_request *effect)
 {
     struct mu_sim_op *op = mu_arena_new(&sim->world.arena, struct mu_sim_op, 1);
     struct mu_sim_op **tail;
@@ -212,9 +212,9 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     op->generation = sim->nodes[node].generation;
     op->number = ++sim->agents.ops_count;
     op->node = node;
-    op->resource = mu_sim_agent_resource(sim, effect->resource);
-    (void)mu_text_format(op->name, sizeof(op->name), "%s", effect->op_name);
-    op->interval_ms = effect->interval_ms;
+    op->resource = mu_sim_agent_resource(sim, effect->op.resource);
+    (void)mu_text_format(op->name, sizeof(op->name), "%s", effect->op.name);
+    op->interval_ms = effect->op.interval_ms;
     op->timeout_us =
         effect->timeout_ms > 0 ? effect->timeout_ms * 1000 : (int64_t)20000000;
     op->asked_us = op->began_us = sim->world.now_us;

@@ -88,7 +88,7 @@ uint32_t mu_sim_agent_resource(struct mu_sim *sim, const char *name);
 
 /* Performs MU_EFFECT_EXEC and MU_EFFECT_KILL. */
 void mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
-                       const struct mu_effect_exec *effect);
+                       const struct mu_exec_request *effect);
 void mu_sim_agent_kill(struct mu_sim *sim, uint32_t node, uint64_t exec_id);
 
 /* The daemon of 'node' is gone: what waits is forgotten, what runs runs on. */

@@ -170,9 +170,9 @@ find_site(const struct mu_sim *sim, const char *resource)
 
 enum mu_sim_presence
 mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
-                    const struct mu_effect_exec *effect)
+                    const struct mu_exec_request *effect)
 {
-    const struct mu_sim_partial_site *site = find_site(sim, effect->resource);
+    const struct mu_sim_partial_site *site = find_site(sim, effect->op.resource);
 
     if (!site) {
         return MU_SIM_AGENT_PRESENT;
@@ -180,11 +180,11 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
     if (site->is_undiscovered && !(site->home_mask >> node & 1)) {
         mu_sim_fail(
             sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off",
-            node, effect->op_name, effect->resource);
+            node, effect->op.name, effect->op.resource);
     }
     if (effect->params_count == 0) {
         mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s without its parameters",
-                    node, effect->op_name, effect->resource);
+                    node, effect->op.name, effect->op.resource);
     }
     for (uint32_t agent = 0; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
         if (strcmp(agents[agent].type, effect->type) == 0 &&
@@ -206,13 +206,13 @@ mu_sim_partial_check(struct mu_sim *sim, uint32_t node)
 
     while (sim->partials.is_played && (row = mu_state_next_history(state, &cursor))) {
         if (row->rc == MU_RC_NOT_INSTALLED &&
-            strcmp(row->op_name, "stop") == 0 &&
-            find_site(sim, row->resource)) {
+            strcmp(row->op.name, "stop") == 0 &&
+            find_site(sim, row->op.resource)) {
             mu_sim_fail(sim,
                         "S9: healthy n%" PRIu32
                         " is to be fenced: it lacks the agent %s "
                         "for a stop of %s",
-                        row->node_id, row->type, row->resource);
+                        row->node_id, row->agent.type, row->op.resource);
         }
     }
 }

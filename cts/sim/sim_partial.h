@@ -76,7 +76,7 @@ enum mu_sim_presence {
 
 /* 'node' runs an agent, of any resource: tells whether it is installed. */
 enum mu_sim_presence mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
-                                         const struct mu_effect_exec *effect);
+                                         const struct mu_exec_request *effect);
 
 /* Tells whether 'resource' is one of these. */
 bool mu_sim_partial_has(const struct mu_sim *sim, const char *resource);

@@ -39,10 +39,10 @@ input_of(const char *op_name, const struct mu_pair *params, uint32_t count)
                                           .helpers_folder = stage.folder,
                                           .log_file = "none",
                                           .rsctmp_folder = stage.folder};
-    const struct mu_effect_exec effect = {.agent_class = MU_AGENT_FENCE,
+    const struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
                                           .type = "fence_x",
-                                          .resource = "device",
-                                          .op_name = op_name,
+                                          .op.resource = "device",
+                                          .op.name = op_name,
                                           .params = params,
                                           .params_count = count,
                                           .target = "node1",
@@ -120,8 +120,8 @@ START_TEST(tries_come_from_the_device_within_reason)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct mu_pair params[] = {
             {"pcmk_reboot_retries", cases[i].text}};
-        const struct mu_effect_exec effect = {
-            .op_name = "reboot", .params = params, .params_count = 1};
+        const struct mu_exec_request effect = {
+            .op.name = "reboot", .params = params, .params_count = 1};
 
         ck_assert_int_eq(mu_agent_fence_tries(&effect, "reboot"),
                          cases[i].tries);
@@ -131,11 +131,11 @@ END_TEST
 
 /* -------- a real agent -------- */
 
-static struct mu_event_op_result last;
+static struct mu_exec_result last;
 static char last_reason[MU_REASON_SIZE_MAX];
 
 static void
-on_result(void *user, const struct mu_event_op_result *result)
+on_result(void *user, const struct mu_exec_result *result)
 {
     (void)user;
     last = *result;
@@ -149,9 +149,9 @@ START_TEST(real_agent_switches_a_file)
     char file[128];
     const struct mu_pair params[] = {{"status_file", file},
                                      {"pcmk_reboot_retries", "1"}};
-    struct mu_effect_exec effect = {.agent_class = MU_AGENT_FENCE,
+    struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
                                     .type = "fence_dummy",
-                                    .resource = "device",
+                                    .op.resource = "device",
                                     .timeout_ms = MU_STAGE_WAIT_MS,
                                     .params = params,
                                     .params_count = 2,
@@ -178,7 +178,7 @@ START_TEST(real_agent_switches_a_file)
         0);
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         effect.exec_id = i + 1;
-        effect.op_name = steps[i].op_name;
+        effect.op.name = steps[i].op_name;
         mu_exec_start(executor, &effect);
         mu_stage_run(&stage, MU_STAGE_WAIT_MS);
         ck_assert_uint_eq(last.exec_id, i + 1);

@@ -24,7 +24,7 @@ static char last_reason[MU_REASON_SIZE_MAX];
 static char last_output[OUTPUT_SIZE];
 
 static void
-on_result(void *user, const struct mu_event_op_result *result)
+on_result(void *user, const struct mu_exec_result *result)
 {
     size_t size = result->output.size;
 
@@ -43,7 +43,7 @@ on_result(void *user, const struct mu_event_op_result *result)
 }
 
 static void
-run(const struct mu_effect_exec *effect)
+run(const struct mu_exec_request *effect)
 {
     has_result = false;
     mu_exec_start(executor, effect);
@@ -105,13 +105,13 @@ START_TEST(environment_is_the_one_agents_know)
         {"notify_active_resource", ""},
         {"notify_type", "pre"},
     };
-    const struct mu_effect_exec effect = {.exec_id = 1,
+    const struct mu_exec_request effect = {.exec_id = 1,
                                           .agent_class = MU_AGENT_OCF,
                                           .provider = "test",
                                           .type = "env",
-                                          .resource = "db:1",
-                                          .op_name = "monitor",
-                                          .interval_ms = 10000,
+                                          .op.resource = "db:1",
+                                          .op.name = "monitor",
+                                          .op.interval_ms = 10000,
                                           .timeout_ms = 20000,
                                           .params = params,
                                           .params_count = 4,
@@ -170,12 +170,12 @@ END_TEST
 START_TEST(unique_instances_keep_their_number)
 {
     static const struct mu_pair meta[] = {{"globally_unique", "true"}};
-    const struct mu_effect_exec effect = {.exec_id = 1,
+    const struct mu_exec_request effect = {.exec_id = 1,
                                           .agent_class = MU_AGENT_OCF,
                                           .provider = "test",
                                           .type = "name",
-                                          .resource = "ip:2",
-                                          .op_name = "start",
+                                          .op.resource = "ip:2",
+                                          .op.name = "start",
                                           .timeout_ms = MU_STAGE_WAIT_MS,
                                           .meta = meta,
                                           .meta_count = 1};
@@ -209,12 +209,12 @@ static int32_t
 run_real(const char *provider, const char *type, const char *op_name)
 {
     static const struct mu_pair params[] = {{"fake", "x"}};
-    const struct mu_effect_exec effect = {.exec_id = 1,
+    const struct mu_exec_request effect = {.exec_id = 1,
                                           .agent_class = MU_AGENT_OCF,
                                           .provider = provider,
                                           .type = type,
-                                          .resource = "muster-test-real",
-                                          .op_name = op_name,
+                                          .op.resource = "muster-test-real",
+                                          .op.name = op_name,
                                           .timeout_ms = MU_STAGE_WAIT_MS,
                                           .params = params,
                                           .params_count = 1};
@@ -281,12 +281,12 @@ END_TEST
 /* A socket folder that its web server cannot enter is of no use. */
 START_TEST(what_agents_make_is_open_to_services)
 {
-    static const struct mu_effect_exec effect = {.exec_id = 1,
+    static const struct mu_exec_request effect = {.exec_id = 1,
                                                  .agent_class = MU_AGENT_OCF,
                                                  .provider = "test",
                                                  .type = "mask",
-                                                 .resource = "web",
-                                                 .op_name = "start",
+                                                 .op.resource = "web",
+                                                 .op.name = "start",
                                                  .timeout_ms = 20000};
     mode_t before = umask(027);
 
@@ -302,12 +302,12 @@ END_TEST
 START_TEST(secrets_reach_the_agent_in_clear)
 {
     static const struct mu_pair params[] = {{"password", "lrm://"}};
-    struct mu_effect_exec effect = {.exec_id = 1,
+    struct mu_exec_request effect = {.exec_id = 1,
                                     .agent_class = MU_AGENT_OCF,
                                     .provider = "test",
                                     .type = "secret",
-                                    .resource = "db:1",
-                                    .op_name = "start",
+                                    .op.resource = "db:1",
+                                    .op.name = "start",
                                     .timeout_ms = 20000,
                                     .params = params,
                                     .params_count = 1};
@@ -319,7 +319,7 @@ START_TEST(secrets_reach_the_agent_in_clear)
     ck_assert_int_eq(last_end, MU_OP_END_NOT_INSTALLED);
     ck_assert_ptr_nonnull(strstr(last_reason, "the secret password"));
     ck_assert_ptr_nonnull(strstr(last_reason, "cibsecret"));
-    effect.op_name = "stop"; /* Must be possible in any case. */
+    effect.op.name = "stop"; /* Must be possible in any case. */
     run(&effect);
     ck_assert_int_eq(last_rc, 0);
 
@@ -327,7 +327,7 @@ START_TEST(secrets_reach_the_agent_in_clear)
     mu_stage_write(&stage, "db/password", "open sesame\n", 0600);
     mu_stage_write(&stage, "db/password.sign",
                    "00000000000000000000000000000000\n", 0600);
-    effect.op_name = "start";
+    effect.op.name = "start";
     run(&effect);
     ck_assert_ptr_nonnull(strstr(last_reason, "damaged"));
     ck_assert_ptr_null(strstr(last_reason, "sesame"));

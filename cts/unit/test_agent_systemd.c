@@ -306,7 +306,7 @@ static uint32_t changes_count;
 static char changed_resource[64];
 
 static void
-on_result(void *user, const struct mu_event_op_result *result)
+on_result(void *user, const struct mu_exec_result *result)
 {
     struct outcome *outcome = &outcomes[outcomes_count++];
 
@@ -459,11 +459,11 @@ static void
 start(uint64_t exec_id, const char *unit, const char *op_name,
       int64_t timeout_ms)
 {
-    struct mu_effect_exec effect = {.exec_id = exec_id,
+    struct mu_exec_request effect = {.exec_id = exec_id,
                                     .agent_class = MU_AGENT_SYSTEMD,
                                     .type = unit,
-                                    .resource = unit,
-                                    .op_name = op_name,
+                                    .op.resource = unit,
+                                    .op.name = op_name,
                                     .timeout_ms = timeout_ms};
 
     mu_exec_start(executor, &effect);

@@ -103,18 +103,18 @@ result(uint32_t node_id, const char *op_name, int64_t interval_ms, int32_t rc,
 {
     const struct mu_state_history key = {
         .node_id = node_id,
-        .resource = "web",
+        .op.resource = "web",
         .slot = interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST,
-        .op_name = op_name,
-        .interval_ms = interval_ms};
+        .op.name = op_name,
+        .op.interval_ms = interval_ms};
     struct mu_state_history *row = mu_state_put_history(&state, &key);
 
-    row->op_name = op_name;
-    row->interval_ms = interval_ms;
+    row->op.name = op_name;
+    row->op.interval_ms = interval_ms;
     row->rc = rc;
     row->expected_rc = expected_rc;
     row->status = MU_OP_STATUS_DONE;
-    row->class_name = row->provider = row->type = row->exit_reason = "";
+    row->agent.class_name = row->agent.provider = row->agent.type = row->exit_reason = "";
     row->call_id = state.next_call_id++;
 }
 
@@ -449,12 +449,12 @@ fail_monitor(void)
 {
     struct mu_state_history *row = mu_state_put_history(
         &state, &(struct mu_state_history){.node_id = OTHER,
-                                           .resource = "web",
+                                           .op.resource = "web",
                                            .slot = MU_SLOT_FAILURE,
-                                           .op_name = "monitor",
-                                           .interval_ms = 1000});
+                                           .op.name = "monitor",
+                                           .op.interval_ms = 1000});
 
-    row->interval_ms = 1000;
+    row->op.interval_ms = 1000;
     row->status = MU_OP_STATUS_DONE;
     row->rc = 7;
     row->exit_reason = "";

@@ -61,7 +61,7 @@ action(enum mu_task task, uint32_t which, uint32_t node)
     return (struct mu_action){
         .kind = MU_ACTION_RESOURCE,
         .task = task,
-        .resource = snapshot.config->resources[indexes[which]].id,
+        .op.resource = snapshot.config->resources[indexes[which]].id,
         .primitive = indexes[which],
         .node = node};
 }
@@ -73,7 +73,7 @@ order(const struct mu_action *actions, uint32_t count, bool is_failed)
     static struct mu_plan plan;
 
     before = (struct mu_plan_placement){
-        .resource = actions[count - 1].resource,
+        .resource = actions[count - 1].op.resource,
         .node = actions[count - 1].node,
         .is_failed = is_failed};
     plan = (struct mu_plan){.actions = actions,

@@ -209,7 +209,7 @@ START_TEST(operations_are_in_the_order_of_events)
     ck_assert(web->ops[0].is_failure);
     ck_assert_str_eq(web->ops[0].exit_reason, "disk <full>");
     ck_assert_int_eq(web->ops[0].status, MU_OP_STATUS_ERROR);
-    ck_assert_int_eq(web->ops[1].interval_ms, 10000);
+    ck_assert_int_eq(web->ops[1].key.interval_ms, 10000);
     ck_assert_int_eq(web->ops[2].call_id, -1);
     ck_assert_int_eq(web->ops[2].status, MU_OP_STATUS_PENDING);
     ck_assert_int_eq(web->ops[4].transition, 7);

@@ -39,7 +39,7 @@ static uint32_t outcomes_count;
 static uint32_t outcomes_wanted;
 
 static void
-on_result(void *user, const struct mu_event_op_result *result)
+on_result(void *user, const struct mu_exec_result *result)
 {
     struct outcome *outcome = &outcomes[outcomes_count++];
     size_t size = result->output.size;
@@ -201,12 +201,12 @@ static void
 start_with(uint64_t exec_id, const char *resource, const char *type,
            const char *op_name, int64_t timeout_ms)
 {
-    struct mu_effect_exec effect = {.exec_id = exec_id,
+    struct mu_exec_request effect = {.exec_id = exec_id,
                                     .agent_class = MU_AGENT_OCF,
                                     .provider = "test",
                                     .type = type,
-                                    .resource = resource,
-                                    .op_name = op_name,
+                                    .op.resource = resource,
+                                    .op.name = op_name,
                                     .timeout_ms = timeout_ms};
 
     mu_exec_start(executor, &effect);
@@ -274,12 +274,12 @@ START_TEST(sec_reason_holds_no_secret_parameter)
 {
     static const struct mu_pair params[] = {
         {"user", "admin"}, {"password", "hunter2"}, {"pin", "11"}};
-    const struct mu_effect_exec effect = {.exec_id = 1,
+    const struct mu_exec_request effect = {.exec_id = 1,
                                           .agent_class = MU_AGENT_OCF,
                                           .provider = "test",
                                           .type = "tells",
-                                          .resource = "db",
-                                          .op_name = "start",
+                                          .op.resource = "db",
+                                          .op.name = "start",
                                           .timeout_ms = MU_STAGE_WAIT_MS,
                                           .params = params,
                                           .params_count = 3};
@@ -525,13 +525,13 @@ END_TEST
 /* Who hangs over one thing may have died of it: somebody must be able to look. */
 START_TEST(look_beside_a_hung_operation_is_answered)
 {
-    const struct mu_effect_exec look = {.exec_id = 2,
+    const struct mu_exec_request look = {.exec_id = 2,
                                         .agent_class = MU_AGENT_OCF,
                                         .provider = "test",
                                         .type = "gone",
-                                        .resource = "db",
-                                        .op_name = "monitor",
-                                        .interval_ms = 1000,
+                                        .op.resource = "db",
+                                        .op.name = "monitor",
+                                        .op.interval_ms = 1000,
                                         .timeout_ms = MU_STAGE_WAIT_MS,
                                         .is_beside = true};
 
@@ -550,12 +550,12 @@ END_TEST
 
 START_TEST(killing_queued_and_delayed_operations_cancels_them)
 {
-    struct mu_effect_exec later = {.exec_id = 3,
+    struct mu_exec_request later = {.exec_id = 3,
                                    .agent_class = MU_AGENT_OCF,
                                    .provider = "test",
                                    .type = "mark",
-                                   .resource = "db",
-                                   .op_name = "start",
+                                   .op.resource = "db",
+                                   .op.name = "start",
                                    .timeout_ms = MU_STAGE_WAIT_MS,
                                    .delay_ms = MU_STAGE_WAIT_MS * 10};
 
@@ -583,12 +583,12 @@ END_TEST
 
 START_TEST(delayed_operation_waits_and_later_ones_with_it)
 {
-    struct mu_effect_exec effect = {.exec_id = 1,
+    struct mu_exec_request effect = {.exec_id = 1,
                                     .agent_class = MU_AGENT_OCF,
                                     .provider = "test",
                                     .type = "held",
-                                    .resource = "web",
-                                    .op_name = "monitor",
+                                    .op.resource = "web",
+                                    .op.name = "monitor",
                                     .timeout_ms = MU_STAGE_WAIT_MS,
                                     .delay_ms = 200};
     struct mu_instant begun = mu_clock_now();
@@ -802,19 +802,19 @@ START_TEST(every_operation_of_a_mixture_is_answered_once)
     make_agent("dies", "kill -9 $$");
     mu_prng_init(&prng, 7);
     for (uint64_t i = 1; i <= RESULTS_COUNT_MAX; i++) {
-        struct mu_effect_exec effect = {
+        struct mu_exec_request effect = {
             .exec_id = i,
             .agent_class = MU_AGENT_OCF,
             .provider = "test",
             .type = types[mu_prng_below(&prng, 7)],
-            .op_name = "monitor",
+            .op.name = "monitor",
             .timeout_ms = 50 + (int64_t)mu_prng_below(&prng, 300),
             .delay_ms = (int64_t)mu_prng_below(&prng, 100)};
         char resource[16];
 
         snprintf(resource, sizeof(resource), "r%d",
                  (int)mu_prng_below(&prng, 16));
-        effect.resource = resource;
+        effect.op.resource = resource;
         mu_exec_start(executor, &effect);
         if (mu_prng_below(&prng, 4) == 0) {
             mu_exec_kill(executor, 1 + mu_prng_below(&prng, i));
@@ -874,11 +874,11 @@ START_TEST(parameters_and_exit_code_of_a_fence_agent)
         {"pcmk_host_list", "a b"}, {"pcmk_reboot_action", "off"},
         {"pcmk_off_retries", "9"}, {"pcmk_reboot_retries", "1"},
     };
-    struct mu_effect_exec effect = {.exec_id = 1,
+    struct mu_exec_request effect = {.exec_id = 1,
                                     .agent_class = MU_AGENT_FENCE,
                                     .type = "fence_test",
-                                    .resource = "ipmi",
-                                    .op_name = "reboot",
+                                    .op.resource = "ipmi",
+                                    .op.name = "reboot",
                                     .timeout_ms = MU_STAGE_WAIT_MS,
                                     .params = params,
                                     .params_count = 6,
@@ -904,12 +904,12 @@ END_TEST
 static void
 fence(uint64_t exec_id, const char *op_name, int64_t interval_ms)
 {
-    struct mu_effect_exec effect = {.exec_id = exec_id,
+    struct mu_exec_request effect = {.exec_id = exec_id,
                                     .agent_class = MU_AGENT_FENCE,
                                     .type = "fence_test",
-                                    .resource = "ipmi",
-                                    .op_name = op_name,
-                                    .interval_ms = interval_ms,
+                                    .op.resource = "ipmi",
+                                    .op.name = op_name,
+                                    .op.interval_ms = interval_ms,
                                     .timeout_ms = MU_STAGE_WAIT_MS};
 
     mu_exec_start(executor, &effect);
@@ -1014,11 +1014,11 @@ static void
 shoot(uint64_t exec_id, const char *op_name, const struct mu_pair *params,
       uint32_t count)
 {
-    const struct mu_effect_exec effect = {.exec_id = exec_id,
+    const struct mu_exec_request effect = {.exec_id = exec_id,
                                           .agent_class = MU_AGENT_FENCE,
                                           .type = "fence_test",
-                                          .resource = "ipmi",
-                                          .op_name = op_name,
+                                          .op.resource = "ipmi",
+                                          .op.name = op_name,
                                           .timeout_ms = MU_STAGE_WAIT_MS,
                                           .params = params,
                                           .params_count = count,
@@ -1159,17 +1159,17 @@ END_TEST
 
 START_TEST(lsb_codes_are_translated)
 {
-    struct mu_effect_exec effect = {.exec_id = 1,
+    struct mu_exec_request effect = {.exec_id = 1,
                                     .agent_class = MU_AGENT_LSB,
                                     .type = "script",
-                                    .resource = "old",
-                                    .op_name = "monitor",
+                                    .op.resource = "old",
+                                    .op.name = "monitor",
                                     .timeout_ms = MU_STAGE_WAIT_MS};
 
     mu_stage_write(&stage, "script",
                    "#!/bin/sh\n[ $1 = status ] && exit 3\nexit 4\n", 0755);
     mu_exec_start(executor, &effect);
-    effect.op_name = "start";
+    effect.op.name = "start";
     mu_exec_start(executor, &effect);
     wait_for(2);
     ck_assert_int_eq(outcomes[0].rc, 7);

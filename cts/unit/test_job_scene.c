@@ -64,11 +64,11 @@ static void
 record(uint32_t node_id, const char *op_name)
 {
     const struct mu_state_history key = {
-        .node_id = node_id, .resource = "db", .op_name = op_name};
+        .node_id = node_id, .op.resource = "db", .op.name = op_name};
     struct mu_state_history *row = mu_state_put_history(&state, &key);
 
-    row->op_name = op_name;
-    row->class_name = "ocf";
+    row->op.name = op_name;
+    row->agent.class_name = "ocf";
 }
 
 static void
@@ -77,7 +77,7 @@ plan(enum mu_task task, uint32_t node_id)
     state.actions = mu_arena_new(&arena, struct mu_state_action, 1);
     state.actions[0] = (struct mu_state_action){.kind = MU_ACTION_RESOURCE,
                                                 .task = task,
-                                                .resource = "db",
+                                                .op.resource = "db",
                                                 .node_id = node_id};
     state.actions_count = 1;
 }

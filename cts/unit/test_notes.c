@@ -14,7 +14,7 @@ static struct mu_revision revision;
 static struct mu_state_node nodes[2];
 static struct mu_state_history histories[2];
 static struct mu_state_node_history node_history; /* Of node 1. */
-static struct mu_state_flight flights[2];
+static struct mu_pending_op flights[2];
 static struct mu_state_fence fence;
 static struct mu_state_action action;
 static struct mu_sight sight;
@@ -36,7 +36,7 @@ setup(void)
     node_history = (struct mu_state_node_history){.node_id = 1, .rows = histories};
     state.node_histories = &node_history;
     state.node_histories_count = 1;
-    state.flights = flights;
+    state.pending_ops = flights;
     state.actions = &action;
     state.view = 7;
     state.members_count = 2;
@@ -107,23 +107,23 @@ start_begins(int64_t wall_ms)
     state.plan_number++;
     action.task = MU_TASK_START;
     state.actions_count = 1;
-    flights[0] = (struct mu_state_flight){.op_id = 88,
+    flights[0] = (struct mu_pending_op){.op_id = 88,
                                           .node_id = 1,
-                                          .resource = "web",
+                                          .op.resource = "web",
                                           .task = MU_TASK_START,
-                                          .op_name = "start",
+                                          .op.name = "start",
                                           .released_wall_ms = wall_ms};
-    state.flights_count = 1;
+    state.pending_ops_count = 1;
 }
 
 static void
 start_ends(int32_t rc)
 {
-    state.flights_count = 0;
+    state.pending_ops_count = 0;
     histories[0] = (struct mu_state_history){.node_id = 1,
-                                             .resource = "web",
+                                             .op.resource = "web",
                                              .slot = MU_SLOT_LAST,
-                                             .op_name = "start",
+                                             .op.name = "start",
                                              .call_id = state.next_call_id++,
                                              .rc = rc,
                                              .exit_reason = "",
@@ -290,10 +290,10 @@ START_TEST(a_failed_monitor_begins_a_timeline)
 
     histories[0] =
         (struct mu_state_history){.node_id = 1,
-                                  .resource = "web",
+                                  .op.resource = "web",
                                   .slot = MU_SLOT_FAILURE,
-                                  .op_name = "monitor",
-                                  .interval_ms = 1000,
+                                  .op.name = "monitor",
+                                  .op.interval_ms = 1000,
                                   .call_id = state.next_call_id++,
                                   .rc = 7,
                                   .status = MU_OP_STATUS_DONE,
@@ -315,9 +315,9 @@ START_TEST(a_failed_start_is_noted_once)
     json_decref(answer);
     for (unsigned i = 0; i < 2; i++) {
         histories[i] = (struct mu_state_history){.node_id = 1,
-                                                 .resource = "web",
+                                                 .op.resource = "web",
                                                  .slot = i ? MU_SLOT_FAILURE : MU_SLOT_LAST,
-                                                 .op_name = "start",
+                                                 .op.name = "start",
                                                  .call_id = state.next_call_id++,
                                                  .rc = 1,
                                                  .status = MU_OP_STATUS_DONE,

@@ -100,9 +100,9 @@ plan_text(const struct mu_snapshot *snapshot)
 
         mu_text_buffer_add(&text, "%d %s %s %s %lld on %d\n", (int)action->task,
                            action->name ? action->name : "",
-                           action->resource ? action->resource : "",
-                           action->op_name ? action->op_name : "",
-                           (long long)action->interval_ms, (int)action->node);
+                           action->op.resource ? action->op.resource : "",
+                           action->op.name ? action->op.name : "",
+                           (long long)action->op.interval_ms, (int)action->node);
     }
     return text.data;
 }

@@ -233,8 +233,8 @@ START_TEST(what_devices_answered_is_told_before_it_matters)
     mu_doc_free(doc);
     snapshot.config = state.config;
     histories[0] = (struct mu_state_history){.node_id = 1,
-                                             .resource = "f",
-                                             .op_name = "start",
+                                             .op.resource = "f",
+                                             .op.name = "start",
                                              .slot = MU_SLOT_LAST};
     node_history.count = 1;
     for (uint32_t i = 0; i < 3; i++) {
@@ -488,8 +488,8 @@ START_TEST(what_the_plan_brings_up_is_no_problem)
 {
     struct mu_action actions[] = {{.kind = MU_ACTION_RESOURCE,
                                    .task = MU_TASK_START,
-                                   .resource = "web",
-                                   .op_name = "start"},
+                                   .op.resource = "web",
+                                   .op.name = "start"},
                                   {.kind = MU_ACTION_FENCE}};
     const json_t *web;
     json_t *answer;
@@ -532,10 +532,10 @@ static void
 fail_web(void)
 {
     histories[0] = (struct mu_state_history){.node_id = 1,
-                                             .resource = "web",
+                                             .op.resource = "web",
                                              .slot = MU_SLOT_FAILURE,
-                                             .op_name = "monitor",
-                                             .interval_ms = 10000,
+                                             .op.name = "monitor",
+                                             .op.interval_ms = 10000,
                                              .rc = 7,
                                              .status = MU_OP_STATUS_DONE,
                                              .changed_ms = 5000,
@@ -568,7 +568,7 @@ START_TEST(a_clone_instance_that_stays_stopped_is_not_recovered)
     json_t *answer;
 
     fail_web();
-    histories[0].resource = "ping";
+    histories[0].op.resource = "ping";
     place("ping", "ping:0", 1, 1, NULL);
     place("ping", "ping:1", MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
     answer = mu_show_status(&sight, &arena);

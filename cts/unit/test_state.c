@@ -87,12 +87,12 @@ static void
 record(uint32_t node_id, const char *resource, const char *op_name, int32_t rc)
 {
     const struct mu_state_history key = {
-        .node_id = node_id, .resource = resource, .op_name = op_name};
+        .node_id = node_id, .op.resource = resource, .op.name = op_name};
     struct mu_state_history *row = mu_state_put_history(&state, &key);
 
-    row->op_name = mu_state_text(&state, op_name);
+    row->op.name = mu_state_text(&state, op_name);
     row->rc = rc;
-    row->class_name = "ocf";
+    row->agent.class_name = "ocf";
 }
 
 static bool
@@ -100,8 +100,8 @@ may_do(enum mu_task task, uint32_t node_id, const char *resource)
 {
     const struct mu_state_action action = {.kind = MU_ACTION_RESOURCE,
                                            .task = task,
-                                           .resource = resource,
-                                           .class_name = "ocf",
+                                           .op.resource = resource,
+                                           .agent.class_name = "ocf",
                                            .node_id = node_id};
     struct mu_errbuf err;
 
@@ -131,11 +131,11 @@ START_TEST(encoding_and_decoding_again_gives_the_same_bytes)
 
     probed_everywhere("web");
     record(2, "web", "start", 0);
-    mu_state_add_flight(&state, 5)->resource = "web";
-    state.flights[0].op_name = "start";
-    state.flights[0].instance = state.flights[0].class_name = "";
-    state.flights[0].provider = state.flights[0].type = "";
-    state.flights[0].migrate_source = state.flights[0].migrate_target = "";
+    mu_state_add_pending_op(&state, 5)->op.resource = "web";
+    state.pending_ops[0].op.name = "start";
+    state.pending_ops[0].instance = state.pending_ops[0].agent.class_name = "";
+    state.pending_ops[0].agent.provider = state.pending_ops[0].agent.type = "";
+    state.pending_ops[0].migrate_source = state.pending_ops[0].migrate_target = "";
     fence = mu_state_add_fence(&state, 9);
     fence->target_id = 3;
     fence->action = "off";
@@ -143,9 +143,9 @@ START_TEST(encoding_and_decoding_again_gives_the_same_bytes)
     ck_assert(mu_state_set_attribute(&state, &state.nodes[0], "a", "1"));
     mu_state_add_request(&state, 1, 2);
     mu_state_put_lock(&state, &(struct mu_state_lock){3, "web", 5000});
-    mu_apply_move_lost(&state, &(struct mu_state_flight){
+    mu_apply_move_lost(&state, &(struct mu_pending_op){
                                    .node_id = 1,
-                                   .resource = "web",
+                                   .op.resource = "web",
                                    .migrate_target = "b"});
     mu_state_put_lock(&state, &(struct mu_state_lock){2, "web", 4000});
     first = mu_state_encode(&state, &scratch);
@@ -451,9 +451,9 @@ fence_fail(struct mu_apply *apply, const struct mu_state_fence *fence)
 {
     const struct mu_body_result result = {.op_id = fence->op_id,
                                           .attempt = fence->attempt,
-                                          .end = MU_OP_END_EXITED,
-                                          .rc = 1,
-                                          .reason = "no power switch",
+                                          .result.end = MU_OP_END_EXITED,
+                                          .result.rc = 1,
+                                          .result.reason = "no power switch",
                                           .params_digest = ""};
 
     mu_fence_result(apply, &result);
@@ -507,8 +507,8 @@ START_TEST(a_late_answer_is_ignored)
 {
     struct mu_apply apply = apply_make();
     const struct mu_state_fence *fence;
-    struct mu_body_result late = {.end = MU_OP_END_EXITED,
-                                  .reason = "",
+    struct mu_body_result late = {.result.end = MU_OP_END_EXITED,
+                                  .result.reason = "",
                                   .params_digest = ""};
 
     state.nodes[1].state = MU_NODE_STATE_UNCLEAN;
@@ -790,8 +790,8 @@ fencing_tell(struct mu_apply *apply, const struct mu_state_fence *fence,
     while (fence->state == MU_FENCE_RUNNING) {
         const struct mu_body_result good = {.op_id = fence->op_id,
                                             .attempt = fence->attempt,
-                                            .end = MU_OP_END_EXITED,
-                                            .reason = "",
+                                            .result.end = MU_OP_END_EXITED,
+                                            .result.reason = "",
                                             .params_digest = ""};
         struct mu_fence_attempt attempt;
 
@@ -877,9 +877,9 @@ START_TEST(every_node_gets_its_turn_at_a_device)
     for (int i = 0; i < 12; i++) {
         const struct mu_body_result bad = {.op_id = fence->op_id,
                                            .attempt = fence->attempt,
-                                           .end = MU_OP_END_EXITED,
-                                           .rc = 1,
-                                           .reason = "",
+                                           .result.end = MU_OP_END_EXITED,
+                                           .result.rc = 1,
+                                           .result.reason = "",
                                            .params_digest = ""};
 
         if (fence->state == MU_FENCE_PAUSING) {
@@ -900,10 +900,10 @@ START_TEST(a_start_that_waits_for_a_fencing_is_not_late)
 {
     struct mu_apply apply = apply_make();
     const struct mu_state_fence *fence;
-    struct mu_state_flight *flight = mu_state_add_flight(&state, 5);
+    struct mu_pending_op *flight = mu_state_add_pending_op(&state, 5);
 
     flight->node_id = 1;
-    flight->resource = "f1";
+    flight->op.resource = "f1";
     flight->deadline_ms = 50000;
     state.nodes[1].state = MU_NODE_STATE_UNCLEAN;
     fence = fence_begin(&apply, 2);
@@ -1000,7 +1000,7 @@ START_TEST(a_refused_action_holds_up_only_what_follows_it)
     struct mu_apply apply = {.state = &state, .scratch = &scratch};
     uint32_t after_first[] = {0};
     struct mu_state_action actions[] = {
-        {.resource = "web"}, {.resource = "late"}, {.resource = "free"}};
+        {.op.resource = "web"}, {.op.resource = "late"}, {.op.resource = "free"}};
     struct mu_body_decide decide = {.actions = actions, .actions_count = 3};
 
     for (uint32_t i = 0; i < decide.actions_count; i++) {
@@ -1008,10 +1008,10 @@ START_TEST(a_refused_action_holds_up_only_what_follows_it)
         actions[i].task = MU_TASK_START;
         actions[i].node_id = 2;
         actions[i].timeout_ms = 1000;
-        actions[i].op_name = "start";
-        actions[i].instance = actions[i].provider = actions[i].type = "";
-        actions[i].class_name = "ocf";
-        probed_everywhere(actions[i].resource);
+        actions[i].op.name = "start";
+        actions[i].instance = actions[i].agent.provider = actions[i].agent.type = "";
+        actions[i].agent.class_name = "ocf";
+        probed_everywhere(actions[i].op.resource);
     }
     actions[1].after = after_first;
     actions[1].after_count = 1;
@@ -1020,7 +1020,7 @@ START_TEST(a_refused_action_holds_up_only_what_follows_it)
     ck_assert_int_eq(state.actions[0].run, MU_RUN_HELD);
     ck_assert_int_eq(state.actions[1].run, MU_RUN_WAITING);
     ck_assert_int_eq(state.actions[2].run, MU_RUN_RUNNING);
-    ck_assert_uint_eq(state.flights_count, 1);
+    ck_assert_uint_eq(state.pending_ops_count, 1);
     ck_assert(!state.is_plan_dropped);
     ck_assert(mu_runner_is_held(&state));
     record(1, "web", "stop", 0);
@@ -1076,12 +1076,12 @@ START_TEST(limits_count_what_runs)
         actions[i] = (struct mu_state_action){
             .kind = MU_ACTION_RESOURCE,
             .task = limits[_i].task,
-            .op_name = "",
-            .resource = names[i],
+            .op.name = "",
+            .op.resource = names[i],
             .instance = "",
-            .class_name = "ocf",
-            .provider = "pacemaker",
-            .type = "Dummy",
+            .agent.class_name = "ocf",
+            .agent.provider = "pacemaker",
+            .agent.type = "Dummy",
             .node_id = 1 + i % limits[_i].nodes_count,
             .timeout_ms = 600000,
             .meta = ends,
@@ -1159,9 +1159,9 @@ START_TEST(a_cleanup_does_not_lose_what_still_runs_and_is_not_configured)
                                             .is_all = true,
                                             .request = 1};
     const struct mu_state_history failure = {.node_id = 1,
-                                             .resource = "old",
+                                             .op.resource = "old",
                                              .slot = MU_SLOT_FAILURE,
-                                             .op_name = "stop"};
+                                             .op.name = "stop"};
 
     record(1, "old", "start", 0);
     record(1, "gone", "stop", 0);
@@ -1174,7 +1174,7 @@ START_TEST(a_cleanup_does_not_lose_what_still_runs_and_is_not_configured)
     ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[0], "web"),
                      MU_HOLD_UNKNOWN);
     record(1, "old", "stop", 1);
-    mu_state_put_history(&state, &failure)->op_name = "stop";
+    mu_state_put_history(&state, &failure)->op.name = "stop";
     mu_apply_request(&apply, &(struct mu_body_request){
                                  .type = MU_REQUEST_CLEANUP,
                                  .name = "",
@@ -1182,7 +1182,7 @@ START_TEST(a_cleanup_does_not_lose_what_still_runs_and_is_not_configured)
                                  .node = "",
                                  .request = 2});
     ck_assert_uint_eq(mu_state_node_history(&state, 1)->count, 1);
-    ck_assert_str_eq(mu_state_node_history(&state, 1)->rows[0].op_name, "monitor");
+    ck_assert_str_eq(mu_state_node_history(&state, 1)->rows[0].op.name, "monitor");
     ck_assert_int_eq(mu_state_node_history(&state, 1)->rows[0].rc, 0);
 }
 END_TEST
@@ -1192,21 +1192,21 @@ static void
 web_ends(enum mu_task task, int32_t rc, int64_t lock_ms)
 {
     struct mu_apply apply = {.state = &state, .scratch = &scratch};
-    struct mu_state_flight *flight =
-        mu_state_add_flight(&state, state.next_op_id);
+    struct mu_pending_op *flight =
+        mu_state_add_pending_op(&state, state.next_op_id);
 
     flight->node_id = 2;
-    flight->resource = flight->instance = "web";
-    flight->class_name = "ocf";
-    flight->provider = flight->type = "";
+    flight->op.resource = flight->instance = "web";
+    flight->agent.class_name = "ocf";
+    flight->agent.provider = flight->agent.type = "";
     flight->migrate_source = flight->migrate_target = "";
     flight->task = task;
-    flight->op_name = mu_plan_task_name(task);
+    flight->op.name = mu_plan_task_name(task);
     flight->lock_ms = lock_ms;
     flight->action = MU_PLAN_NONE;
     mu_apply_result(&apply, &(struct mu_body_result){.op_id = state.next_op_id,
-                                                     .rc = rc,
-                                                     .reason = "",
+                                                     .result.rc = rc,
+                                                     .result.reason = "",
                                                      .params_digest = ""});
     state.next_op_id++;
 }
@@ -1217,13 +1217,13 @@ web_ends(enum mu_task task, int32_t rc, int64_t lock_ms)
 START_TEST(a_move_that_was_lost_from_sight_may_have_arrived)
 {
     struct mu_apply apply = {.state = &state, .scratch = &scratch};
-    struct mu_state_flight *flight = mu_state_add_flight(&state, 90);
+    struct mu_pending_op *flight = mu_state_add_pending_op(&state, 90);
 
     flight->node_id = 2;
-    flight->resource = flight->instance = "web";
-    flight->op_name = "migrate_to";
-    flight->class_name = "ocf";
-    flight->provider = flight->type = "";
+    flight->op.resource = flight->instance = "web";
+    flight->op.name = "migrate_to";
+    flight->agent.class_name = "ocf";
+    flight->agent.provider = flight->agent.type = "";
     flight->migrate_source = "b";
     flight->migrate_target = "c";
     flight->task = MU_TASK_MIGRATE_TO;
@@ -1259,8 +1259,8 @@ START_TEST(what_moved_while_it_was_removed_is_stopped_where_it_may_be)
         record(3, names[i], "monitor", 7);
         row = mu_state_put_history(
             &state, &(struct mu_state_history){.node_id = 2,
-                                               .resource = names[i],
-                                               .op_name = "migrate_to"});
+                                               .op.resource = names[i],
+                                               .op.name = "migrate_to"});
         row->migrate_target = "c";
         row->call_id = ++state.next_call_id;
         ck_assert(mu_apply_moves_doubt(&state, &state.nodes[1], names[i]));
@@ -1269,9 +1269,9 @@ START_TEST(what_moved_while_it_was_removed_is_stopped_where_it_may_be)
     ck_assert_int_eq(mu_safety_hold(&state, &state.nodes[2], "old"),
                      MU_HOLD_YES);
     ck_assert(mu_state_find_history(
-        &state, &(struct mu_state_history){.node_id = 3, .resource = "old"}));
+        &state, &(struct mu_state_history){.node_id = 3, .op.resource = "old"}));
     ck_assert(!mu_state_find_history(
-        &state, &(struct mu_state_history){.node_id = 3, .resource = "web"}));
+        &state, &(struct mu_state_history){.node_id = 3, .op.resource = "web"}));
 }
 END_TEST
 

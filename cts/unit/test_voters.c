@@ -130,8 +130,8 @@ static struct mu_state_history *
 put(uint32_t node_id, const char *resource)
 {
     return mu_state_put_history(
-        &state,
-        &(struct mu_state_history){.node_id = node_id, .resource = resource, .op_name = "start"});
+        &state, &(struct mu_state_history){
+                    .node_id = node_id, .op.resource = resource, .op.name = "start"});
 }
 
 static uint32_t
@@ -143,15 +143,15 @@ count_entries(uint32_t node_id)
 static void
 begin_start(uint64_t op_id, uint32_t node_id)
 {
-    struct mu_state_flight *flight = mu_state_add_flight(&state, op_id);
+    struct mu_pending_op *flight = mu_state_add_pending_op(&state, op_id);
 
     flight->node_id = node_id;
-    flight->resource = flight->instance = "web";
-    flight->class_name = "ocf";
-    flight->provider = flight->type = "";
+    flight->op.resource = flight->instance = "web";
+    flight->agent.class_name = "ocf";
+    flight->agent.provider = flight->agent.type = "";
     flight->migrate_source = flight->migrate_target = "";
     flight->task = MU_TASK_START;
-    flight->op_name = "start";
+    flight->op.name = "start";
     flight->action = MU_PLAN_NONE;
 }
 
@@ -159,8 +159,10 @@ static void
 report(uint32_t sender_id, uint64_t op_id)
 {
     struct mu_apply apply = from(sender_id);
-    struct mu_body_result body = {
-        .op_id = op_id, .reason = "", .params_digest = "", .parts = mu_state_no_parts()};
+    struct mu_body_result body = {.op_id = op_id,
+                                  .result.reason = "",
+                                  .params_digest = "",
+                                  .parts = mu_state_no_parts()};
 
     mu_apply_message(&apply, MU_MSG_RESULT, mu_body_encode(&scratch, mu_body_result, &body));
 }
@@ -289,7 +291,7 @@ START_TEST(a_remote_node_runs_no_fence_agent)
     const struct mu_fence_way *ways;
 
     start_cluster();
-    put(REMOTE, "power")->class_name = "stonith";
+    put(REMOTE, "power")->agent.class_name = "stonith";
     ck_assert_uint_eq(mu_fence_ways(&state, 1, &scratch, &ways), 1);
     ck_assert_uint_eq(ways[0].executor_id, 2);
 }
@@ -303,10 +305,10 @@ START_TEST(a_result_belongs_to_its_node_and_comes_from_the_executor)
     begin_start(50, node_id);
     report(1, 50);
     report(REMOTE, 50);
-    ck_assert_ptr_nonnull(mu_state_get_flight(&state, 50));
+    ck_assert_ptr_nonnull(mu_state_get_pending_op(&state, 50));
     ck_assert_uint_eq(count_entries(node_id), 0);
     report(2, 50);
-    ck_assert_ptr_null(mu_state_get_flight(&state, 50));
+    ck_assert_ptr_null(mu_state_get_pending_op(&state, 50));
     ck_assert_uint_eq(count_entries(node_id), 1);
     ck_assert_uint_eq(count_entries(2) + count_entries(REMOTE), 1);
 }
@@ -342,16 +344,16 @@ END_TEST
 
 START_TEST(a_recurring_result_belongs_to_its_node_and_comes_from_the_executor)
 {
-    const struct mu_body_recurring failure = {.resource = "web",
-                                              .op_name = "monitor",
-                                              .interval_ms = INTERVAL_MS,
-                                              .rc = MU_RC_NOT_RUNNING,
-                                              .reason = ""};
+    const struct mu_body_recurring failure = {.op.resource = "web",
+                                              .op.name = "monitor",
+                                              .op.interval_ms = INTERVAL_MS,
+                                              .result.rc = MU_RC_NOT_RUNNING,
+                                              .result.reason = ""};
     struct mu_state_history key = {.node_id = 2,
-                                   .resource = "web",
+                                   .op.resource = "web",
                                    .slot = MU_SLOT_RECURRING,
-                                   .op_name = "monitor",
-                                   .interval_ms = INTERVAL_MS};
+                                   .op.name = "monitor",
+                                   .op.interval_ms = INTERVAL_MS};
     struct mu_apply apply = from(1);
 
     start_cluster();
@@ -382,7 +384,7 @@ list_entries(void)
     const char *list = "";
 
     while ((row = mu_state_next_history(&state, &cursor))) {
-        list = mu_text_make(&scratch, "%s%u%s ", list, row->node_id, row->resource);
+        list = mu_text_make(&scratch, "%s%u%s ", list, row->node_id, row->op.resource);
     }
     return list;
 }

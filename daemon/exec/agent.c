@@ -248,7 +248,7 @@ mu_agent_check_path(const char *path, struct mu_errbuf *err)
 }
 
 const char *
-mu_agent_param(const struct mu_effect_exec *effect, const char *name)
+mu_agent_param(const struct mu_exec_request *effect, const char *name)
 {
     for (uint32_t i = 0; i < effect->params_count; i++) {
         if (strcmp(effect->params[i].name, name) == 0) {

@@ -15,7 +15,7 @@
 #include "base/span.h"
 #include "base/vec.h"
 #include "daemon/exec/exec.h"
-#include "node/effect.h"
+#include "model/exec_request.h"
 
 /* Marks every process of an operation in its environment, so that none is
  * lost: MUSTER_OPERATION_ID=<marker>. */
@@ -32,7 +32,7 @@ struct mu_agent_name {
 struct mu_agent_context {
     struct mu_arena *arena;              /* Owns the command. */
     const struct mu_exec_config *config; /* Complete: no null folders. */
-    const struct mu_effect_exec *effect;
+    const struct mu_exec_request *effect;
     const char *action; /* What an OCF agent calls the operation; null: the same
                            as everybody. */
     const char *marker; /* Unique for this operation. */
@@ -82,7 +82,7 @@ MU_NODISCARD int mu_agent_program(const struct mu_agent_context *context,
                                   char **ret_path, struct mu_errbuf *err);
 
 /* Returns the value of a parameter, or null. */
-const char *mu_agent_param(const struct mu_effect_exec *effect,
+const char *mu_agent_param(const struct mu_exec_request *effect,
                            const char *name);
 
 #endif /* MU_DAEMON_EXEC_AGENT_H */

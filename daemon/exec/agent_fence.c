@@ -12,15 +12,15 @@
 enum { TRIES_DEFAULT = 2, TRIES_MAX = 100 };
 
 enum mu_agent_fence_kind
-mu_agent_fence_kind(const struct mu_effect_exec *effect)
+mu_agent_fence_kind(const struct mu_exec_request *effect)
 {
-    if (strcmp(effect->op_name, "start") == 0) {
+    if (strcmp(effect->op.name, "start") == 0) {
         return MU_AGENT_FENCE_START;
     }
-    if (strcmp(effect->op_name, "stop") == 0) {
+    if (strcmp(effect->op.name, "stop") == 0) {
         return MU_AGENT_FENCE_STOP;
     }
-    if (strcmp(effect->op_name, "monitor") == 0 && effect->interval_ms == 0) {
+    if (strcmp(effect->op.name, "monitor") == 0 && effect->op.interval_ms == 0) {
         return MU_AGENT_FENCE_PROBE;
     }
     return MU_AGENT_FENCE_RUN;
@@ -88,7 +88,7 @@ is_dynamic(const char *value)
  * not know it ignores. A port written into the configuration wins: the device
  * then serves one node only. */
 static void
-port_add(struct mu_text_buffer *input, const struct mu_effect_exec *effect,
+port_add(struct mu_text_buffer *input, const struct mu_exec_request *effect,
          const char *port)
 {
     static const char *const names[] = {"plug", "port"};
@@ -123,7 +123,7 @@ mu_agent_fence_command(const struct mu_agent_context *context,
                        struct mu_agent_command *ret_command,
                        struct mu_errbuf *err)
 {
-    const struct mu_effect_exec *effect = context->effect;
+    const struct mu_exec_request *effect = context->effect;
     struct mu_text_buffer input;
 
     mu_text_buffer_init(&input, context->arena);
@@ -150,7 +150,7 @@ mu_agent_fence_command(const struct mu_agent_context *context,
 
 /* Returns the device's pcmk_<action>_<what>, or null. */
 static const char *
-setting(const struct mu_effect_exec *effect, const char *action,
+setting(const struct mu_exec_request *effect, const char *action,
         const char *what)
 {
     char name[MU_NAME_SIZE_MAX];
@@ -162,7 +162,7 @@ setting(const struct mu_effect_exec *effect, const char *action,
 }
 
 int32_t
-mu_agent_fence_tries(const struct mu_effect_exec *effect, const char *name)
+mu_agent_fence_tries(const struct mu_exec_request *effect, const char *name)
 {
     const char *text = setting(effect, name, "retries");
     int64_t tries = TRIES_DEFAULT;
@@ -175,7 +175,7 @@ mu_agent_fence_tries(const struct mu_effect_exec *effect, const char *name)
 }
 
 int64_t
-mu_agent_fence_timeout_ms(const struct mu_effect_exec *effect, const char *name)
+mu_agent_fence_timeout_ms(const struct mu_exec_request *effect, const char *name)
 {
     const char *text = setting(effect, name, "timeout");
     int64_t timeout_ms = 0;
@@ -187,7 +187,7 @@ mu_agent_fence_timeout_ms(const struct mu_effect_exec *effect, const char *name)
 }
 
 uint32_t
-mu_agent_fence_limit(const struct mu_effect_exec *effect)
+mu_agent_fence_limit(const struct mu_exec_request *effect)
 {
     return mu_device_limit(mu_agent_param(effect, "pcmk_action_limit"));
 }
@@ -204,9 +204,9 @@ mu_agent_fence_rc(const struct mu_call *call, int32_t rc)
 }
 
 bool
-mu_agent_fence_is_power(const struct mu_effect_exec *effect)
+mu_agent_fence_is_power(const struct mu_exec_request *effect)
 {
-    return strcmp(effect->op_name, "reboot") == 0 ||
-           strcmp(effect->op_name, "off") == 0 ||
-           strcmp(effect->op_name, "on") == 0;
+    return strcmp(effect->op.name, "reboot") == 0 ||
+           strcmp(effect->op.name, "off") == 0 ||
+           strcmp(effect->op.name, "on") == 0;
 }

@@ -15,7 +15,7 @@ static const char feature_set[] = "3.16.1";
 /* Agents see the number of an instance only where instances differ. */
 static const char *
 plain_name(struct mu_arena *arena, const char *instance,
-           const struct mu_effect_exec *effect)
+           const struct mu_exec_request *effect)
 {
     const char *colon = strrchr(instance, ':');
     bool is_unique = false;
@@ -52,14 +52,14 @@ meta_set(struct mu_agent_env *env, const char *name, const char *value)
 }
 
 static void
-metas_set(struct mu_agent_env *env, const struct mu_effect_exec *effect)
+metas_set(struct mu_agent_env *env, const struct mu_exec_request *effect)
 {
     mu_agent_env_put(env, "OCF_RESKEY_CRM_meta_timeout",
                      mu_text_make(env->arena, "%" PRId64, effect->timeout_ms));
-    if (effect->interval_ms > 0) {
+    if (effect->op.interval_ms > 0) {
         mu_agent_env_put(
             env, "OCF_RESKEY_CRM_meta_interval",
-            mu_text_make(env->arena, "%" PRId64, effect->interval_ms));
+            mu_text_make(env->arena, "%" PRId64, effect->op.interval_ms));
     }
     for (uint32_t i = 0; i < effect->meta_count; i++) {
         const struct mu_pair *pair = &effect->meta[i];
@@ -73,20 +73,20 @@ metas_set(struct mu_agent_env *env, const struct mu_effect_exec *effect)
 /* A secret that is lost must not keep a service from being found and
  * stopped. */
 static bool
-needs_secrets(const struct mu_effect_exec *effect)
+needs_secrets(const struct mu_exec_request *effect)
 {
     bool is_probe =
-        effect->interval_ms == 0 && strcmp(effect->op_name, "monitor") == 0;
+        effect->op.interval_ms == 0 && strcmp(effect->op.name, "monitor") == 0;
 
-    return !is_probe && strcmp(effect->op_name, "stop") != 0 &&
-           strcmp(effect->op_name, "demote") != 0;
+    return !is_probe && strcmp(effect->op.name, "stop") != 0 &&
+           strcmp(effect->op.name, "demote") != 0;
 }
 
 static int
 params_set(struct mu_agent_env *env, const struct mu_agent_context *context,
            struct mu_errbuf *err)
 {
-    const struct mu_effect_exec *effect = context->effect;
+    const struct mu_exec_request *effect = context->effect;
 
     for (uint32_t i = 0; i < effect->params_count; i++) {
         const struct mu_pair *pair = &effect->params[i];
@@ -114,7 +114,7 @@ mu_agent_ocf_command(const struct mu_agent_context *context,
                      struct mu_agent_command *ret_command,
                      struct mu_errbuf *err)
 {
-    const struct mu_effect_exec *effect = context->effect;
+    const struct mu_exec_request *effect = context->effect;
     struct mu_arena *arena = context->arena;
     struct mu_agent_env env;
     char *path;
@@ -131,7 +131,7 @@ mu_agent_ocf_command(const struct mu_agent_context *context,
     mu_agent_env_put(&env, "OCF_EXIT_REASON_PREFIX", "ocf-exit-reason:");
     mu_agent_env_put(&env, "OCF_OUTPUT_FORMAT", "text");
     mu_agent_env_put(&env, "OCF_RESOURCE_INSTANCE",
-                     plain_name(arena, effect->resource, effect));
+                     plain_name(arena, effect->op.resource, effect));
     mu_agent_env_put(&env, "OCF_RESOURCE_PROVIDER", effect->provider);
     mu_agent_env_put(&env, "OCF_RESOURCE_TYPE", effect->type);
     mu_agent_env_put(&env, "OCF_RESKEY_crm_feature_set", feature_set);
@@ -149,7 +149,7 @@ mu_agent_ocf_command(const struct mu_agent_context *context,
     argv = mu_arena_new(arena, char *, 3);
     argv[0] = path;
     argv[1] = mu_text_make(arena, "%s",
-                           context->action ? context->action : effect->op_name);
+                           context->action ? context->action : effect->op.name);
     *ret_command = (struct mu_agent_command){
         .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
     return 0;
@@ -160,7 +160,7 @@ mu_agent_lsb_command(const struct mu_agent_context *context,
                      struct mu_agent_command *ret_command,
                      struct mu_errbuf *err)
 {
-    const struct mu_effect_exec *effect = context->effect;
+    const struct mu_exec_request *effect = context->effect;
     struct mu_arena *arena = context->arena;
     struct mu_agent_env env;
     char *path;
@@ -175,7 +175,7 @@ mu_agent_lsb_command(const struct mu_agent_context *context,
     argv[0] = path;
     argv[1] = mu_text_make(
         arena, "%s",
-        strcmp(effect->op_name, "monitor") == 0 ? "status" : effect->op_name);
+        strcmp(effect->op.name, "monitor") == 0 ? "status" : effect->op.name);
     *ret_command = (struct mu_agent_command){
         .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
     return 0;

@@ -49,7 +49,7 @@ static char *
 secret_read(const struct mu_agent_context *context, const char *name,
             const char **ret_path)
 {
-    const char *resource = context->effect->resource;
+    const char *resource = context->effect->op.resource;
     const char *folder = context->config->secrets_folder;
     char *path =
         mu_text_make(context->arena, "%s/%s/%s", folder, resource, name);

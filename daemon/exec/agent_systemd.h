@@ -21,8 +21,7 @@
 #include "base/attr.h"
 #include "base/limits.h"
 #include "daemon/exec/exec.h"
-#include "node/effect.h"
-#include "node/event.h"
+#include "model/exec_request.h"
 #include "sys/loop.h"
 
 struct mu_agent_systemd;

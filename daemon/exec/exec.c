@@ -253,20 +253,20 @@ pairs_pack(struct mu_pair *copies, char **at, const struct mu_pair *pairs,
 
 /* Copies the whole effect into one piece of memory. */
 static void
-effect_copy(struct mu_exec_op *op, const struct mu_effect_exec *effect)
+effect_copy(struct mu_exec_op *op, const struct mu_exec_request *effect)
 {
-    struct mu_effect_exec *copy = &op->effect;
+    struct mu_exec_request *copy = &op->effect;
     struct mu_pair *params;
     struct mu_pair *meta;
     size_t size = pairs_size(effect->params, effect->params_count) +
                   pairs_size(effect->meta, effect->meta_count) +
                   text_size(effect->provider) + text_size(effect->type) +
-                  text_size(effect->resource) + text_size(effect->op_name) +
+                  text_size(effect->op.resource) + text_size(effect->op.name) +
                   text_size(effect->target) + text_size(effect->target_port);
     char *at;
 
-    mu_assert(effect->resource);
-    mu_assert(effect->op_name);
+    mu_assert(effect->op.resource);
+    mu_assert(effect->op.name);
     params = malloc(size);
     mu_assert(params);
     op->memory = params;
@@ -280,8 +280,8 @@ effect_copy(struct mu_exec_op *op, const struct mu_effect_exec *effect)
     pairs_pack(meta, &at, effect->meta, effect->meta_count);
     copy->provider = text_pack(&at, effect->provider);
     copy->type = text_pack(&at, effect->type);
-    copy->resource = text_pack(&at, effect->resource);
-    copy->op_name = text_pack(&at, effect->op_name);
+    copy->op.resource = text_pack(&at, effect->op.resource);
+    copy->op.name = text_pack(&at, effect->op.name);
     copy->target = text_pack(&at, effect->target);
     copy->target_port = text_pack(&at, effect->target_port);
     mu_assert(at == (char *)op->memory + size);
@@ -294,7 +294,7 @@ on_delay_over(void *user)
 }
 
 static struct mu_exec_op *
-op_new(struct mu_exec *exec, const struct mu_effect_exec *effect)
+op_new(struct mu_exec *exec, const struct mu_exec_request *effect)
 {
     struct mu_exec_op *op = calloc(1, sizeof(*op));
 
@@ -340,7 +340,7 @@ queue_append(struct mu_exec_op *op)
     char name[MU_NAME_SIZE_MAX + 16]; /* No id has a slash. */
     struct mu_exec_queue *queue;
 
-    (void)mu_text_format(name, sizeof(name), "%s%s", op->effect.resource,
+    (void)mu_text_format(name, sizeof(name), "%s%s", op->effect.op.resource,
                          op->effect.is_beside ? "/beside" : "");
     queue = queue_get(op->exec, name);
     op->queue = queue;
@@ -422,8 +422,8 @@ queue_settle(struct mu_exec *exec, struct mu_exec_queue *queue)
 static bool
 recover_one(struct mu_exec *exec, const struct mu_exec_record *record)
 {
-    struct mu_effect_exec effect = {.resource = record->resource,
-                                    .op_name = record->op_name};
+    struct mu_exec_request effect = {.op.resource = record->resource,
+                                    .op.name = record->op_name};
     struct mu_exec_record found = *record;
     struct mu_exec_op *op;
 
@@ -493,7 +493,7 @@ queue_count_power(const struct mu_exec_queue *queue)
 static struct mu_exec_queue *
 queue_choose(const struct mu_exec_op *op)
 {
-    const char *resource = op->effect.resource;
+    const char *resource = op->effect.op.resource;
     uint32_t limit = op_is_power(op) ? mu_agent_fence_limit(&op->effect) : 1;
     struct mu_exec_queue *best = queue_get(op->exec, resource);
 
@@ -564,18 +564,18 @@ op_enqueue(struct mu_exec_op *op)
 }
 
 void
-mu_exec_start(struct mu_exec *exec, const struct mu_effect_exec *effect)
+mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *effect)
 {
     struct mu_exec_op *op = op_new(exec, effect);
 
-    if (strcmp(effect->op_name, "monitor") != 0) {
-        moved_forget(exec, effect->resource);
+    if (strcmp(effect->op.name, "monitor") != 0) {
+        moved_forget(exec, effect->op.resource);
     }
     op_enqueue(op);
 }
 
 void
-mu_exec_start_own(struct mu_exec *exec, const struct mu_effect_exec *effect)
+mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *effect)
 {
     struct mu_exec_op *op = op_new(exec, effect);
 
@@ -584,7 +584,7 @@ mu_exec_start_own(struct mu_exec *exec, const struct mu_effect_exec *effect)
 }
 
 void
-mu_exec_ask(struct mu_exec *exec, const struct mu_effect_exec *effect,
+mu_exec_ask(struct mu_exec *exec, const struct mu_exec_request *effect,
             mu_exec_function *function, void *user)
 {
     struct mu_exec_op *op = op_new(exec, effect);
@@ -738,12 +738,12 @@ own_tell(const struct mu_exec_op *op)
 {
     if (op->effect.target && (op->end != MU_OP_END_EXITED || op->rc != 0)) {
         mu_log_with(MU_TRACE_WARNING,
-                    &(struct mu_log_fields){.resource = op->effect.resource,
+                    &(struct mu_log_fields){.resource = op->effect.op.resource,
                                             .node = op->effect.target,
-                                            .operation = op->effect.op_name},
+                                            .operation = op->effect.op.name},
                     "%s was switched off and stays so: %s cannot switch it on: "
                     "%s",
-                    op->effect.target, op->effect.resource, op->reason);
+                    op->effect.target, op->effect.op.resource, op->reason);
     }
 }
 
@@ -755,7 +755,7 @@ mu_exec_op_report(struct mu_exec_op *op)
     const struct mu_exec_output *output = op->streams;
     struct mu_instant now = mu_clock_now();
     bool has_run = op->started.ms != INT64_MAX;
-    struct mu_event_op_result result = {
+    struct mu_exec_result result = {
         .exec_id = op->effect.exec_id,
         .end = op->end,
         .rc = op->rc,

@@ -23,15 +23,14 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "node/effect.h"
-#include "node/event.h"
+#include "model/exec_request.h"
 #include "sys/loop.h"
 
 struct mu_exec;
 
 /* 'result' and what it points to are borrowed for the call. */
 typedef void mu_exec_function(void *user,
-                              const struct mu_event_op_result *result);
+                              const struct mu_exec_result *result);
 
 /* Something of 'resource' has changed that no operation of ours did. */
 typedef void mu_exec_changed_function(void *user, const char *resource);
@@ -85,11 +84,11 @@ const char *mu_exec_get_moved(const struct mu_exec *exec, uint32_t index);
 
 /* Runs an operation; everything is copied. What cannot even be started is
  * reported like any other end. */
-void mu_exec_start(struct mu_exec *exec, const struct mu_effect_exec *effect);
+void mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *effect);
 
 /* The same for somebody who waits for the answer alone: 'function' gets it, unless
  * the exec is freed first. */
-void mu_exec_ask(struct mu_exec *exec, const struct mu_effect_exec *effect,
+void mu_exec_ask(struct mu_exec *exec, const struct mu_exec_request *effect,
                  mu_exec_function *function, void *user);
 
 /* Ends a queued or running operation: it is reported as CANCELLED once its

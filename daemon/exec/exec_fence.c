@@ -120,8 +120,8 @@ list_keep(struct mu_exec_op *op, struct mu_span answer)
     struct mu_exec_list *list = calloc(1, sizeof(*list));
 
     mu_assert(list);
-    list_forget(op->exec, op->effect.resource);
-    list->resource = strdup(op->effect.resource);
+    list_forget(op->exec, op->effect.op.resource);
+    list->resource = strdup(op->effect.op.resource);
     list->data = malloc(answer.size + 1);
     mu_assert(list->resource && list->data);
     if (answer.size > 0) {
@@ -162,7 +162,7 @@ list_recall(struct mu_exec_op *op)
 {
     for (const struct mu_exec_list *list = op->exec->lists; list;
          list = list->next) {
-        if (strcmp(list->resource, op->effect.resource) == 0 &&
+        if (strcmp(list->resource, op->effect.op.resource) == 0 &&
             !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX),
                                mu_clock_now())) {
             return mu_ability_find_plug(
@@ -193,7 +193,7 @@ call_prepare(struct mu_exec_op *op)
         }
     }
     if (limit_ms > 0 && !op->is_learning && strcmp(call->name, "off") == 0 &&
-        strcmp(op->effect.op_name, "reboot") == 0) {
+        strcmp(op->effect.op.name, "reboot") == 0) {
         /* The time was meant for a reboot, which this agent cannot do. */
         op->deadline = mu_instant_after(mu_clock_now(), limit_ms);
     }
@@ -210,14 +210,14 @@ static bool
 is_misplaced(const struct mu_exec_op *op, const struct mu_ability *ability)
 {
     return ability->is_on_target && !op->effect.is_return &&
-           strcmp(op->effect.op_name, "on") == 0 && op->effect.target &&
+           strcmp(op->effect.op.name, "on") == 0 && op->effect.target &&
            mu_text_casecmp(op->effect.target, op->exec->config.node_name) != 0;
 }
 
 static bool
 calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
 {
-    const struct mu_call_wish wish = {.op_name = op->effect.op_name,
+    const struct mu_call_wish wish = {.op_name = op->effect.op.name,
                                       .is_return = op->effect.is_return,
                                       .type = op->effect.type,
                                       .params = op->effect.params,
@@ -228,7 +228,7 @@ calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
         mu_exec_op_reason(op,
                           "%s lets in only the node that runs it: remove the "
                           "location constraint that keeps %s off %s",
-                          op->effect.type, op->effect.resource,
+                          op->effect.type, op->effect.op.resource,
                           op->effect.target);
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return false;
@@ -256,14 +256,14 @@ bool
 mu_exec_fence_begin(struct mu_exec_op *op)
 {
     static const struct mu_ability unknown;
-    bool is_metadata = strcmp(op->effect.op_name, "metadata") == 0;
+    bool is_metadata = strcmp(op->effect.op.name, "metadata") == 0;
     const struct mu_exec_agent *agent = agent_find(op->exec, op->effect.type);
 
     op->deadline = op->record.deadline;
     op->plug[0] = '\0';
     if (is_metadata ||
         (!agent && (mu_agent_fence_is_power(&op->effect) ||
-                    strcmp(op->effect.op_name, "check") == 0))) {
+                    strcmp(op->effect.op.name, "check") == 0))) {
         op->is_learning = true;
         call_prepare(op);
         return true;
@@ -289,7 +289,7 @@ learn(struct mu_exec_op *op)
                "%s does not say what it can do: it is taken to reboot",
                op->effect.type);
     }
-    if (strcmp(op->effect.op_name, "metadata") == 0) {
+    if (strcmp(op->effect.op.name, "metadata") == 0) {
         return false;
     }
     op->reason[0] = '\0';
@@ -325,15 +325,15 @@ list_judge(struct mu_exec_op *op)
             op,
             "%s has several plugs called %s: name them all in its "
             "pcmk_host_map",
-            op->effect.resource, wanted_of(op));
+            op->effect.op.resource, wanted_of(op));
     } else if (rc == -ENOENT) {
         mu_exec_op_reason(op,
                           "%s does not know %s: its list has no such name; "
                           "pcmk_host_map says what a device calls a node",
-                          op->effect.resource, wanted_of(op));
+                          op->effect.op.resource, wanted_of(op));
     } else if (op->reason[0] == '\0') {
         mu_exec_op_reason(op, "%s does not say which nodes it knows",
-                          op->effect.resource);
+                          op->effect.op.resource);
     }
     if (op->end == MU_OP_END_EXITED) {
         mu_exec_op_result(op, MU_OP_END_EXITED, 1);
@@ -345,11 +345,11 @@ list_judge(struct mu_exec_op *op)
 static void
 return_start(struct mu_exec_op *op)
 {
-    struct mu_effect_exec effect = op->effect;
+    struct mu_exec_request effect = op->effect;
     int64_t own_ms = mu_agent_fence_timeout_ms(&op->effect, "on");
 
     effect.exec_id = 0;
-    effect.op_name = "on";
+    effect.op.name = "on";
     effect.is_return = true;
     effect.delay_ms = 0;
     effect.target_port = op->plug[0] != '\0' ? op->plug : effect.target_port;
@@ -415,10 +415,10 @@ mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc)
 void
 mu_exec_fence_learn(struct mu_exec_op *op)
 {
-    const struct mu_effect_exec effect = {.agent_class = MU_AGENT_FENCE,
+    const struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
                                           .type = op->effect.type,
-                                          .resource = op->effect.type,
-                                          .op_name = "metadata",
+                                          .op.resource = op->effect.type,
+                                          .op.name = "metadata",
                                           .timeout_ms =
                                               INT64_C(3) * LEARN_MS_MAX};
 

@@ -33,16 +33,16 @@ struct mu_exec_ocf {
 /* Tells whether the result of the operation is compared with parameters of
  * later, or the operation itself depends on what the agent can do. */
 static bool
-is_concerned(const struct mu_effect_exec *effect)
+is_concerned(const struct mu_exec_request *effect)
 {
     return effect->agent_class == MU_AGENT_OCF && effect->provider &&
-           effect->type && effect->interval_ms == 0 &&
-           mu_names_is_among(effect->op_name, "monitor start promote "
+           effect->type && effect->op.interval_ms == 0 &&
+           mu_names_is_among(effect->op.name, "monitor start promote "
                                               "migrate_from reload-agent");
 }
 
 static bool
-is_of(const struct mu_exec_ocf *agent, const struct mu_effect_exec *effect)
+is_of(const struct mu_exec_ocf *agent, const struct mu_exec_request *effect)
 {
     char name[2 * MU_NAME_SIZE_MAX];
 
@@ -64,7 +64,7 @@ agent_find(const struct mu_exec_op *op)
 
 /* Takes the answer, whatever it is, and lets go on what has waited for it. */
 static void
-on_metadata(void *user, const struct mu_event_op_result *result)
+on_metadata(void *user, const struct mu_exec_result *result)
 {
     struct mu_exec_ocf *agent = user;
     struct mu_errbuf err = {.text = "it does not answer"};
@@ -95,11 +95,11 @@ on_metadata(void *user, const struct mu_event_op_result *result)
 static void
 agent_ask(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 {
-    const struct mu_effect_exec effect = {.agent_class = MU_AGENT_OCF,
+    const struct mu_exec_request effect = {.agent_class = MU_AGENT_OCF,
                                           .provider = op->effect.provider,
                                           .type = op->effect.type,
-                                          .resource = agent->name,
-                                          .op_name = "meta-data",
+                                          .op.resource = agent->name,
+                                          .op.name = "meta-data",
                                           .timeout_ms = ASK_MS_MAX};
 
     mu_arena_reset(&agent->arena);
@@ -154,13 +154,13 @@ mu_exec_ocf_action(const struct mu_exec_op *op)
         is_concerned(&op->effect) ? agent_find(op) : NULL;
 
     return agent && agent->reload.action &&
-                   strcmp(op->effect.op_name, "reload-agent") == 0
+                   strcmp(op->effect.op.name, "reload-agent") == 0
                ? agent->reload.action
-               : op->effect.op_name;
+               : op->effect.op.name;
 }
 
 void
-mu_exec_ocf_tell(const struct mu_exec_op *op, struct mu_event_op_result *result)
+mu_exec_ocf_tell(const struct mu_exec_op *op, struct mu_exec_result *result)
 {
     const struct mu_exec_ocf *agent =
         is_concerned(&op->effect) ? agent_find(op) : NULL;

@@ -19,6 +19,7 @@
 #include "daemon/exec/exec_child.h"
 #include "daemon/exec/exec_private.h"
 #include "daemon/exec/exec_tree.h"
+#include "model/status.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -81,9 +82,9 @@ mu_exec_op_run(struct mu_exec_op *op)
     (void)mu_text_format(op->record.marker, sizeof(op->record.marker),
                          "%s.%" PRIu64, exec->marker_prefix, ++counter);
     (void)mu_text_format(op->record.resource, sizeof(op->record.resource), "%s",
-                         op->effect.resource);
+                         op->effect.op.resource);
     (void)mu_text_format(op->record.op_name, sizeof(op->record.op_name), "%s",
-                         op->effect.op_name);
+                         op->effect.op.name);
     op->effect.agent_class = class_resolve(op);
     if (op->effect.agent_class == MU_AGENT_SYSTEMD) {
         unit_start(op);
@@ -174,7 +175,7 @@ mu_exec_op_reason(struct mu_exec_op *op, const char *format, ...)
 static enum mu_agent_class
 class_resolve(const struct mu_exec_op *op)
 {
-    const struct mu_effect_exec *effect = &op->effect;
+    const struct mu_exec_request *effect = &op->effect;
     const struct mu_agent_name script = {.agent_class = MU_AGENT_LSB,
                                          .type = effect->type};
     struct mu_errbuf err;
@@ -199,8 +200,8 @@ unit_start(struct mu_exec_op *op)
     op->unit_op = mu_agent_systemd_start(
         op->exec->systemd,
         &(struct mu_agent_systemd_request){.unit = op->effect.type,
-                                           .op_name = op->effect.op_name,
-                                           .resource = op->effect.resource,
+                                           .op_name = op->effect.op.name,
+                                           .resource = op->effect.op.resource,
                                            .function = on_unit,
                                            .user = op});
     mu_loop_timer_arm(&op->timer, op->record.deadline);
@@ -245,14 +246,14 @@ fence_answer(struct mu_exec_op *op)
     case MU_AGENT_FENCE_START:
         return false;
     case MU_AGENT_FENCE_STOP:
-        mu_exec_fence_forget(exec, op->effect.resource);
-        device_register(exec, op->effect.resource, false);
+        mu_exec_fence_forget(exec, op->effect.op.resource);
+        device_register(exec, op->effect.op.resource, false);
         mu_exec_op_result(op, MU_OP_END_EXITED, 0);
         return true;
     case MU_AGENT_FENCE_PROBE:
         mu_exec_fence_learn(op);
         mu_exec_op_result(op, MU_OP_END_EXITED,
-                          device_is_registered(exec, op->effect.resource) ? 0
+                          device_is_registered(exec, op->effect.op.resource) ? 0
                                                                           : 7);
         return true;
     }
@@ -449,7 +450,7 @@ op_exited(struct mu_exec_op *op)
     }
     if (op->effect.agent_class == MU_AGENT_FENCE && !op->is_recovered &&
         mu_agent_fence_kind(&op->effect) == MU_AGENT_FENCE_START) {
-        device_register(op->exec, op->effect.resource,
+        device_register(op->exec, op->effect.op.resource,
                         op->end == MU_OP_END_EXITED && op->rc == 0);
     }
     record_settle(op);
@@ -470,7 +471,7 @@ exit_judge(struct mu_exec_op *op, const siginfo_t *info)
     switch (op->effect.agent_class) {
     case MU_AGENT_LSB:
     case MU_AGENT_SERVICE:
-        rc = mu_agent_lsb_rc(op->effect.op_name, rc);
+        rc = mu_agent_lsb_rc(op->effect.op.name, rc);
         break;
     case MU_AGENT_FENCE:
         rc = mu_exec_fence_rc(op, rc);
@@ -493,11 +494,11 @@ op_retry(struct mu_exec_op *op)
         return false;
     }
     mu_log_with(MU_TRACE_INFO,
-                &(struct mu_log_fields){.resource = op->effect.resource,
+                &(struct mu_log_fields){.resource = op->effect.op.resource,
                                         .node = op->effect.target,
-                                        .operation = op->effect.op_name},
-                "%s: %s failed, trying again: %s", op->effect.resource,
-                op->effect.op_name, op->reason);
+                                        .operation = op->effect.op.name},
+                "%s: %s failed, trying again: %s", op->effect.op.resource,
+                op->effect.op.name, op->reason);
     mu_exec_op_close(op);
     op->reason[0] = '\0';
     op_launch(op);

@@ -32,7 +32,7 @@ struct mu_exec_op {
     struct mu_exec_queue *queue;
     struct mu_exec_op *next;        /* In the queue. */
     struct mu_exec_op *report_next; /* In the list of answers due. */
-    struct mu_effect_exec effect;   /* Points into 'memory'. */
+    struct mu_exec_request effect;   /* Points into 'memory'. */
     void *memory;                   /* Owned. */
     enum mu_exec_op_state state;
     struct mu_exec_record record; /* Marker, pid, deadline. */
@@ -133,7 +133,7 @@ void mu_exec_op_report(struct mu_exec_op *op);
 void mu_exec_op_report_later(struct mu_exec_op *op);
 
 /* As mu_exec_start(), for ourselves: how it ends is logged, not reported. */
-void mu_exec_start_own(struct mu_exec *exec, const struct mu_effect_exec *effect);
+void mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *effect);
 
 /* Returns whether an operation can begin at once. Else its OCF agent is being
  * asked about itself, and the operation is run after that. */
@@ -144,7 +144,7 @@ const char *mu_exec_ocf_action(const struct mu_exec_op *op);
 
 /* Adds to the result what the agent has said about its parameters. */
 void mu_exec_ocf_tell(const struct mu_exec_op *op,
-                      struct mu_event_op_result *result);
+                      struct mu_exec_result *result);
 
 /* Forgets what all agents have said. */
 void mu_exec_ocf_forget(struct mu_exec *exec);

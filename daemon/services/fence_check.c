@@ -118,7 +118,7 @@ check_settle(struct check *check)
 }
 
 static void
-on_answer(void *user, const struct mu_event_op_result *result)
+on_answer(void *user, const struct mu_exec_result *result)
 {
     struct question *question = user;
     struct check *check = question->check;
@@ -171,10 +171,10 @@ way_ask(struct check *check, const struct sight *sight,
     check->questions = question;
     check->waiting++;
     mu_exec_ask(check->checks->exec,
-                &(struct mu_effect_exec){.agent_class = MU_AGENT_FENCE,
+                &(struct mu_exec_request){.agent_class = MU_AGENT_FENCE,
                                          .type = device->type,
-                                         .resource = device->id,
-                                         .op_name = "check",
+                                         .op.resource = device->id,
+                                         .op.name = "check",
                                          .timeout_ms = CHECK_MS_MAX,
                                          .params = params.params,
                                          .params_count = params.params_count,

@@ -287,9 +287,9 @@ run_find(struct mu_alert_seen *seen, const struct mu_state_history *row)
     for (uint32_t i = 0; i < seen->runs_count; i++) {
         struct mu_alert_seen_run *run = &seen->runs[i];
 
-        if (run->interval_ms == row->interval_ms &&
-            strcmp(run->resource, row->resource) == 0 &&
-            (row->interval_ms == 0 || strcmp(run->op_name, row->op_name) == 0)) {
+        if (run->interval_ms == row->op.interval_ms &&
+            strcmp(run->resource, row->op.resource) == 0 &&
+            (row->op.interval_ms == 0 || strcmp(run->op_name, row->op.name) == 0)) {
             return run;
         }
     }
@@ -320,9 +320,9 @@ run_remember(struct mu_alert_seen *seen, const struct mu_state_history *row,
         MU_ROWS_ROOM(seen->arena, seen->runs, seen->runs_count,
                      seen->runs_capacity);
         run = &seen->runs[seen->runs_count++];
-        run->resource = mu_arena_strdup(seen->arena, row->resource);
-        run->op_name = mu_arena_strdup(seen->arena, row->op_name);
-        run->interval_ms = row->interval_ms;
+        run->resource = mu_arena_strdup(seen->arena, row->op.resource);
+        run->op_name = mu_arena_strdup(seen->arena, row->op.name);
+        run->interval_ms = row->op.interval_ms;
     }
     run->rc = rc;
     run->status = row->status;
@@ -340,23 +340,23 @@ run_is_news(struct mu_alert_seen *seen, const struct mu_state_history *row)
     bool is_done = row->status == MU_OP_STATUS_DONE;
     bool is_good = is_done && row->rc == row->expected_rc;
 
-    if (row->interval_ms > 0) {
+    if (row->op.interval_ms > 0) {
         run_remember(seen, row, row->rc);
         return !is_known;
     }
-    if (strcmp(row->op_name, "monitor") == 0) {
+    if (strcmp(row->op.name, "monitor") == 0) {
         if (is_done && row->rc == RC_NOT_RUNNING) {
-            runs_forget(seen, row->resource);
+            runs_forget(seen, row->op.resource);
         } else if (!is_known) {
             run_remember(seen, row, row->rc);
         }
         return !is_good && !is_known;
     }
-    runs_forget(seen, row->resource);
-    if (is_good && strcmp(row->op_name, "stop") != 0 &&
-        strcmp(row->op_name, "migrate_to") != 0) {
+    runs_forget(seen, row->op.resource);
+    if (is_good && strcmp(row->op.name, "stop") != 0 &&
+        strcmp(row->op.name, "migrate_to") != 0) {
         run_remember(seen, row,
-                     strcmp(row->op_name, "promote") == 0 ? MU_RC_PROMOTED
+                     strcmp(row->op.name, "promote") == 0 ? MU_RC_PROMOTED
                                                           : MU_RC_OK);
     }
     return true;
@@ -378,9 +378,9 @@ mu_alert_describe_result(const struct mu_state *state, const struct mu_state_his
     struct draft draft = draft_begin(arena);
 
     draft_text(&draft, "node", node ? node->name : "");
-    draft_text(&draft, "rsc", row->resource);
-    draft_text(&draft, "task", row->op_name);
-    draft_number(&draft, "interval", row->interval_ms);
+    draft_text(&draft, "rsc", row->op.resource);
+    draft_text(&draft, "task", row->op.name);
+    draft_number(&draft, "interval", row->op.interval_ms);
     draft_number(&draft, "target_rc", row->expected_rc);
     draft_number(&draft, "status", row->status);
     draft_number(&draft, "rc", row->rc);
@@ -399,9 +399,9 @@ look_at_last_stops(struct look *look, int32_t first_call_id)
     for (uint32_t i = 0; i < state->durations_count; i++) {
         const struct mu_state_duration *one = &state->durations[i];
         struct mu_state_history row = {.node_id = look->node_id,
-                                       .resource = one->name,
+                                       .op.resource = one->name,
                                        .slot = MU_SLOT_LAST,
-                                       .op_name = "stop",
+                                       .op.name = "stop",
                                        .status = MU_OP_STATUS_DONE,
                                        .exec_ms = one->newest_ms};
 

@@ -205,7 +205,7 @@ find_fencing(struct update *update)
 static bool
 is_failure(const struct mu_state_history *row)
 {
-    bool is_probe = row->interval_ms == 0 && strcmp(row->op_name, "monitor") == 0;
+    bool is_probe = row->op.interval_ms == 0 && strcmp(row->op.name, "monitor") == 0;
 
     return row->slot == MU_SLOT_FAILURE &&
            !(is_probe && (row->status == MU_OP_STATUS_NOT_INSTALLED ||
@@ -230,11 +230,12 @@ find_failures(struct update *update)
             continue;
         }
         node = mu_state_find_node(state, row->node_id);
-        fault = node ? raise_fault(update, MU_ALERT_FAULT_OPERATION, row->resource) : NULL;
+        fault =
+            node ? raise_fault(update, MU_ALERT_FAULT_OPERATION, row->op.resource) : NULL;
         if (fault) {
             describe(update, fault,
                      mu_text_make(update->scratch, "%s of %s on %s failed: %s",
-                                  row->op_name, row->resource, node->name,
+                                  row->op.name, row->op.resource, node->name,
                                   *row->exit_reason ? row->exit_reason
                                                     : mu_alert_describe_outcome(row)),
                      mu_alert_describe_result(state, row, update->scratch));

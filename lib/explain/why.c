@@ -117,7 +117,7 @@ static bool
 is_same_failure(const struct mu_status_op *a, const struct mu_status_op *b)
 {
     return a && b &&
-           (a == b || (a->task == b->task && a->interval_ms == b->interval_ms &&
+           (a == b || (a->task == b->task && a->key.interval_ms == b->key.interval_ms &&
                        a->rc == b->rc && a->status == b->status &&
                        a->last_change_ms == b->last_change_ms));
 }

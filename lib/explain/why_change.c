@@ -52,7 +52,7 @@ resolve(const struct question *question, const struct mu_config *config,
     node.config_node =
         found ? (uint32_t)(found - config->nodes) : MU_CONFIG_NONE;
     mu_params_resolve_values(question->why->arena, &context, question->name,
-                             question->op->interval_ms, ret_params);
+                             question->op->key.interval_ms, ret_params);
 }
 
 static bool
@@ -147,7 +147,7 @@ differences_text(const struct question *question,
         k += order >= 0;
     }
     if (differences.count == 0 && before->timeout_ms != now->timeout_ms &&
-        question->op->interval_ms > 0) {
+        question->op->key.interval_ms > 0) {
         return mu_text_make(question->why->arena,
                             "its timeout was changed from %s to %s",
                             seconds_text(question, before->timeout_ms),
@@ -201,7 +201,7 @@ timeout_text(const struct question *question)
 
     for (unsigned i = 0;
          i < sizeof(common_s) / sizeof(common_s[0]) &&
-         question->op->digest_all && question->op->interval_ms > 0;
+         question->op->digest_all && question->op->key.interval_ms > 0;
          i++) {
         trial.timeout_ms = common_s[i] * 1000;
         mu_params_digest(&trial, digest);
@@ -355,7 +355,7 @@ mu_why_changed(const struct mu_why *why, uint32_t resource, uint32_t node,
         .node = node,
         .op = op,
         /* What makes a resource active is compared with a start of today. */
-        .name = op->interval_ms == 0 ? "start" : op->name,
+        .name = op->key.interval_ms == 0 ? "start" : op->key.name,
     };
     enum mu_params_change change;
     const char *text;

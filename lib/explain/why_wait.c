@@ -146,13 +146,13 @@ rest_keep(struct mu_why_waits *waits, struct found *found)
 static bool
 is_probe(const struct mu_action *action)
 {
-    return action->task == MU_TASK_MONITOR && action->interval_ms == 0;
+    return action->task == MU_TASK_MONITOR && action->op.interval_ms == 0;
 }
 
 static const char *
 instance_of(const struct mu_action *action)
 {
-    return action->instance ? action->instance : action->resource;
+    return action->instance ? action->instance : action->op.resource;
 }
 
 /* Steps of one resource in one place follow each other anyway, and where it is
@@ -164,7 +164,7 @@ is_step(const struct mu_why_waits *waits, uint32_t action,
     const struct mu_action *then = &waits->why->plan->actions[action];
     const struct mu_action *first = &waits->why->plan->actions[wait->action];
 
-    if (!then->resource || !first->resource) {
+    if (!then->op.resource || !first->op.resource) {
         return false;
     }
     return is_probe(first)
@@ -209,7 +209,7 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
     if (then->task == MU_TASK_SHUTDOWN) {
         return "what runs there stops first";
     }
-    if (!then->resource) {
+    if (!then->op.resource) {
         return NULL;
     }
     if (first->kind == MU_ACTION_FENCE && first->task != MU_TASK_FENCE_ON) {
@@ -220,7 +220,7 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
                    ? "to know where it is active"
                    : "it may be active there";
     }
-    if (!first->resource || is_step(waits, action, wait)) {
+    if (!first->op.resource || is_step(waits, action, wait)) {
         return NULL;
     }
     if (strcmp(instance_of(first), instance_of(then)) == 0) {
@@ -244,7 +244,7 @@ mu_why_action(const struct mu_why *why, uint32_t action)
     const char *node = one->node == MU_PLAN_NONE
                            ? NULL
                            : why->snapshot->status->nodes[one->node].name;
-    const char *word = mu_plan_word(one->task, one->op_name);
+    const char *word = mu_plan_word(one->task, one->op.name);
 
     if (one->kind == MU_ACTION_PSEUDO && one->name) {
         return one->name;

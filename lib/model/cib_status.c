@@ -390,16 +390,16 @@ flight_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
             }
             break;
         case WORD_RESOURCE:
-            flight.resource = text;
+            flight.op.resource = text;
             break;
         case WORD_TASK:
-            flight.task = text;
+            flight.op.name = text;
             break;
         case WORD_NODE:
             node = text;
             break;
         case MU_CIB_STATUS_OP_WORD_INTERVAL:
-            number_read(text, &flight.interval_ms);
+            number_read(text, &flight.op.interval_ms);
             break;
         case MU_CIB_STATUS_OP_WORD_MIGRATE_SOURCE:
             flight.migrate_source = text;
@@ -411,7 +411,7 @@ flight_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
             break;
         }
     }
-    if (flight.op_id > 0 && flight.task && node) {
+    if (flight.op_id > 0 && flight.op.name && node) {
         *mu_vec_add(&reader->scratch, &reader->flights) = flight;
         *mu_vec_add(&reader->scratch, &reader->flight_nodes) = node;
     }

@@ -93,7 +93,7 @@ number_attribute_read(const struct mu_doc_stream_attribute *attr,
 
     switch (attr->word) {
     case MU_CIB_STATUS_OP_WORD_INTERVAL:
-        (void)number_of(attr->value, &op->interval_ms);
+        (void)number_of(attr->value, &op->key.interval_ms);
         break;
     case MU_CIB_STATUS_OP_WORD_CALL_ID:
         small_number_read(attr->value, &op->call_id);
@@ -143,7 +143,7 @@ attribute_read(struct mu_arena *arena, struct mu_intern *intern,
         text = &op->op.id;
         break;
     case MU_CIB_STATUS_OP_WORD_OPERATION:
-        text = &op->op.name;
+        text = &op->op.key.name;
         break;
     case MU_CIB_STATUS_OP_WORD_EXIT_REASON:
         text = &op->op.exit_reason;
@@ -203,7 +203,7 @@ mu_cib_status_op_read(struct mu_arena *arena, struct mu_intern *intern,
     struct mu_span magic = {0};
     bool has_key = false;
 
-    *op = (struct mu_cib_status_op){.op = {.name = "",
+    *op = (struct mu_cib_status_op){.op = {.key.name = "",
                                            .call_id = -1,
                                            .rc = -1,
                                            .expected_rc = -1,
@@ -224,7 +224,7 @@ mu_cib_status_op_read(struct mu_arena *arena, struct mu_intern *intern,
         (void)part_take(&magic, ';');
         key_read(intern, magic, op);
     }
-    op->op.task = mu_names_op_task(op->op.name);
+    op->op.task = mu_names_op_task(op->op.key.name);
     op->op.is_failure = op->op.id && is_failure_id(op->op.id);
 }
 
@@ -236,7 +236,7 @@ mu_cib_status_op_duration(struct mu_arena *arena, struct mu_intern *intern,
 
     mu_cib_status_op_read(arena, intern, tag, &read);
     return (struct mu_status_duration){read.op.id ? read.op.id : "",
-                                       read.op.name ? read.op.name : "",
+                                       read.op.key.name ? read.op.key.name : "",
                                        read.op.exec_ms};
 }
 

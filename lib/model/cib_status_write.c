@@ -134,12 +134,12 @@ op_write(struct writer *writer, const char *resource_id,
 {
     char key[512];
 
-    (void)mu_text_format(key, sizeof(key), "%s_%s_%lld", resource_id, op->name,
-                         (long long)op->interval_ms);
+    (void)mu_text_format(key, sizeof(key), "%s_%s_%lld", resource_id, op->key.name,
+                         (long long)op->key.interval_ms);
     open(writer, "lrm_rsc_op");
     attribute(writer, "id", op->id);
     attribute(writer, "operation_key", key);
-    attribute(writer, "operation", op->name);
+    attribute(writer, "operation", op->key.name);
     attribute(writer, "crm_feature_set", op->feature_set);
     transition_write(writer, op);
     attribute(writer, "exit-reason", op->exit_reason);
@@ -147,7 +147,7 @@ op_write(struct writer *writer, const char *resource_id,
     number(writer, "call-id", op->call_id);
     number(writer, "rc-code", op->rc);
     number(writer, "op-status", (int64_t)op->status);
-    number(writer, "interval", op->interval_ms);
+    number(writer, "interval", op->key.interval_ms);
     if (op->last_change_ms > 0) {
         number(writer, "last-rc-change", op->last_change_ms / 1000);
     }
@@ -294,9 +294,9 @@ flights_write(struct writer *writer, const struct mu_status *status)
         mu_assert(flight->node < status->nodes_count);
         open(writer, "flight");
         number(writer, "op_id", (int64_t)flight->op_id);
-        attribute(writer, "resource", flight->resource);
-        attribute(writer, "task", flight->task);
-        number(writer, "interval", flight->interval_ms);
+        attribute(writer, "resource", flight->op.resource);
+        attribute(writer, "task", flight->op.name);
+        number(writer, "interval", flight->op.interval_ms);
         attribute(writer, "node", status->nodes[flight->node].name);
         attribute(writer, "migrate_source", flight->migrate_source);
         attribute(writer, "migrate_target", flight->migrate_target);

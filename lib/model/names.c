@@ -431,9 +431,9 @@ mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
         return "an operation failed";
     }
     if (op->status == MU_OP_STATUS_TIMEOUT) {
-        return mu_text_make(arena, "its %s timed out", op->name);
+        return mu_text_make(arena, "its %s timed out", op->key.name);
     }
-    return mu_text_make(arena, "its %s returned %d, %s%s%s", op->name,
+    return mu_text_make(arena, "its %s returned %d, %s%s%s", op->key.name,
                         (int)op->rc, mu_names_rc(op->rc),
                         op->exit_reason && *op->exit_reason ? ", " : "",
                         op->exit_reason ? op->exit_reason : "");

@@ -20,6 +20,7 @@
 
 #include "base/pair.h"
 #include "model/config.h"
+#include "model/op.h"
 
 enum mu_op_status { /* Numbers as in lrm_rsc_op/op-status. */
                     MU_OP_STATUS_PENDING = -1,
@@ -66,9 +67,8 @@ enum mu_op_task { /* What an operation does, as its name says. */
 /* One entry of the operation history (lrm_rsc_op). */
 struct mu_status_op {
     const char *id;   /* Entry id such as web_last_0, or null. */
-    const char *name; /* start, stop, monitor, ... */
-    int64_t interval_ms;
-    enum mu_op_task task; /* Of 'name'. */
+    struct mu_op key;
+    enum mu_op_task task; /* Of 'key.name'. */
     bool is_failure;      /* A ..._last_failure_... entry. */
     int32_t call_id; /* -1 while pending. */
     int32_t rc;
@@ -166,9 +166,7 @@ struct mu_status_ticket {
 /* An operation that has been asked for and has not answered yet. */
 struct mu_status_flight {
     uint64_t op_id;       /* Handed back in mu_action.in_flight. */
-    const char *resource; /* History id; null for fencing. */
-    const char *task;     /* start, stop, monitor, ..., reboot, off, on. */
-    int64_t interval_ms;
+    struct mu_op op;      /* For fencing, the resource is null. */
     uint32_t node;              /* Where it runs; for fencing: the target. */
     const char *migrate_source; /* Node names, migrations only. */
     const char *migrate_target;

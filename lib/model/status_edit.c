@@ -64,7 +64,7 @@ is_expected(const struct mu_status_op *op)
 struct mu_status_mark
 mu_status_mark(const struct mu_status_op *op)
 {
-    bool is_recurring = op->interval_ms > 0; /* Monitors, whatever their names. */
+    bool is_recurring = op->key.interval_ms > 0; /* Monitors, whatever their names. */
     bool is_monitor = is_recurring || op->task == MU_OP_TASK_MONITOR;
     bool is_notice = !is_recurring && op->task == MU_OP_TASK_NOTIFY;
     bool is_reload = !is_recurring && op->task == MU_OP_TASK_RELOAD_AGENT;
@@ -86,11 +86,11 @@ is_like(const struct mu_status_op *op, const struct mu_status_op *like)
     if (op->is_failure || like->is_failure) {
         return op->is_failure && like->is_failure;
     }
-    if (op->interval_ms <= 0 || like->interval_ms <= 0) {
-        return op->interval_ms <= 0 && like->interval_ms <= 0;
+    if (op->key.interval_ms <= 0 || like->key.interval_ms <= 0) {
+        return op->key.interval_ms <= 0 && like->key.interval_ms <= 0;
     }
-    return !like->name || (op->interval_ms == like->interval_ms &&
-                           strcmp(op->name, like->name) == 0);
+    return !like->key.name || (op->key.interval_ms == like->key.interval_ms &&
+                           strcmp(op->key.name, like->key.name) == 0);
 }
 
 /* Returns a new array of all but the like of 'like', with room for one more. */

@@ -326,7 +326,7 @@ mu_core_is_idle(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (core->phase != MU_CORE_ACTIVE || state->flights_count > 0) {
+    if (core->phase != MU_CORE_ACTIVE || state->pending_ops_count > 0) {
         return false;
     }
     /* A proposal that these members cannot commit waits for an administrator. */

@@ -6,13 +6,13 @@
  * one owner, named with it; others read. */
 
 #include "base/vec.h"
+#include "model/op.h"
 #include "node/core.h"
 #include "replica/apply.h"
 #include "replica/body.h"
 #include "replica/state.h"
 
 enum {
-    MU_CORE_OP_NAME_SIZE = MU_NAME_SIZE_MAX,
     MU_CORE_DIGEST_SIZE = 33,
     /* A daemon that has not said HELLO within this time is left out; an
      * announced view that was not delivered is announced again. */
@@ -73,9 +73,7 @@ struct mu_core_exec {
     enum mu_core_exec_kind kind;
     uint64_t op_id;   /* 0: its result is of no interest any more. */
     uint32_t attempt;
-    char resource[MU_NAME_SIZE_MAX];
-    char op_name[MU_CORE_OP_NAME_SIZE];
-    int64_t interval_ms;
+    struct mu_op_buffer op;
     int64_t again_ms; /* A recurring one: so long until the next run. */
     struct mu_instant began;
     bool is_probe_for_stop; /* A probe runs in place of this stop, which may follow. */
@@ -91,9 +89,7 @@ struct mu_core_fenced {
 
 /* A recurring operation that this node repeats. */
 struct mu_core_recurring {
-    char resource[MU_NAME_SIZE_MAX]; /* Empty: free. */
-    char op_name[MU_CORE_OP_NAME_SIZE];
-    int64_t interval_ms;
+    struct mu_op_buffer op; /* An empty resource marks a free entry. */
     struct mu_instant due;
     uint64_t exec_id;           /* Running now, or 0. */
     struct mu_instant reported; /* When a change was last sent. */
@@ -135,9 +131,7 @@ struct mu_core_owed {
  * what only the plan knew of a recurring operation, for each time it repeats.
  */
 struct mu_core_memory {
-    char resource[MU_NAME_SIZE_MAX];
-    char op_name[MU_CORE_OP_NAME_SIZE]; /* Empty: the resource's parameters. */
-    int64_t interval_ms;                /* 0 for those. */
+    struct mu_op_buffer op; /* Without name and interval: the resource's parameters. */
     const struct mu_pair *pairs;        /* On the memory arena. */
     uint32_t pairs_count;
 };
@@ -540,7 +534,7 @@ void mu_execution_launch(struct mu_core *core, uint64_t op_id);
 void mu_execution_fence(struct mu_core *core, uint64_t op_id);
 void mu_execution_cancel(struct mu_core *core, uint64_t op_id);
 void mu_execution_result(struct mu_core *core,
-                         const struct mu_event_op_result *event);
+                         const struct mu_exec_result *event);
 /* Brings the monitors of a resource forward: something about it has changed. */
 void mu_execution_check(struct mu_core *core, const char *resource);
 /* Disowns what is running: the state that asked for it is gone. */
@@ -605,7 +599,7 @@ void mu_client_shutdown(struct mu_core *core);
  * fenced. Called after every event. */
 void mu_fenced_consider(struct mu_core *core);
 void mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
-                      const struct mu_event_op_result *event);
+                      const struct mu_exec_result *event);
 
 /* force.c: "cluster force-start"; and the confirmation that one node is off, while this
  * node waits to start from its disk. */
@@ -647,7 +641,7 @@ void mu_jobs_stop_all(struct mu_core *core);
 
 /* no_primary.c: an instance here is being told something; and whether a monitor is to run
  * before its time because of that. */
-void mu_no_primary_hear(struct mu_core *core, const struct mu_state_flight *notify);
+void mu_no_primary_hear(struct mu_core *core, const struct mu_pending_op *notify);
 bool mu_no_primary_is_due(const struct mu_core *core,
                           const struct mu_core_recurring *recurring);
 

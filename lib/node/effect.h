@@ -16,6 +16,7 @@
 #include "base/trace.h"
 #include "job/job.h"
 #include "model/config.h"
+#include "model/exec_request.h"
 #include "sched/plan.h"
 
 enum mu_effect_type {
@@ -58,32 +59,6 @@ struct mu_effect_send {
     } ring;               /* Drop it if another ring is installed by the time
                              it could be sent. */
     struct mu_span bytes; /* At most MU_MESSAGE_SIZE_MAX. */
-};
-
-/* An operation of an agent. Operations of one resource run one at a time, in
- * the order in which they were asked for; other resources never wait. */
-struct mu_effect_exec {
-    uint64_t exec_id;          /* Comes back in the result. */
-    enum mu_agent_class agent_class;
-    const char *provider;      /* OCF only. */
-    const char *type;          /* Agent or unit name. */
-    const char *resource;      /* OCF_RESOURCE_INSTANCE; the device's id for
-                                  fencing. */
-    const char *op_name;       /* start, stop, ...; for fencing: reboot, off,
-                                  on, monitor, ... */
-    int64_t interval_ms;
-    int64_t timeout_ms;
-    int64_t delay_ms;          /* Wait this long before starting. */
-    const struct mu_pair *params; /* Names without OCF_RESKEY_. */
-    uint32_t params_count;
-    const struct mu_pair *meta; /* Names without OCF_RESKEY_CRM_meta_. */
-    uint32_t meta_count;
-    const char *target;        /* Fencing: name of the node; else null. */
-    const char *target_port;   /* Fencing: what the device calls it. */
-    bool is_beside;            /* Does not wait for what else its resource is
-                                  doing; that one hangs. */
-    bool is_return;            /* Fencing: "on" after an "off", not to let a node
-                                  in that has come back. */
 };
 
 enum mu_persist_type {
@@ -158,7 +133,7 @@ struct mu_effect {
     enum mu_effect_type type;
     union {
         struct mu_effect_send send;
-        struct mu_effect_exec exec;
+        struct mu_exec_request exec;
         uint64_t kill_exec_id;
         struct mu_effect_persist persist;
         struct mu_effect_reply reply;

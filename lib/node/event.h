@@ -18,6 +18,8 @@
 #include "base/instant.h"
 #include "base/span.h"
 #include "job/job.h"
+#include "model/exec_request.h"
+#include "model/op.h"
 #include "model/zone.h"
 
 enum mu_event_type {
@@ -125,29 +127,6 @@ struct mu_event_message {
     struct mu_span bytes;
 };
 
-/* How an operation ended, from the executor's point of view. */
-enum mu_op_end {
-    MU_OP_END_EXITED,        /* 'rc' is the agent's exit code. */
-    MU_OP_END_TIMEOUT,       /* Killed at its deadline. */
-    MU_OP_END_NOT_INSTALLED, /* No such agent, or not executable. */
-    MU_OP_END_CANCELLED,     /* Killed or dropped at our own wish. */
-    MU_OP_END_ERROR,         /* Killed by a signal, could not be started. */
-};
-
-struct mu_event_op_result {
-    uint64_t exec_id;        /* Of the effect. */
-    enum mu_op_end end;
-    int32_t rc;
-    int64_t exec_ms;         /* How long the agent ran. */
-    int64_t queue_ms;        /* How long it waited for its turn. */
-    int64_t started_wall_ms; /* When it began. */
-    const char *exit_reason; /* ocf-exit-reason, or our own words; or null. */
-    struct mu_span output;   /* Captured standard output, bounded. */
-    const char *restart_params; /* Of an agent that takes changes of others while
-                                   its resource runs, as in mu_reload; or null. */
-    const char *private_params; /* Which of its parameters are secret; or null. */
-};
-
 struct mu_event_stored {
     uint64_t persist_id; /* Of the effect. */
     int error;           /* 0, or negative errno. */
@@ -223,7 +202,7 @@ struct mu_event {
         struct mu_event_quorum quorum;
         struct mu_event_group group;
         struct mu_event_message message;
-        struct mu_event_op_result op_result;
+        struct mu_exec_result op_result;
         struct mu_event_stored stored;
         struct mu_event_request request;
         bool is_cluster_shutdown; /* SHUTDOWN: all members were asked to stop. */

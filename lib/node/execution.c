@@ -44,14 +44,14 @@ is_lease_fresh(const struct mu_core *core)
 }
 
 /* What is under way for a resource on this node, or null. */
-static const struct mu_state_flight *
+static const struct mu_pending_op *
 flight_of(const struct mu_core *core, const char *resource)
 {
-    for (uint32_t i = 0; i < core->state.flights_count; i++) {
-        const struct mu_state_flight *flight = &core->state.flights[i];
+    for (uint32_t i = 0; i < core->state.pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &core->state.pending_ops[i];
 
         if (flight->node_id == core->node_id &&
-            strcmp(flight->resource, resource) == 0) {
+            strcmp(flight->op.resource, resource) == 0) {
             return flight;
         }
     }
@@ -68,7 +68,7 @@ is_known(const struct mu_core *core, const char *resource)
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (strcmp(row->resource, resource) == 0) {
+        if (strcmp(row->op.resource, resource) == 0) {
             return true;
         }
     }
@@ -82,9 +82,9 @@ memory_find(const struct mu_core *core, const char *resource,
     for (size_t i = 0; i < core->execution.memories.count; i++) {
         struct mu_core_memory *memory = &core->execution.memories.items[i];
 
-        if (memory->interval_ms == interval_ms &&
-            strcmp(memory->resource, resource) == 0 &&
-            strcmp(memory->op_name, op_name) == 0) {
+        if (memory->op.interval_ms == interval_ms &&
+            strcmp(memory->op.resource, resource) == 0 &&
+            strcmp(memory->op.name, op_name) == 0) {
             return memory;
         }
     }
@@ -134,7 +134,7 @@ memories_compact(struct mu_core *core)
     mu_arena_init(&core->execution.memory_arena, former.size_max);
     memset(&core->execution.memories, 0, sizeof(core->execution.memories));
     for (size_t i = 0; i < count; i++) {
-        if (is_known(core, items[i].resource)) {
+        if (is_known(core, items[i].op.resource)) {
             struct mu_core_memory *kept =
                 mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
 
@@ -154,18 +154,18 @@ remember(struct mu_core *core, const struct mu_core_memory *told,
          const char *resource, const char *op_name)
 {
     struct mu_core_memory *memory =
-        memory_find(core, resource, op_name, told->interval_ms);
+        memory_find(core, resource, op_name, told->op.interval_ms);
 
     if (memory && pairs_are_equal(memory, told)) {
         return;
     }
     memories_compact(core);
-    memory = memory_find(core, resource, op_name, told->interval_ms);
+    memory = memory_find(core, resource, op_name, told->op.interval_ms);
     if (!memory) {
         memory = mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
-        memory->interval_ms = told->interval_ms;
-        text_copy(memory->resource, sizeof(memory->resource), resource);
-        text_copy(memory->op_name, sizeof(memory->op_name), op_name);
+        memory->op.interval_ms = told->op.interval_ms;
+        text_copy(memory->op.resource, sizeof(memory->op.resource), resource);
+        text_copy(memory->op.name, sizeof(memory->op.name), op_name);
     }
     memory->pairs =
         pairs_copy(&core->execution.memory_arena, told->pairs, told->pairs_count);
@@ -174,7 +174,7 @@ remember(struct mu_core *core, const struct mu_core_memory *told,
 
 /* Adds what only the plan knows to what the configuration says. */
 static void
-meta_add(struct mu_core *core, struct mu_effect_exec *effect,
+meta_add(struct mu_core *core, struct mu_exec_request *effect,
          const struct mu_pair *pairs, uint32_t count)
 {
     struct mu_pair *meta = mu_arena_new(&core->scratch, struct mu_pair,
@@ -202,7 +202,7 @@ static bool
 is_monitor_of(const struct mu_core_exec *exec, const char *resource)
 {
     return exec->exec_id != 0 && exec->kind == MU_CORE_EXEC_RECURRING &&
-           strcmp(exec->resource, resource) == 0;
+           strcmp(exec->op.resource, resource) == 0;
 }
 
 /* Tells whether an operation may begin now. A monitor of its instance that is
@@ -210,7 +210,7 @@ is_monitor_of(const struct mu_core_exec *exec, const char *resource)
  * a moment to end, and is ended after that. Nobody needs what it finds once the
  * instance stops. */
 static bool
-way_clear(struct mu_core *core, const struct mu_state_flight *flight)
+way_clear(struct mu_core *core, const struct mu_pending_op *flight)
 {
     if (flight->task == MU_TASK_MONITOR) {
         return true;
@@ -219,7 +219,7 @@ way_clear(struct mu_core *core, const struct mu_state_flight *flight)
         const struct mu_core_exec *other = &core->execution.execs.items[i];
 
         if (flight->task != MU_TASK_STOP &&
-            is_monitor_of(other, flight->resource) &&
+            is_monitor_of(other, flight->op.resource) &&
             !mu_instant_is_due(yields_at(core, other), core->now)) {
             return false;
         }
@@ -227,7 +227,7 @@ way_clear(struct mu_core *core, const struct mu_state_flight *flight)
     for (size_t i = 0; i < core->execution.execs.count; i++) {
         const struct mu_core_exec *other = &core->execution.execs.items[i];
 
-        if (is_monitor_of(other, flight->resource)) {
+        if (is_monitor_of(other, flight->op.resource)) {
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = other->exec_id;
         }
     }
@@ -235,7 +235,7 @@ way_clear(struct mu_core *core, const struct mu_state_flight *flight)
 }
 
 static bool
-is_move_to(const struct mu_core *core, const struct mu_state_flight *flight,
+is_move_to(const struct mu_core *core, const struct mu_pending_op *flight,
            uint32_t node_id)
 {
     const struct mu_state_node *node =
@@ -246,7 +246,7 @@ is_move_to(const struct mu_core *core, const struct mu_state_flight *flight,
 }
 
 static void
-move_say(struct mu_core *core, const struct mu_state_flight *flight)
+move_say(struct mu_core *core, const struct mu_pending_op *flight)
 {
     struct mu_body_synced synced = {MU_SYNCED_MOVE | flight->op_id};
 
@@ -260,8 +260,8 @@ move_say(struct mu_core *core, const struct mu_state_flight *flight)
 void
 mu_execution_say_moves(struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->state.flights_count; i++) {
-        move_say(core, &core->state.flights[i]);
+    for (uint32_t i = 0; i < core->state.pending_ops_count; i++) {
+        move_say(core, &core->state.pending_ops[i]);
     }
 }
 
@@ -321,13 +321,13 @@ again_ms(const struct mu_params *params, int64_t interval_ms, int64_t usual_ms)
 
 static void
 params_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive,
-            struct mu_effect_exec *effect)
+            struct mu_exec_request *effect)
 {
     struct mu_params params;
 
-    params_resolve(core, primitive, exec->op_name, exec->interval_ms, &params);
+    params_resolve(core, primitive, exec->op.name, exec->op.interval_ms, &params);
     mu_params_digest(&params, exec->params_digest);
-    exec->again_ms = again_ms(&params, exec->interval_ms, exec->interval_ms);
+    exec->again_ms = again_ms(&params, exec->op.interval_ms, exec->op.interval_ms);
     effect->params = params.params;
     effect->params_count = params.params_count;
     effect->meta = params.meta;
@@ -335,7 +335,7 @@ params_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive,
     effect->timeout_ms = params.timeout_ms;
     /* The deadline of the operation includes this delay. A delayed recurring
      * operation is left out of the plan instead: see sched/start_delay.h. */
-    if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->interval_ms == 0 &&
+    if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->op.interval_ms == 0 &&
         mu_state_level(&core->state) >= MU_FEATURE_START_DELAY) {
         effect->delay_ms = params.start_delay_ms;
     }
@@ -344,10 +344,10 @@ params_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive,
 /* This daemon has never run the removed resource. Without its parameters most agents
  * fail to stop, and the node would be fenced. */
 static void
-params_recover(struct mu_core *core, struct mu_effect_exec *effect)
+params_recover(struct mu_core *core, struct mu_exec_request *effect)
 {
     const struct mu_config *config =
-        mu_removed_read_config(&core->scratch, &core->state, effect->resource);
+        mu_removed_read_config(&core->scratch, &core->state, effect->op.resource);
     struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
     struct mu_params params;
 
@@ -360,35 +360,35 @@ params_recover(struct mu_core *core, struct mu_effect_exec *effect)
         &core->scratch,
         &(struct mu_params_context){
             .config = config,
-            .resource = mu_state_find_primitive(config, effect->resource),
+            .resource = mu_state_find_primitive(config, effect->op.resource),
             .node = mu_state_node_status(former, core->node_id, &core->scratch),
             .now_ms = core->wall_ms},
-        effect->op_name, 0, &params);
+        effect->op.name, 0, &params);
     effect->params = params.params;
     effect->params_count = params.params_count;
 }
 
 /* The agent that a change has replaced stops the resource with what it was told. */
 static bool
-is_by_former_agent(const struct mu_core *core, const struct mu_state_flight *flight)
+is_by_former_agent(const struct mu_core *core, const struct mu_pending_op *flight)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(&core->state, flight->node_id, flight->resource);
+        mu_evidence_find_last(&core->state, flight->node_id, flight->op.resource);
 
     return (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE) && last &&
            mu_evidence_has_former_agent(&core->state, last);
 }
 
-static struct mu_effect_exec *
+static struct mu_exec_request *
 effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
 {
     struct mu_effect *effect = mu_core_add(core, MU_EFFECT_EXEC);
     const struct mu_config *config = core->state.config;
 
     effect->exec.exec_id = exec->exec_id;
-    effect->exec.resource = mu_arena_strdup(&core->scratch, exec->resource);
-    effect->exec.op_name = mu_arena_strdup(&core->scratch, exec->op_name);
-    effect->exec.interval_ms = exec->interval_ms;
+    effect->exec.op.resource = mu_arena_strdup(&core->scratch, exec->op.resource);
+    effect->exec.op.name = mu_arena_strdup(&core->scratch, exec->op.name);
+    effect->exec.op.interval_ms = exec->op.interval_ms;
     if (primitive != MU_CONFIG_NONE && config) {
         const struct mu_config_resource *resource =
             &config->resources[primitive];
@@ -401,10 +401,10 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
             core,
             &(struct mu_core_memory){.pairs = effect->exec.params,
                                      .pairs_count = effect->exec.params_count},
-            exec->resource, "");
+            exec->op.resource, "");
     } else {
         const struct mu_core_memory *memory =
-            memory_find(core, exec->resource, "", 0);
+            memory_find(core, exec->op.resource, "", 0);
 
         if (memory) {
             effect->exec.params =
@@ -430,15 +430,15 @@ result_owe(struct mu_core *core, struct mu_body_result *result)
 /* A resource that is only presumed active is probed first, so that no stop runs where
  * the resource does not. */
 static void
-probe_substitute(const struct mu_core *core, const struct mu_state_flight *flight,
-                 struct mu_core_exec *exec, struct mu_effect_exec *effect)
+probe_substitute(const struct mu_core *core, const struct mu_pending_op *flight,
+                 struct mu_core_exec *exec, struct mu_exec_request *effect)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(&core->state, flight->node_id, flight->resource);
+        mu_evidence_find_last(&core->state, flight->node_id, flight->op.resource);
 
     if (flight->task == MU_TASK_STOP && last && mu_evidence_is_presumed(&core->state, last)) {
         exec->is_probe_for_stop = true;
-        effect->op_name = "monitor";
+        effect->op.name = "monitor";
         if (effect->timeout_ms > PROBE_FOR_STOP_MS) {
             effect->timeout_ms = PROBE_FOR_STOP_MS;
         }
@@ -448,10 +448,10 @@ probe_substitute(const struct mu_core *core, const struct mu_state_flight *fligh
 static void
 launch(struct mu_core *core, uint64_t op_id, bool is_probed)
 {
-    const struct mu_state_flight *flight =
-        mu_state_get_flight(&core->state, op_id);
+    const struct mu_pending_op *flight =
+        mu_state_get_pending_op(&core->state, op_id);
     struct mu_core_exec *exec;
-    struct mu_effect_exec *effect;
+    struct mu_exec_request *effect;
     uint32_t primitive;
 
     if (!flight || flight->node_id != core->node_id) {
@@ -463,23 +463,23 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
     }
     if (!mu_safety_may_begin(&core->state, flight)) {
         result_owe(core, &(struct mu_body_result){.op_id = op_id,
-                                                  .end = MU_OP_END_CANCELLED,
-                                                  .rc = MU_RESULT_NOT_BEGUN});
+                                                  .result.end = MU_OP_END_CANCELLED,
+                                                  .result.rc = MU_RESULT_NOT_BEGUN});
         return;
     }
     primitive = is_by_former_agent(core, flight)
                     ? MU_CONFIG_NONE
-                    : mu_state_find_primitive(core->state.config, flight->resource);
+                    : mu_state_find_primitive(core->state.config, flight->op.resource);
     exec = exec_add(core, MU_CORE_EXEC_FLIGHT);
     exec->op_id = op_id;
-    text_copy(exec->resource, sizeof(exec->resource), flight->resource);
-    text_copy(exec->op_name, sizeof(exec->op_name),
-              flight->op_name);
-    exec->interval_ms = flight->interval_ms;
+    text_copy(exec->op.resource, sizeof(exec->op.resource), flight->op.resource);
+    text_copy(exec->op.name, sizeof(exec->op.name),
+              flight->op.name);
+    exec->op.interval_ms = flight->op.interval_ms;
     effect = effect_fill(core, exec, primitive);
-    effect->agent_class = mu_names_agent_class(flight->class_name);
-    effect->provider = *flight->provider ? flight->provider : NULL;
-    effect->type = flight->type;
+    effect->agent_class = mu_names_agent_class(flight->agent.class_name);
+    effect->provider = *flight->agent.provider ? flight->agent.provider : NULL;
+    effect->type = flight->agent.type;
     effect->timeout_ms = flight->timeout_ms;
     meta_add(core, effect, flight->meta, flight->meta_count);
     if (!is_probed) {
@@ -488,20 +488,20 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
     if (flight->task == MU_TASK_NOTIFY) {
         mu_no_primary_hear(core, flight);
     }
-    if (flight->interval_ms > 0) {
+    if (flight->op.interval_ms > 0) {
         remember(core,
-                 &(struct mu_core_memory){.interval_ms = flight->interval_ms,
+                 &(struct mu_core_memory){.op.interval_ms = flight->op.interval_ms,
                                           .pairs = flight->meta,
                                           .pairs_count = flight->meta_count},
-                 flight->resource, flight->op_name);
+                 flight->op.resource, flight->op.name);
     }
 }
 
 void
 mu_execution_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id)
 {
-    const struct mu_state_flight *flight =
-        mu_state_get_flight(&core->state, op_id);
+    const struct mu_pending_op *flight =
+        mu_state_get_pending_op(&core->state, op_id);
 
     for (size_t i = 0; flight && i < core->execution.unheard.count; i++) {
         if (core->execution.unheard.items[i] == op_id &&
@@ -517,15 +517,15 @@ mu_execution_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id)
 /* Digests of what the resource has just been run with. */
 static struct mu_state_parts
 parts_make(struct mu_core *core, const struct mu_core_exec *exec,
-           const struct mu_event_op_result *event)
+           const struct mu_exec_result *event)
 {
     const struct mu_core_memory *memory =
-        memory_find(core, exec->resource, "", 0);
+        memory_find(core, exec->op.resource, "", 0);
     struct mu_state_parts parts = mu_state_no_parts();
     struct mu_params params = {0};
     char digest[MU_DIGEST_TEXT_SIZE];
 
-    if (!memory || exec->interval_ms > 0) {
+    if (!memory || exec->op.interval_ms > 0) {
         return parts;
     }
     params.params = memory->pairs;
@@ -546,8 +546,8 @@ parts_make(struct mu_core *core, const struct mu_core_exec *exec,
 static bool
 is_look(const struct mu_core_exec *exec)
 {
-    return exec->kind == MU_CORE_EXEC_FLIGHT && exec->interval_ms == 0 &&
-           strcmp(exec->op_name, "monitor") == 0;
+    return exec->kind == MU_CORE_EXEC_FLIGHT && exec->op.interval_ms == 0 &&
+           strcmp(exec->op.name, "monitor") == 0;
 }
 
 static struct mu_core_move *
@@ -569,10 +569,10 @@ static bool
 move_tell(struct mu_core *core, const struct mu_core_exec *exec)
 {
     const struct mu_state *state = &core->state;
-    struct mu_core_move *move = move_find(core, exec->resource);
+    struct mu_core_move *move = move_find(core, exec->op.resource);
     bool is_telling =
-        mu_state_find_primitive(state->config, exec->resource) == MU_CONFIG_NONE
-            ? exec->interval_ms == 0
+        mu_state_find_primitive(state->config, exec->op.resource) == MU_CONFIG_NONE
+            ? exec->op.interval_ms == 0
             : is_look(exec);
 
     if (!move || move->is_told || !is_telling) {
@@ -584,16 +584,16 @@ move_tell(struct mu_core *core, const struct mu_core_exec *exec)
 
 static void
 flight_result(struct mu_core *core, const struct mu_core_exec *exec,
-              const struct mu_event_op_result *event)
+              const struct mu_exec_result *event)
 {
     struct mu_body_result result = {
         .op_id = exec->op_id,
         .attempt = exec->attempt,
-        .end = event->end,
-        .rc = event->rc,
-        .exec_ms = event->exec_ms,
-        .wall_ms = core->wall_ms,
-        .reason = event->exit_reason ? event->exit_reason : "",
+        .result.end = event->end,
+        .result.rc = event->rc,
+        .result.exec_ms = event->exec_ms,
+        .result.wall_ms = core->wall_ms,
+        .result.reason = event->exit_reason ? event->exit_reason : "",
         .params_digest = exec->params_digest,
         .parts = parts_make(core, exec, event),
         .has_moved = move_tell(core, exec),
@@ -608,8 +608,8 @@ mu_execution_check_moves(struct mu_core *core)
     size_t kept = 0;
 
     for (size_t i = 0; i < core->execution.unheard.count; i++) {
-        const struct mu_state_flight *flight =
-            mu_state_get_flight(&core->state, core->execution.unheard.items[i]);
+        const struct mu_pending_op *flight =
+            mu_state_get_pending_op(&core->state, core->execution.unheard.items[i]);
         const struct mu_state_node *target =
             flight ? mu_state_find_node_by_name(&core->state,
                                                 flight->migrate_target)
@@ -620,10 +620,10 @@ mu_execution_check_moves(struct mu_core *core)
             core->execution.unheard.items[kept++] = core->execution.unheard.items[i];
         } else if (flight) {
             exec.op_id = flight->op_id;
-            text_copy(exec.resource, sizeof(exec.resource), flight->resource);
-            text_copy(exec.op_name, sizeof(exec.op_name), flight->op_name);
+            text_copy(exec.op.resource, sizeof(exec.op.resource), flight->op.resource);
+            text_copy(exec.op.name, sizeof(exec.op.name), flight->op.name);
             flight_result(core, &exec,
-                          &(struct mu_event_op_result){
+                          &(struct mu_exec_result){
                               .end = MU_OP_END_ERROR,
                               .rc = 1,
                               .exit_reason = "the target was lost before the "
@@ -638,8 +638,8 @@ mu_execution_check_moves(struct mu_core *core)
 void
 mu_execution_launch(struct mu_core *core, uint64_t op_id)
 {
-    const struct mu_state_flight *flight =
-        mu_state_get_flight(&core->state, op_id);
+    const struct mu_pending_op *flight =
+        mu_state_get_pending_op(&core->state, op_id);
 
     if (flight && flight->node_id == core->node_id &&
         flight->task == MU_TASK_MIGRATE_TO) {
@@ -665,7 +665,7 @@ is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
         const struct mu_core_exec *exec = &core->execution.execs.items[i];
 
         if (exec->exec_id != 0 && exec->kind == MU_CORE_EXEC_FENCE &&
-            strcmp(exec->resource, fence->device) == 0) {
+            strcmp(exec->op.resource, fence->device) == 0) {
             count++;
             *ret_is_begun |=
                 exec->op_id == fence->op_id && exec->attempt == fence->attempt;
@@ -681,7 +681,7 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     const struct mu_state_node *target;
     struct mu_fence_attempt attempt;
     struct mu_core_exec *exec;
-    struct mu_effect_exec *effect;
+    struct mu_exec_request *effect;
     bool is_begun;
     bool is_busy;
 
@@ -702,8 +702,8 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     exec = exec_add(core, MU_CORE_EXEC_FENCE);
     exec->op_id = op_id;
     exec->attempt = fence->attempt;
-    text_copy(exec->resource, sizeof(exec->resource), fence->device);
-    text_copy(exec->op_name, sizeof(exec->op_name), attempt.action);
+    text_copy(exec->op.resource, sizeof(exec->op.resource), fence->device);
+    text_copy(exec->op.name, sizeof(exec->op.name), attempt.action);
     effect = effect_fill(core, exec, attempt.device);
     effect->timeout_ms = attempt.timeout_ms;
     effect->delay_ms = attempt.delay_ms;
@@ -730,8 +730,8 @@ mu_execution_run_unplanned(struct mu_core *core, const char *resource, const cha
 {
     struct mu_core_exec *exec = exec_add(core, MU_CORE_EXEC_END);
 
-    text_copy(exec->resource, sizeof(exec->resource), resource);
-    text_copy(exec->op_name, sizeof(exec->op_name), op_name);
+    text_copy(exec->op.resource, sizeof(exec->op.resource), resource);
+    text_copy(exec->op.name, sizeof(exec->op.name), op_name);
     (void)effect_fill(core, exec, mu_state_find_primitive(core->state.config, resource));
 }
 
@@ -742,9 +742,9 @@ recurring_find(struct mu_core *core, const char *resource, const char *op_name,
     for (size_t i = 0; i < core->execution.recurring.count; i++) {
         struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
-        if (recurring->resource[0] && recurring->interval_ms == interval_ms &&
-            strcmp(recurring->resource, resource) == 0 &&
-            strcmp(recurring->op_name, op_name) == 0) {
+        if (recurring->op.resource[0] && recurring->op.interval_ms == interval_ms &&
+            strcmp(recurring->op.resource, resource) == 0 &&
+            strcmp(recurring->op.name, op_name) == 0) {
             return recurring;
         }
     }
@@ -756,10 +756,10 @@ row_find(const struct mu_core *core, const char *resource, const char *op_name,
          int64_t interval_ms)
 {
     const struct mu_state_history key = {.node_id = core->node_id,
-                                         .resource = resource,
+                                         .op.resource = resource,
                                          .slot = MU_SLOT_RECURRING,
-                                         .op_name = op_name,
-                                         .interval_ms = interval_ms};
+                                         .op.name = op_name,
+                                         .op.interval_ms = interval_ms};
 
     return mu_state_find_history(&core->state, &key);
 }
@@ -769,9 +769,9 @@ row_find(const struct mu_core *core, const char *resource, const char *op_name,
  * being told something may well answer strangely, but it does run. */
 static bool
 is_heeded(const struct mu_core *core, const struct mu_core_exec *exec,
-          const struct mu_event_op_result *event)
+          const struct mu_exec_result *event)
 {
-    const struct mu_state_flight *flight = flight_of(core, exec->resource);
+    const struct mu_pending_op *flight = flight_of(core, exec->op.resource);
 
     return core->phase == MU_CORE_ACTIVE && event->end != MU_OP_END_CANCELLED &&
            (!flight || (flight->task == MU_TASK_NOTIFY &&
@@ -782,21 +782,21 @@ is_heeded(const struct mu_core *core, const struct mu_core_exec *exec,
 /* Only news travels: what the state says already is not said again. */
 static void
 recurring_result(struct mu_core *core, const struct mu_core_exec *exec,
-                 const struct mu_event_op_result *event)
+                 const struct mu_exec_result *event)
 {
     struct mu_core_recurring *recurring = recurring_find(
-        core, exec->resource, exec->op_name, exec->interval_ms);
+        core, exec->op.resource, exec->op.name, exec->op.interval_ms);
     const struct mu_state_history *row =
-        row_find(core, exec->resource, exec->op_name, exec->interval_ms);
+        row_find(core, exec->op.resource, exec->op.name, exec->op.interval_ms);
     struct mu_body_recurring news = {
-        .resource = exec->resource,
-        .op_name = exec->op_name,
-        .interval_ms = exec->interval_ms,
-        .end = event->end,
-        .rc = event->rc,
-        .exec_ms = event->exec_ms,
-        .wall_ms = core->wall_ms,
-        .reason = event->exit_reason ? event->exit_reason : "",
+        .op.resource = exec->op.resource,
+        .op.name = exec->op.name,
+        .op.interval_ms = exec->op.interval_ms,
+        .result.end = event->end,
+        .result.rc = event->rc,
+        .result.exec_ms = event->exec_ms,
+        .result.wall_ms = core->wall_ms,
+        .result.reason = event->exit_reason ? event->exit_reason : "",
     };
     bool is_ok = event->end == MU_OP_END_EXITED;
 
@@ -823,9 +823,9 @@ recurring_result(struct mu_core *core, const struct mu_core_exec *exec,
 
 static void
 probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
-                      const struct mu_event_op_result *event)
+                      const struct mu_exec_result *event)
 {
-    struct mu_event_op_result stopped = *event;
+    struct mu_exec_result stopped = *event;
 
     if (event->end != MU_OP_END_EXITED ||
         (event->rc != MU_RC_NOT_RUNNING && event->rc != MU_RC_NOT_INSTALLED)) {
@@ -838,7 +838,7 @@ probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
 }
 
 void
-mu_execution_result(struct mu_core *core, const struct mu_event_op_result *event)
+mu_execution_result(struct mu_core *core, const struct mu_exec_result *event)
 {
     struct mu_core_exec *found = exec_find(core, event->exec_id);
     struct mu_core_exec exec;
@@ -872,8 +872,8 @@ mu_execution_disown(struct mu_core *core)
             (exec->kind == MU_CORE_EXEC_FENCE || is_look(exec))) {
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;
         }
-        if (exec->exec_id != 0 && strcmp(exec->op_name, "migrate_to") == 0) {
-            mu_execution_note_move(core, exec->resource);
+        if (exec->exec_id != 0 && strcmp(exec->op.name, "migrate_to") == 0) {
+            mu_execution_note_move(core, exec->op.resource);
         }
         exec->op_id = 0;
     }
@@ -891,9 +891,9 @@ static void
 recurring_add(struct mu_core *core, const struct mu_state_history *row)
 {
     struct mu_core_recurring *recurring = recurring_find(
-        core, row->resource, row->op_name, row->interval_ms);
+        core, row->op.resource, row->op.name, row->op.interval_ms);
     uint32_t primitive =
-        mu_state_find_primitive(core->state.config, row->resource);
+        mu_state_find_primitive(core->state.config, row->op.resource);
     struct mu_params params = {.has_origin = false};
     struct mu_digest digest;
 
@@ -902,28 +902,28 @@ recurring_add(struct mu_core *core, const struct mu_state_history *row)
         return;
     }
     for (size_t i = 0; i < core->execution.recurring.count && !recurring; i++) {
-        if (!core->execution.recurring.items[i].resource[0]) {
+        if (!core->execution.recurring.items[i].op.resource[0]) {
             recurring = &core->execution.recurring.items[i];
         }
     }
     if (!recurring) {
         recurring = mu_vec_add(&core->execution.arena, &core->execution.recurring);
     }
-    *recurring = (struct mu_core_recurring){.interval_ms = row->interval_ms,
+    *recurring = (struct mu_core_recurring){.op.interval_ms = row->op.interval_ms,
                                             .is_wanted = true};
-    text_copy(recurring->resource, sizeof(recurring->resource), row->resource);
-    text_copy(recurring->op_name, sizeof(recurring->op_name), row->op_name);
-    digest = mu_digest_of(row->resource, strlen(row->resource));
+    text_copy(recurring->op.resource, sizeof(recurring->op.resource), row->op.resource);
+    text_copy(recurring->op.name, sizeof(recurring->op.name), row->op.name);
+    digest = mu_digest_of(row->op.resource, strlen(row->op.resource));
     if (primitive != MU_CONFIG_NONE) {
-        params_resolve(core, primitive, row->op_name, row->interval_ms,
+        params_resolve(core, primitive, row->op.name, row->op.interval_ms,
                        &params);
     }
     recurring->due = mu_instant_after(
         core->now,
-        again_ms(&params, row->interval_ms,
-                 row->interval_ms / 2 +
+        again_ms(&params, row->op.interval_ms,
+                 row->op.interval_ms / 2 +
                      (int64_t)(digest.low %
-                               (uint64_t)(row->interval_ms / 2 + 1))));
+                               (uint64_t)(row->op.interval_ms / 2 + 1))));
 }
 
 /* Brings the list of what is repeated in line with the state's history. A run that
@@ -949,7 +949,7 @@ recurring_refresh(struct mu_core *core)
         struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
         if (!recurring->is_wanted) {
-            recurring->resource[0] = '\0';
+            recurring->op.resource[0] = '\0';
         }
     }
 }
@@ -962,9 +962,9 @@ is_to_end(const struct mu_core *core, const struct mu_core_recurring *recurring)
 
         if (action->task == MU_TASK_CANCEL &&
             action->node_id == core->node_id &&
-            action->interval_ms == recurring->interval_ms &&
-            strcmp(action->resource, recurring->resource) == 0 &&
-            strcmp(action->op_name, recurring->op_name) == 0) {
+            action->op.interval_ms == recurring->op.interval_ms &&
+            strcmp(action->op.resource, recurring->op.resource) == 0 &&
+            strcmp(action->op.name, recurring->op.name) == 0) {
             return true;
         }
     }
@@ -992,7 +992,7 @@ makes_room(const struct mu_core *core, struct mu_core_recurring *recurring)
 static bool
 is_left_alone(const struct mu_core *core, const char *resource)
 {
-    const struct mu_state_flight *flight = flight_of(core, resource);
+    const struct mu_pending_op *flight = flight_of(core, resource);
 
     return flight && (flight->task != MU_TASK_NOTIFY ||
                       mu_runner_age_ms(&core->state, flight) <
@@ -1006,15 +1006,15 @@ is_of_former_role(const struct mu_core *core,
                   const struct mu_core_recurring *recurring)
 {
     const struct mu_state_history *row =
-        row_find(core, recurring->resource, recurring->op_name,
-                 recurring->interval_ms);
+        row_find(core, recurring->op.resource, recurring->op.name,
+                 recurring->op.interval_ms);
     const struct mu_state_history *last = mu_state_find_history(
         &core->state,
         &(struct mu_state_history){.node_id = core->node_id,
-                                   .resource = recurring->resource,
+                                   .op.resource = recurring->op.resource,
                                    .slot = MU_SLOT_LAST});
     enum mu_op_task task =
-        last ? mu_names_op_task(last->op_name) : MU_OP_TASK_OTHER;
+        last ? mu_names_op_task(last->op.name) : MU_OP_TASK_OTHER;
     bool is_for_promoted = row && row->expected_rc == MU_RC_PROMOTED;
 
     return row && last && last->status == MU_OP_STATUS_DONE && last->rc == 0 &&
@@ -1037,33 +1037,33 @@ static void
 recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
 {
     uint32_t primitive =
-        mu_state_find_primitive(core->state.config, recurring->resource);
+        mu_state_find_primitive(core->state.config, recurring->op.resource);
     const struct mu_core_memory *memory;
     struct mu_core_exec *exec;
-    struct mu_effect_exec *effect;
+    struct mu_exec_request *effect;
 
-    recurring->due = mu_instant_after(core->now, recurring->interval_ms);
+    recurring->due = mu_instant_after(core->now, recurring->op.interval_ms);
     if (makes_room(core, recurring) || recurring->exec_id != 0 ||
-        is_left_alone(core, recurring->resource) ||
+        is_left_alone(core, recurring->op.resource) ||
         primitive == MU_CONFIG_NONE || is_of_former_role(core, recurring)) {
         return;
     }
-    if (!has_joined(core) && !memory_find(core, recurring->resource, recurring->op_name,
-                                          recurring->interval_ms)) {
+    if (!has_joined(core) && !memory_find(core, recurring->op.resource, recurring->op.name,
+                                          recurring->op.interval_ms)) {
         return; /* Told less than before, its agent might find a fault where none is. */
     }
     exec = exec_add(core, MU_CORE_EXEC_RECURRING);
-    text_copy(exec->resource, sizeof(exec->resource), recurring->resource);
-    text_copy(exec->op_name, sizeof(exec->op_name), recurring->op_name);
-    exec->interval_ms = recurring->interval_ms;
+    text_copy(exec->op.resource, sizeof(exec->op.resource), recurring->op.resource);
+    text_copy(exec->op.name, sizeof(exec->op.name), recurring->op.name);
+    exec->op.interval_ms = recurring->op.interval_ms;
     recurring->exec_id = exec->exec_id;
     recurring->is_to_choose = false;
     effect = effect_fill(core, exec, primitive);
     recurring->due = mu_instant_after(core->now, exec->again_ms);
     mu_assert(effect->timeout_ms >= 0);
-    effect->is_beside = flight_of(core, recurring->resource) != NULL;
-    memory = memory_find(core, recurring->resource, recurring->op_name,
-                         recurring->interval_ms);
+    effect->is_beside = flight_of(core, recurring->op.resource) != NULL;
+    memory = memory_find(core, recurring->op.resource, recurring->op.name,
+                         recurring->op.interval_ms);
     if (memory) {
         meta_add(core, effect,
                  pairs_copy(&core->scratch, memory->pairs, memory->pairs_count),
@@ -1103,7 +1103,7 @@ mu_execution_consider(struct mu_core *core)
             recurring->is_to_choose = false;
             recurring->due = core->now;
         }
-        if (recurring->resource[0] &&
+        if (recurring->op.resource[0] &&
             mu_instant_is_due(recurring->due, core->now)) {
             recurring_run(core, recurring);
         }
@@ -1116,8 +1116,8 @@ mu_execution_check(struct mu_core *core, const char *resource)
     for (size_t i = 0; i < core->execution.recurring.count; i++) {
         struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
-        if (strcmp(recurring->resource, resource) == 0 &&
-            strcmp(recurring->op_name, "monitor") == 0) {
+        if (strcmp(recurring->op.resource, resource) == 0 &&
+            strcmp(recurring->op.name, "monitor") == 0) {
             /* One that runs may have looked before the change. */
             recurring->due = mu_instant_after(
                 core->now, recurring->exec_id != 0 ? CHECK_AGAIN_MS : 0);
@@ -1133,14 +1133,14 @@ mu_execution_deadline(const struct mu_core *core)
     for (size_t i = 0; !core->execution.is_fenced && i < core->execution.recurring.count; i++) {
         const struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
-        if (recurring->resource[0]) {
+        if (recurring->op.resource[0]) {
             deadline = mu_instant_min(deadline, recurring->due);
         }
     }
     for (size_t i = 0; core->execution.deferred.count > 0 && i < core->execution.execs.count; i++) {
         const struct mu_core_exec *exec = &core->execution.execs.items[i];
 
-        if (is_monitor_of(exec, exec->resource) &&
+        if (is_monitor_of(exec, exec->op.resource) &&
             !mu_instant_is_due(yields_at(core, exec), core->now)) {
             deadline = mu_instant_min(deadline, yields_at(core, exec));
         }

@@ -125,8 +125,8 @@ has_flight(const struct mu_core *core, const struct mu_override *override)
 {
     const struct mu_state *state = &core->state;
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (mu_apply_belongs_to(state->config, state->flights[i].resource,
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (mu_apply_belongs_to(state->config, state->pending_ops[i].op.resource,
                                 override->resource)) {
             return true;
         }
@@ -140,7 +140,7 @@ is_news(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     uint64_t seen = state->version * 31 + (uint64_t)state->next_call_id * 17 +
-                    state->plan_number * 5 + (state->flights_count << 1) +
+                    state->plan_number * 5 + (state->pending_ops_count << 1) +
                     (mu_core_is_idle(core) ? 1 : 0) + 1;
 
     if (seen == core->expiry.seen) {

@@ -82,11 +82,11 @@ active_add(struct mu_core *core, const char *resource)
 
 void
 mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
-                 const struct mu_event_op_result *event)
+                 const struct mu_exec_result *event)
 {
-    if (strcmp(exec->op_name, "demote") == 0 &&
-        mu_state_find_primitive(core->state.config, exec->resource) != MU_CONFIG_NONE) {
-        mu_execution_run_unplanned(core, exec->resource, "stop");
+    if (strcmp(exec->op.name, "demote") == 0 &&
+        mu_state_find_primitive(core->state.config, exec->op.resource) != MU_CONFIG_NONE) {
+        mu_execution_run_unplanned(core, exec->op.resource, "stop");
         return;
     }
     core->execution.fenced.running_count--;
@@ -96,9 +96,9 @@ mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
          (event->rc != MU_RC_OK && event->rc != MU_RC_NOT_INSTALLED))) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
                       "cannot stop resource \"%s\" on this node, which was fenced: %s",
-                      exec->resource,
+                      exec->op.resource,
                       event->exit_reason ? event->exit_reason : "the agent gave no reason");
-        active_add(core, exec->resource);
+        active_add(core, exec->op.resource);
     }
     round_finish(core);
 }
@@ -119,7 +119,7 @@ stop_all(struct mu_core *core)
         }
     }
     for (size_t i = 0; i < core->execution.memories.count; i++) {
-        const char *resource = core->execution.memories.items[i].resource;
+        const char *resource = core->execution.memories.items[i].op.resource;
         uint32_t primitive = mu_state_find_primitive(config, resource);
 
         if (primitive != MU_CONFIG_NONE &&

@@ -10,7 +10,7 @@
 #include "node/core_private.h"
 
 static bool
-says(const struct mu_state_flight *notify, const char *name, const char *value)
+says(const struct mu_pending_op *notify, const char *name, const char *value)
 {
     const char *said = mu_pair_find(notify->meta, notify->meta_count, name);
 
@@ -24,8 +24,8 @@ mark(struct mu_core *core, const char *resource, bool is_vacant)
     for (size_t i = 0; i < core->execution.recurring.count; i++) {
         struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
-        if (strcmp(recurring->resource, resource) == 0 &&
-            strcmp(recurring->op_name, "monitor") == 0) {
+        if (strcmp(recurring->op.resource, resource) == 0 &&
+            strcmp(recurring->op.name, "monitor") == 0) {
             recurring->is_to_choose = is_vacant;
             is_vacant = false;
         }
@@ -33,13 +33,13 @@ mark(struct mu_core *core, const char *resource, bool is_vacant)
 }
 
 void
-mu_no_primary_hear(struct mu_core *core, const struct mu_state_flight *notify)
+mu_no_primary_hear(struct mu_core *core, const struct mu_pending_op *notify)
 {
     if (says(notify, "notify_operation", "promote")) {
-        mark(core, notify->resource, false);
+        mark(core, notify->op.resource, false);
     } else if (says(notify, "notify_operation", "demote") &&
                says(notify, "notify_type", "post")) {
-        mark(core, notify->resource, true);
+        mark(core, notify->op.resource, true);
     }
 }
 
@@ -55,7 +55,7 @@ mu_no_primary_is_due(const struct mu_core *core, const struct mu_core_recurring 
         const struct mu_state_action *action = &state->actions[i];
 
         if (action->node_id == core->node_id && action->run != MU_RUN_DONE &&
-            strcmp(action->resource, recurring->resource) == 0) {
+            strcmp(action->op.resource, recurring->op.resource) == 0) {
             return false;
         }
     }

@@ -35,9 +35,9 @@ node_reset(struct mu_apply *apply, struct mu_state_node *node)
     uint32_t i = 0;
 
     (void)mu_apply_moves_doubt(state, node, NULL);
-    while (i < state->flights_count) {
-        if (state->flights[i].node_id == node->id) {
-            mu_state_remove_flight(state, state->flights[i].op_id);
+    while (i < state->pending_ops_count) {
+        if (state->pending_ops[i].node_id == node->id) {
+            mu_state_remove_pending_op(state, state->pending_ops[i].op_id);
         } else {
             i++;
         }
@@ -49,8 +49,8 @@ node_reset(struct mu_apply *apply, struct mu_state_node *node)
     for (i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (!resource || strcmp(resource, row->resource) != 0) {
-            resource = row->resource;
+        if (!resource || strcmp(resource, row->op.resource) != 0) {
+            resource = row->op.resource;
             is_left = mu_state_find_primitive(state->config, resource) ==
                           MU_CONFIG_NONE &&
                       mu_safety_hold(state, node, resource) == MU_HOLD_YES;
@@ -60,7 +60,7 @@ node_reset(struct mu_apply *apply, struct mu_state_node *node)
         }
         if (is_left && row->status == MU_OP_STATUS_PENDING && kept > 0) {
             /* Its end will never be known: it counts as running. */
-            history->rows[kept - 1].op_name = mu_state_text(state, "monitor");
+            history->rows[kept - 1].op.name = mu_state_text(state, "monitor");
             history->rows[kept - 1].status = MU_OP_STATUS_DONE;
             history->rows[kept - 1].rc = 0;
         }
@@ -258,28 +258,28 @@ mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node)
     uint32_t i = 0;
 
     mu_fence_end_unfencing(apply, node->id);
-    while (i < state->flights_count) {
-        const struct mu_state_flight flight = state->flights[i];
+    while (i < state->pending_ops_count) {
+        const struct mu_pending_op flight = state->pending_ops[i];
         struct mu_state_history key = {.node_id = node->id,
-                                       .resource = flight.resource,
-                                       .op_name = flight.op_name,
-                                       .class_name = flight.class_name,
-                                       .provider = flight.provider,
-                                       .type = flight.type};
+                                       .op.resource = flight.op.resource,
+                                       .op.name = flight.op.name,
+                                       .agent.class_name = flight.agent.class_name,
+                                       .agent.provider = flight.agent.provider,
+                                       .agent.type = flight.agent.type};
         struct mu_state_history *row;
 
         if (flight.node_id != node->id) {
             i++;
             continue;
         }
-        mu_state_remove_flight(state, flight.op_id);
+        mu_state_remove_pending_op(state, flight.op_id);
         if (flight.task == MU_TASK_MONITOR || flight.task == MU_TASK_NOTIFY) {
             continue; /* Neither starts anything. */
         }
         if (flight.task == MU_TASK_MIGRATE_TO) {
             mu_apply_move_lost(state, &flight);
         }
-        (void)mu_apply_moves_doubt(state, node, flight.resource);
+        (void)mu_apply_moves_doubt(state, node, flight.op.resource);
         row = mu_evidence_put(state, &key);
         row->call_id = state->next_call_id++;
         row->rc = -1;
@@ -300,18 +300,18 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
 
     mu_fence_end_unfencing(apply, node->id);
     /* Where nobody saw it go, its moves are still in flight. */
-    for (uint32_t k = 0; k < state->flights_count; k++) {
-        if (state->flights[k].node_id == node->id &&
-            state->flights[k].task == MU_TASK_MIGRATE_TO) {
-            mu_apply_move_lost(state, &state->flights[k]);
+    for (uint32_t k = 0; k < state->pending_ops_count; k++) {
+        if (state->pending_ops[k].node_id == node->id &&
+            state->pending_ops[k].task == MU_TASK_MIGRATE_TO) {
+            mu_apply_move_lost(state, &state->pending_ops[k]);
         }
     }
     mu_apply_moves_end(apply, node, NULL);
     (void)mu_apply_moves_doubt(state, node, NULL);
     (void)mu_state_forget(state, &filter);
-    while (i < state->flights_count) {
-        if (state->flights[i].node_id == node->id) {
-            mu_state_remove_flight(state, state->flights[i].op_id);
+    while (i < state->pending_ops_count) {
+        if (state->pending_ops[i].node_id == node->id) {
+            mu_state_remove_pending_op(state, state->pending_ops[i].op_id);
         } else {
             i++;
         }

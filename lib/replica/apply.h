@@ -170,7 +170,7 @@ void mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node);
 
 /* A live move was lost from sight. */
 void mu_apply_move_lost(struct mu_state *state,
-                        const struct mu_state_flight *flight);
+                        const struct mu_pending_op *flight);
 
 /* What 'node' did last with 'resource' (null: with everything) is about to be
  * replaced or forgotten. What had been moved from it before anything was done on

@@ -26,13 +26,13 @@ move_add(struct mu_state *state, uint32_t node_id, uint32_t target_id,
 
 void
 mu_apply_move_lost(struct mu_state *state,
-                   const struct mu_state_flight *flight)
+                   const struct mu_pending_op *flight)
 {
     const struct mu_state_node *target =
         mu_state_find_node_by_name(state, flight->migrate_target);
 
     if (target) {
-        move_add(state, flight->node_id, target->id, flight->resource);
+        move_add(state, flight->node_id, target->id, flight->op.resource);
     }
 }
 
@@ -50,14 +50,14 @@ mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
     }
 }
 
-static const struct mu_state_flight *
+static const struct mu_pending_op *
 flight_find(const struct mu_state *state, uint32_t node_id,
             const char *resource)
 {
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (state->flights[i].node_id == node_id &&
-            strcmp(state->flights[i].resource, resource) == 0) {
-            return &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].node_id == node_id &&
+            strcmp(state->pending_ops[i].op.resource, resource) == 0) {
+            return &state->pending_ops[i];
         }
     }
     return NULL;
@@ -75,7 +75,7 @@ static const struct mu_state_history *
 record_find(const struct mu_state *state, uint32_t target_id, const char *resource)
 {
     struct mu_state_history key = {
-        .node_id = target_id, .resource = resource, .slot = MU_SLOT_LAST};
+        .node_id = target_id, .op.resource = resource, .slot = MU_SLOT_LAST};
     const struct mu_state_history *row = mu_state_find_history(state, &key);
 
     for (uint32_t i = 0; !row && i < state->nodes_count; i++) {
@@ -93,7 +93,7 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
     const struct mu_state_filter filter = {.node_id = target_id,
                                            .resource = resource};
     const struct mu_state_node *target = mu_state_find_node(state, target_id);
-    const struct mu_state_flight *there =
+    const struct mu_pending_op *there =
         flight_find(state, target_id, resource);
     const struct mu_state_history *row = record_find(state, target_id, resource);
     const struct mu_state_history like =
@@ -122,7 +122,7 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
 
     for (uint32_t i = 0; i < state->moves_count; i++) {
         struct mu_state_move move = state->moves[i];
-        const struct mu_state_flight *there =
+        const struct mu_pending_op *there =
             flight_find(state, move.target_id, move.resource);
 
         if (move.node_id != node->id ||
@@ -153,14 +153,14 @@ mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
 
     while (i < history->count) {
         const struct mu_state_history row = history->rows[i++];
-        struct mu_state_history key = {.resource = row.resource,
+        struct mu_state_history key = {.op.resource = row.op.resource,
                                        .slot = MU_SLOT_LAST};
         const struct mu_state_history *there;
         const struct mu_state_node *target;
 
         if (row.slot != MU_SLOT_LAST || row.status == MU_OP_STATUS_PENDING ||
-            strcmp(row.op_name, "migrate_to") != 0 ||
-            (resource && strcmp(row.resource, resource) != 0)) {
+            strcmp(row.op.name, "migrate_to") != 0 ||
+            (resource && strcmp(row.op.resource, resource) != 0)) {
             continue;
         }
         target = mu_state_find_node_by_name(state, row.migrate_target);
@@ -170,7 +170,7 @@ mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
         key.node_id = target->id;
         there = mu_state_find_history(state, &key);
         if (there && there->call_id < row.call_id &&
-            target_forget(state, target->id, row.resource)) {
+            target_forget(state, target->id, row.op.resource)) {
             is_any = true;
         }
     }

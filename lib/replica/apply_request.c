@@ -62,7 +62,7 @@ has_failed(const struct mu_state *state, const struct mu_state_node *node,
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (strcmp(row->resource, resource) == 0 &&
+        if (strcmp(row->op.resource, resource) == 0 &&
             mu_evidence_is_failure(row)) {
             return true;
         }
@@ -78,17 +78,17 @@ way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
 {
     const struct mu_state *state = apply->state;
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->node_id != about->node_id ||
-            strcmp(flight->resource, about->resource) != 0) {
+            strcmp(flight->op.resource, about->resource) != 0) {
             continue;
         }
-        if (flight->task != MU_TASK_NOTIFY && flight->interval_ms == 0) {
+        if (flight->task != MU_TASK_NOTIFY && flight->op.interval_ms == 0) {
             return false;
         }
-        if (flight->interval_ms > 0) {
+        if (flight->op.interval_ms > 0) {
             mu_apply_cut_short(apply, flight->op_id);
             mu_apply_touch(apply);
         }
@@ -144,8 +144,8 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, uint32_t resour
         bool is_move = *row->migrate_target != '\0';
 
         if ((resource == MU_CONFIG_NONE ||
-             mu_apply_belongs_to(state->config, row->resource, resource)) &&
-            cleanup_one(apply, node, row->resource, is_all)) {
+             mu_apply_belongs_to(state->config, row->op.resource, resource)) &&
+            cleanup_one(apply, node, row->op.resource, is_all)) {
             /* Its rows were those from 'i' on. After a move all replicas start over. */
             i = is_move ? 0 : i;
             is_changed = true;
@@ -473,8 +473,8 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
         found ? mu_evidence_find_last(state, found->id, body->resource) : NULL;
     struct mu_state_history *row;
     struct mu_state_history key = {.slot = MU_SLOT_FAILURE,
-                                   .resource = body->resource,
-                                   .op_name = "asyncmon"};
+                                   .op.resource = body->resource,
+                                   .op.name = "asyncmon"};
 
     if (!last) {
         mu_errbuf_set(err, "resource \"%s\": it is not known on node \"%s\"",
@@ -482,9 +482,9 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
         return -ENOENT;
     }
     key.node_id = found->id;
-    key.class_name = last->class_name;
-    key.provider = last->provider;
-    key.type = last->type;
+    key.agent.class_name = last->agent.class_name;
+    key.agent.provider = last->agent.provider;
+    key.agent.type = last->agent.type;
     row = mu_state_put_history(state, &key);
     row->call_id = state->next_call_id++;
     row->rc = 1;
@@ -494,7 +494,7 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     row->exit_reason = mu_state_text(state, "reported from outside");
     if (mu_state_level(state) >= MU_FEATURE_FAIL_COUNTS) {
         mu_apply_count_failure(apply, found->id,
-                               (struct mu_failcount_op){body->resource, key.op_name, 0});
+                               (struct mu_failcount_op){body->resource, key.op.name, 0});
     }
     mu_apply_touch(apply);
     return 0;

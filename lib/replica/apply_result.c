@@ -33,15 +33,15 @@ status_of(enum mu_op_end end)
 
 /* What the operation in 'flight' was, and how it ended. */
 static struct mu_status_op
-op_make(const struct mu_state_flight *flight, const struct mu_body_result *body)
+op_make(const struct mu_pending_op *flight, const struct mu_body_result *body)
 {
-    enum mu_op_status status = status_of(body->end);
+    enum mu_op_status status = status_of(body->result.end);
 
     return (struct mu_status_op){
-        .name = flight->op_name,
-        .interval_ms = flight->interval_ms,
-        .task = mu_names_op_task(flight->op_name),
-        .rc = status == MU_OP_STATUS_NOT_INSTALLED ? MU_RC_NOT_INSTALLED : body->rc,
+        .key.name = flight->op.name,
+        .key.interval_ms = flight->op.interval_ms,
+        .task = mu_names_op_task(flight->op.name),
+        .rc = status == MU_OP_STATUS_NOT_INSTALLED ? MU_RC_NOT_INSTALLED : body->result.rc,
         .expected_rc = flight->expected_rc,
         .status = status};
 }
@@ -62,13 +62,13 @@ params_write(struct mu_state *state, struct mu_state_history *row,
 }
 
 static void
-reload_write(struct mu_state *state, const struct mu_state_flight *flight,
+reload_write(struct mu_state *state, const struct mu_pending_op *flight,
              const struct mu_body_result *body)
 {
     const struct mu_state_history key = {.node_id = flight->node_id,
-                                         .resource = flight->resource,
+                                         .op.resource = flight->op.resource,
                                          .slot = MU_SLOT_LAST,
-                                         .op_name = ""};
+                                         .op.name = ""};
     struct mu_state_history *found = mu_state_get_history(state, &key);
 
     if (found) {
@@ -78,22 +78,22 @@ reload_write(struct mu_state *state, const struct mu_state_flight *flight,
 
 /* Takes the row's place in the history; see MU_SLOT_LAST and friends. */
 static void
-row_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+row_write(struct mu_apply *apply, const struct mu_pending_op *flight,
           const struct mu_body_result *body, enum mu_slot slot)
 {
     struct mu_state *state = apply->state;
     const struct mu_state_history key = {.node_id = flight->node_id,
-                                         .resource = flight->resource,
+                                         .op.resource = flight->op.resource,
                                          .slot = slot,
-                                         .op_name = flight->op_name,
-                                         .interval_ms = flight->interval_ms,
-                                         .class_name = flight->class_name,
-                                         .provider = flight->provider,
-                                         .type = flight->type};
+                                         .op.name = flight->op.name,
+                                         .op.interval_ms = flight->op.interval_ms,
+                                         .agent.class_name = flight->agent.class_name,
+                                         .agent.provider = flight->agent.provider,
+                                         .agent.type = flight->agent.type};
     struct mu_state_history *row = mu_evidence_put(state, &key);
     const struct mu_status_op op = op_make(flight, body);
     uint32_t primitive =
-        mu_state_find_primitive(state->config, flight->resource);
+        mu_state_find_primitive(state->config, flight->op.resource);
 
     row->agent_class = primitive == MU_CONFIG_NONE
                            ? MU_AGENT_OTHER
@@ -102,9 +102,9 @@ row_write(struct mu_apply *apply, const struct mu_state_flight *flight,
     row->rc = op.rc;
     row->expected_rc = op.expected_rc;
     row->status = op.status;
-    row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
-    row->exec_ms = body->exec_ms;
-    row->exit_reason = mu_state_text(state, body->reason);
+    row->changed_ms = mu_apply_bound_wall_ms(apply, body->result.wall_ms);
+    row->exec_ms = body->result.exec_ms;
+    row->exit_reason = mu_state_text(state, body->result.reason);
     params_write(state, row, body);
     if (slot != MU_SLOT_LAST) {
         row->parts = mu_state_no_parts();
@@ -116,19 +116,19 @@ row_write(struct mu_apply *apply, const struct mu_state_flight *flight,
 /* The newest of its kind. A resource that was stopped because its node leaves waits
  * for that node, until it is anything but stopped there. */
 static void
-newest_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+newest_write(struct mu_apply *apply, const struct mu_pending_op *flight,
              const struct mu_body_result *body, const struct mu_status_mark *mark)
 {
     struct mu_state *state = apply->state;
 
     row_write(apply, flight, body,
-              flight->interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
+              flight->op.interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
     if (mark->is_expected && flight->lock_ms > 0) {
         mu_state_put_lock(state, &(struct mu_state_lock){flight->node_id,
-                                                         flight->resource,
+                                                         flight->op.resource,
                                                          flight->lock_ms});
     } else if (!mark->may_stay_locked) {
-        (void)mu_state_end_locks(state, flight->node_id, flight->resource);
+        (void)mu_state_end_locks(state, flight->node_id, flight->op.resource);
     }
 }
 
@@ -155,60 +155,61 @@ mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_failc
 }
 
 static void
-failure_write(struct mu_apply *apply, const struct mu_state_flight *flight,
+failure_write(struct mu_apply *apply, const struct mu_pending_op *flight,
               const struct mu_body_result *body)
 {
     row_write(apply, flight, body, MU_SLOT_FAILURE);
-    mu_apply_count_failure(
-        apply, flight->node_id,
-        (struct mu_failcount_op){flight->resource, flight->op_name, flight->interval_ms});
+    mu_apply_count_failure(apply, flight->node_id,
+                           (struct mu_failcount_op){flight->op.resource, flight->op.name,
+                                                    flight->op.interval_ms});
 }
 
 static void
-result_trace(struct mu_apply *apply, const struct mu_state_flight *flight,
+result_trace(struct mu_apply *apply, const struct mu_pending_op *flight,
              const struct mu_body_result *body, bool is_expected)
 {
     const struct mu_effect_trace about = {
-        .resource = flight->resource,
+        .resource = flight->op.resource,
         .node = mu_apply_node_name(apply, flight->node_id),
-        .op_name = flight->op_name};
+        .op_name = flight->op.name};
     bool is_monitor = flight->task == MU_TASK_MONITOR;
-    bool has_reason = body->reason && *body->reason;
+    bool has_reason = body->result.reason && *body->result.reason;
 
     if (is_expected) {
         mu_apply_trace(apply, is_monitor ? MU_TRACE_DEBUG : MU_TRACE_INFO,
                        MU_TOPIC_RESULT, &about, "%s of %s on %s: ok in %lld ms",
-                       about.op_name, flight->resource, about.node,
-                       (long long)body->exec_ms);
+                       about.op_name, flight->op.resource, about.node,
+                       (long long)body->result.exec_ms);
         return;
     }
-    if (is_monitor && flight->interval_ms == 0 &&
-        body->end == MU_OP_END_EXITED && (body->rc == 0 || body->rc == 8)) {
+    if (is_monitor && flight->op.interval_ms == 0 &&
+        body->result.end == MU_OP_END_EXITED &&
+        (body->result.rc == 0 || body->result.rc == 8)) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_RESULT, &about,
-                       "%s was found running on %s", flight->resource,
+                       "%s was found running on %s", flight->op.resource,
                        about.node);
         return;
     }
     mu_apply_trace(
         apply, MU_TRACE_WARNING, MU_TOPIC_RESULT, &about,
-        "%s of %s on %s failed: %s%s%s", about.op_name, flight->resource,
+        "%s of %s on %s failed: %s%s%s", about.op_name, flight->op.resource,
         about.node,
-        body->end == MU_OP_END_TIMEOUT
+        body->result.end == MU_OP_END_TIMEOUT
             ? "no answer in time"
-            : mu_text_make(apply->scratch, "exit code %d", body->rc),
-        has_reason ? ", " : "", has_reason ? body->reason : "");
+            : mu_text_make(apply->scratch, "exit code %d", body->result.rc),
+        has_reason ? ", " : "", has_reason ? body->result.reason : "");
 }
 
 /* Tells whether no operation has shown the resource to be active on the node of 'stop'. A
  * probe that timed out has not, nor has a recurring monitor that found no agent. */
 static bool
-is_only_suspected(const struct mu_state *state, const struct mu_state_flight *stop)
+is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, stop->node_id, stop->resource);
+        mu_evidence_find_last(state, stop->node_id, stop->op.resource);
     const struct mu_state_history *failure = mu_state_find_history(
         state, &(struct mu_state_history){.node_id = stop->node_id,
-                                          .resource = stop->resource,
+                                          .op.resource = stop->op.resource,
                                           .slot = MU_SLOT_FAILURE});
 
     if (mu_state_level(state) < MU_FEATURE_PRESUMED_STOP) {
@@ -221,13 +222,13 @@ is_only_suspected(const struct mu_state *state, const struct mu_state_flight *st
         return failure && (failure->rc == MU_RC_NOT_INSTALLED ||
                            failure->status == MU_OP_STATUS_NOT_INSTALLED);
     }
-    return strcmp(last->op_name, "monitor") == 0 && last->status == MU_OP_STATUS_TIMEOUT;
+    return strcmp(last->op.name, "monitor") == 0 && last->status == MU_OP_STATUS_TIMEOUT;
 }
 
 /* A missing agent answers a presumption as it would have answered a probe: nothing runs
  * there. Returns 'body', or a success in its place. */
 static const struct mu_body_result *
-presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight,
+presumption_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
                     const struct mu_body_result *body)
 {
     struct mu_body_result *stopped;
@@ -238,17 +239,17 @@ presumption_resolve(struct mu_apply *apply, const struct mu_state_flight *flight
     }
     stopped = mu_arena_new(apply->scratch, struct mu_body_result, 1);
     *stopped = *body;
-    stopped->end = MU_OP_END_EXITED;
-    stopped->rc = MU_RC_OK;
+    stopped->result.end = MU_OP_END_EXITED;
+    stopped->result.rc = MU_RC_OK;
     return stopped;
 }
 
 /* A probe replaces a presumption: the stop that is planned may be needless. */
 static bool
-replaces_presumption(const struct mu_state *state, const struct mu_state_flight *flight)
+replaces_presumption(const struct mu_state *state, const struct mu_pending_op *flight)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, flight->node_id, flight->resource);
+        mu_evidence_find_last(state, flight->node_id, flight->op.resource);
 
     return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
 }
@@ -257,9 +258,9 @@ void
 mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_flight *found =
-        mu_state_get_flight(state, body->op_id);
-    struct mu_state_flight flight;
+    const struct mu_pending_op *found =
+        mu_state_get_pending_op(state, body->op_id);
+    struct mu_pending_op flight;
     struct mu_state_node *node;
     struct mu_status_mark mark;
     struct mu_status_op op;
@@ -269,8 +270,8 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_fence_result(apply, body);
         return;
     }
-    if (body->rc == MU_RESULT_NOT_BEGUN) {
-        mu_state_remove_flight(state, body->op_id);
+    if (body->result.rc == MU_RESULT_NOT_BEGUN) {
+        mu_state_remove_pending_op(state, body->op_id);
         mu_apply_touch(apply);
         return;
     }
@@ -280,9 +281,9 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     op = op_make(&flight, body);
     mark = mu_status_mark(&op);
     node = mu_state_get_node(state, flight.node_id);
-    mu_state_remove_flight(state, body->op_id);
-    if (node && flight.task != MU_TASK_NOTIFY && flight.interval_ms == 0 &&
-        mu_apply_moves_doubt(state, node, flight.resource)) {
+    mu_state_remove_pending_op(state, body->op_id);
+    if (node && flight.task != MU_TASK_NOTIFY && flight.op.interval_ms == 0 &&
+        mu_apply_moves_doubt(state, node, flight.op.resource)) {
         mu_apply_touch(apply);
     }
     if (mark.is_reload) {
@@ -291,21 +292,21 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         newest_write(apply, &flight, body, &mark);
     }
     if (node && body->has_moved) {
-        mu_apply_move_found(state, node, flight.resource);
+        mu_apply_move_found(state, node, flight.op.resource);
     }
-    if (node && flight.interval_ms == 0) {
-        mu_apply_moves_end(apply, node, flight.resource);
+    if (node && flight.op.interval_ms == 0) {
+        mu_apply_moves_end(apply, node, flight.op.resource);
     }
     if (mark.is_failure && node) {
         failure_write(apply, &flight, body);
     }
-    if (mark.is_expected && flight.interval_ms == 0 && body->exec_ms >= 0) {
+    if (mark.is_expected && flight.op.interval_ms == 0 && body->result.exec_ms >= 0) {
         mu_state_measure(state, &(struct mu_state_duration){
-                                    .name = flight.resource,
+                                    .name = flight.op.resource,
                                     .task = flight.task,
                                     .node_id = flight.node_id,
                                     .call_id = state->next_call_id - 1,
-                                    .newest_ms = body->exec_ms});
+                                    .newest_ms = body->result.exec_ms});
     }
     result_trace(apply, &flight, body, mark.is_expected);
     mu_runner_end(apply, flight.action, mark.is_expected);
@@ -328,7 +329,7 @@ void
 mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_flight *flight = mu_state_get_flight(state, body->op_id);
+    const struct mu_pending_op *flight = mu_state_get_pending_op(state, body->op_id);
     const struct mu_state_fence *fence = mu_state_get_fence(state, body->op_id);
     uint32_t node_id = flight ? flight->node_id : fence ? fence->executor_id : 0;
 
@@ -341,18 +342,18 @@ void
 mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_flight *found = mu_state_get_flight(state, op_id);
-    const struct mu_body_result nothing = {.end = MU_OP_END_CANCELLED,
-                                           .rc = -1,
-                                           .wall_ms = state->wall_ms,
-                                           .reason = "",
+    const struct mu_pending_op *found = mu_state_get_pending_op(state, op_id);
+    const struct mu_body_result nothing = {.result.end = MU_OP_END_CANCELLED,
+                                           .result.rc = -1,
+                                           .result.wall_ms = state->wall_ms,
+                                           .result.reason = "",
                                            .params_digest = ""};
-    struct mu_state_flight flight;
+    struct mu_pending_op flight;
 
     mu_assert(found);
     flight = *found;
-    mu_state_remove_flight(state, op_id);
-    if (flight.interval_ms > 0) {
+    mu_state_remove_pending_op(state, op_id);
+    if (flight.op.interval_ms > 0) {
         row_write(apply, &flight, &nothing, MU_SLOT_RECURRING);
     }
     mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = op_id;
@@ -364,12 +365,12 @@ mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
 {
     struct mu_state *state = apply->state;
     const struct mu_state_history key = {.node_id = node_id,
-                                         .resource = body->resource,
+                                         .op.resource = body->op.resource,
                                          .slot = MU_SLOT_RECURRING,
-                                         .op_name = body->op_name,
-                                         .interval_ms = body->interval_ms};
+                                         .op.name = body->op.name,
+                                         .op.interval_ms = body->op.interval_ms};
     const struct mu_state_history *row = mu_state_find_history(state, &key);
-    struct mu_state_flight like;
+    struct mu_pending_op like;
     struct mu_body_result result;
     struct mu_status_mark mark;
     struct mu_status_op op;
@@ -377,22 +378,22 @@ mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
     if (!row || !is_from_executor(apply, node_id)) {
         return; /* Cancelled meanwhile. */
     }
-    like = (struct mu_state_flight){.node_id = key.node_id,
-                                    .resource = row->resource,
+    like = (struct mu_pending_op){.node_id = key.node_id,
+                                    .op.resource = row->op.resource,
                                     .task = MU_TASK_MONITOR,
-                                    .op_name = row->op_name,
-                                    .interval_ms = key.interval_ms,
+                                    .op.name = row->op.name,
+                                    .op.interval_ms = key.op.interval_ms,
                                     .expected_rc = row->expected_rc,
-                                    .class_name = row->class_name,
-                                    .provider = row->provider,
-                                    .type = row->type,
+                                    .agent.class_name = row->agent.class_name,
+                                    .agent.provider = row->agent.provider,
+                                    .agent.type = row->agent.type,
                                     .migrate_source = "",
                                     .migrate_target = ""};
-    result = (struct mu_body_result){.end = body->end,
-                                     .rc = body->rc,
-                                     .exec_ms = body->exec_ms,
-                                     .wall_ms = body->wall_ms,
-                                     .reason = body->reason,
+    result = (struct mu_body_result){.result.end = body->result.end,
+                                     .result.rc = body->result.rc,
+                                     .result.exec_ms = body->result.exec_ms,
+                                     .result.wall_ms = body->result.wall_ms,
+                                     .result.reason = body->result.reason,
                                      .params_digest = row->params_digest};
     op = op_make(&like, &result);
     mark = mu_status_mark(&op);

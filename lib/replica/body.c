@@ -222,12 +222,12 @@ mu_body_result(struct mu_archive *archive, struct mu_body_result *body)
 {
     mu_archive_u64(archive, &body->op_id);
     mu_archive_u32(archive, &body->attempt);
-    body->end = (enum mu_op_end)mu_archive_enum(archive, body->end,
+    body->result.end = (enum mu_op_end)mu_archive_enum(archive, body->result.end,
                                                 MU_OP_END_ERROR + 1);
-    mu_archive_i32(archive, &body->rc);
-    mu_archive_i64(archive, &body->exec_ms);
-    mu_archive_i64(archive, &body->wall_ms);
-    mu_archive_text(archive, &body->reason);
+    mu_archive_i32(archive, &body->result.rc);
+    mu_archive_i64(archive, &body->result.exec_ms);
+    mu_archive_i64(archive, &body->result.wall_ms);
+    mu_archive_text(archive, &body->result.reason);
     mu_archive_text(archive, &body->params_digest);
     if (mu_archive_more(archive, body->has_moved ||
                                      mu_state_has_parts(&body->parts))) {
@@ -243,15 +243,15 @@ mu_body_result(struct mu_archive *archive, struct mu_body_result *body)
 void
 mu_body_recurring(struct mu_archive *archive, struct mu_body_recurring *body)
 {
-    mu_archive_text(archive, &body->resource);
-    mu_archive_text(archive, &body->op_name);
-    mu_archive_i64(archive, &body->interval_ms);
-    body->end = (enum mu_op_end)mu_archive_enum(archive, body->end,
+    mu_archive_text(archive, &body->op.resource);
+    mu_archive_text(archive, &body->op.name);
+    mu_archive_i64(archive, &body->op.interval_ms);
+    body->result.end = (enum mu_op_end)mu_archive_enum(archive, body->result.end,
                                                 MU_OP_END_ERROR + 1);
-    mu_archive_i32(archive, &body->rc);
-    mu_archive_i64(archive, &body->exec_ms);
-    mu_archive_i64(archive, &body->wall_ms);
-    mu_archive_text(archive, &body->reason);
+    mu_archive_i32(archive, &body->result.rc);
+    mu_archive_i64(archive, &body->result.exec_ms);
+    mu_archive_i64(archive, &body->result.wall_ms);
+    mu_archive_text(archive, &body->result.reason);
 }
 
 static const char *
@@ -330,14 +330,14 @@ mu_body_action(struct mu_archive *archive, struct mu_state_action *action)
                                                         MU_ACTION_PSEUDO + 1);
     action->task = (enum mu_task)mu_archive_enum(archive, action->task,
                                                  MU_TASK_PSEUDO + 1);
-    mu_archive_text(archive, &action->op_name);
-    mu_archive_text(archive, &action->resource);
+    mu_archive_text(archive, &action->op.name);
+    mu_archive_text(archive, &action->op.resource);
     mu_archive_text(archive, &action->instance);
-    mu_archive_text(archive, &action->class_name);
-    mu_archive_text(archive, &action->provider);
-    mu_archive_text(archive, &action->type);
+    mu_archive_text(archive, &action->agent.class_name);
+    mu_archive_text(archive, &action->agent.provider);
+    mu_archive_text(archive, &action->agent.type);
     mu_archive_u32(archive, &action->node_id);
-    mu_archive_i64(archive, &action->interval_ms);
+    mu_archive_i64(archive, &action->op.interval_ms);
     mu_archive_i64(archive, &action->timeout_ms);
     mu_archive_i64(archive, &action->start_delay_ms);
     mu_archive_i64(archive, &action->fence_delay_ms);

@@ -8,6 +8,7 @@
  * (see wire/archive.h). Decoding is total: whatever the bytes are, the result
  * is bounded, and failure is reported once. */
 
+#include "model/op.h"
 #include "node/event.h"
 #include "replica/feature.h"
 #include "replica/state.h"
@@ -144,11 +145,7 @@ struct mu_body_decide {
 struct mu_body_result {
     uint64_t op_id;
     uint32_t attempt; /* Fencing only. */
-    enum mu_op_end end;
-    int32_t rc;
-    int64_t exec_ms;
-    int64_t wall_ms;  /* When it ended. */
-    const char *reason;
+    struct mu_op_result result;
     const char *params_digest;
     struct mu_state_parts parts;
     bool has_moved; /* Likewise: before this look, a live move from here has
@@ -156,14 +153,8 @@ struct mu_body_result {
 };
 
 struct mu_body_recurring {
-    const char *resource;
-    const char *op_name;
-    int64_t interval_ms;
-    enum mu_op_end end;
-    int32_t rc;
-    int64_t exec_ms;
-    int64_t wall_ms;
-    const char *reason;
+    struct mu_op op;
+    struct mu_op_result result;
 };
 
 struct mu_body_request {

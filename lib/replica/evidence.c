@@ -16,7 +16,7 @@ static const char PRESUMED[] = "presumed active: removed without a probe";
 static bool
 is_op(const struct mu_state_history *row, const char *op_name)
 {
-    return strcmp(row->op_name, op_name) == 0;
+    return strcmp(row->op.name, op_name) == 0;
 }
 
 /* The operator has said that this failure is to count as a success. */
@@ -25,7 +25,7 @@ is_ignored(const struct mu_state *state, const struct mu_state_history *row)
 {
     struct mu_params_context context = {
         .config = state->config,
-        .resource = mu_state_find_primitive(state->config, row->resource),
+        .resource = mu_state_find_primitive(state->config, row->op.resource),
         .now_ms = state->wall_ms};
     struct mu_params params;
     struct mu_arena arena;
@@ -35,7 +35,7 @@ is_ignored(const struct mu_state *state, const struct mu_state_history *row)
     }
     mu_arena_init(&arena, PARAMS_SIZE_MAX);
     context.node = mu_state_node_status(state, row->node_id, &arena);
-    mu_params_resolve_values(&arena, &context, row->op_name, 0, &params);
+    mu_params_resolve_values(&arena, &context, row->op.name, 0, &params);
     mu_arena_done(&arena);
     return params.on_fail == MU_ON_FAIL_IGNORE;
 }
@@ -98,8 +98,8 @@ later_look(const struct mu_state *state, const struct mu_state_history *last)
     const struct mu_state_history *newest = last;
 
     for (const struct mu_state_history *row = last + 1;
-         row < end && strcmp(row->resource, last->resource) == 0; row++) {
-        if (row->interval_ms > 0 && row->call_id > newest->call_id &&
+         row < end && strcmp(row->op.resource, last->op.resource) == 0; row++) {
+        if (row->op.interval_ms > 0 && row->call_id > newest->call_id &&
             (says_promoted(row) || says_unpromoted(row))) {
             newest = row;
         }
@@ -130,7 +130,7 @@ mu_evidence_may_be_promoted(const struct mu_state *state,
 bool
 mu_evidence_is_failure(const struct mu_state_history *row)
 {
-    const struct mu_status_op op = {.task = mu_names_op_task(row->op_name),
+    const struct mu_status_op op = {.task = mu_names_op_task(row->op.name),
                                     .rc = row->rc,
                                     .expected_rc = row->expected_rc,
                                     .status = row->status};
@@ -168,23 +168,23 @@ bool
 mu_evidence_has_former_agent(const struct mu_state *state,
                              const struct mu_state_history *row)
 {
-    uint32_t primitive = mu_state_find_primitive(state->config, row->resource);
+    uint32_t primitive = mu_state_find_primitive(state->config, row->op.resource);
     const struct mu_config_resource *resource;
 
     if (primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_AGENT_CHANGE) {
         return false;
     }
     resource = &state->config->resources[primitive];
-    return strcmp(row->class_name, resource->class_name) != 0 ||
-           strcmp(row->provider, resource->provider ? resource->provider : "") != 0 ||
-           strcmp(row->type, resource->type) != 0;
+    return strcmp(row->agent.class_name, resource->class_name) != 0 ||
+           strcmp(row->agent.provider, resource->provider ? resource->provider : "") != 0 ||
+           strcmp(row->agent.type, resource->type) != 0;
 }
 
 const struct mu_state_history *
 mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_history key = {
-        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+        .node_id = node_id, .op.resource = resource, .slot = MU_SLOT_LAST};
 
     return mu_state_find_history(state, &key);
 }
@@ -209,7 +209,7 @@ mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
         const struct mu_state_history *before = mu_state_find_history(state, key);
 
         was_promoted = before && mu_evidence_may_be_promoted(state, before) &&
-                       is_promotable(state, key->resource);
+                       is_promotable(state, key->op.resource);
         is_unproven = before && is_op(key, "stop") && mu_evidence_is_unproven(state, before);
     }
     row = mu_state_put_history(state, key);

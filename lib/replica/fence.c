@@ -123,10 +123,10 @@ node_has_device(const struct mu_state *state, uint32_t node_id,
                 const char *device)
 {
     const struct mu_state_history key = {
-        .node_id = node_id, .resource = device, .slot = MU_SLOT_LAST};
+        .node_id = node_id, .op.resource = device, .slot = MU_SLOT_LAST};
     const struct mu_state_history *row = mu_state_find_history(state, &key);
 
-    return row && row->rc == 0 && strcmp(row->op_name, "stop") != 0;
+    return row && row->rc == 0 && strcmp(row->op.name, "stop") != 0;
 }
 
 /* The target is unclean from its first try on, and can still try again. */
@@ -367,11 +367,11 @@ flights_delay(struct mu_state *state, const struct mu_state_fence *fence)
 {
     int64_t busy_ms = mu_fence_busy_ms(state, fence->executor_id, fence->device);
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->node_id == fence->executor_id &&
-            strcmp(flight->resource, fence->device) == 0) {
+            strcmp(flight->op.resource, fence->device) == 0) {
             flight->deadline_ms += busy_ms;
         }
     }
@@ -480,7 +480,7 @@ end_date(struct mu_apply *apply, const struct mu_body_result *body)
         mu_state_get_fence(apply->state, body->op_id);
 
     if (fence && fence->state == MU_FENCE_DONE) {
-        fence->ended_wall_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
+        fence->ended_wall_ms = mu_apply_bound_wall_ms(apply, body->result.wall_ms);
     }
 }
 
@@ -613,17 +613,17 @@ mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
         fence->attempt != body->attempt) {
         return;
     }
-    if (body->end == MU_OP_END_EXITED && body->rc == 0) {
-        time_measure(apply, fence, body->exec_ms);
+    if (body->result.end == MU_OP_END_EXITED && body->result.rc == 0) {
+        time_measure(apply, fence, body->result.exec_ms);
         attempt_pass(apply, fence);
         end_date(apply, body);
         return;
     }
     attempt_fail(apply, fence,
-                 body->reason && *body->reason ? body->reason
-                 : body->end == MU_OP_END_TIMEOUT
+                 body->result.reason && *body->result.reason ? body->result.reason
+                 : body->result.end == MU_OP_END_TIMEOUT
                      ? "no answer in time"
-                     : mu_text_make(apply->scratch, "exit code %d", body->rc));
+                     : mu_text_make(apply->scratch, "exit code %d", body->result.rc));
 }
 
 void

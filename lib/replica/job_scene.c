@@ -140,7 +140,7 @@ task_ahead(const struct mu_state *state, uint32_t node_id, const char *resource)
         if (action->kind == MU_ACTION_RESOURCE && action->node_id == node_id &&
             (action->run == MU_RUN_WAITING || action->run == MU_RUN_RUNNING) &&
             (action->task == MU_TASK_START || action->task == MU_TASK_STOP) &&
-            strcmp(action->resource, resource) == 0) {
+            strcmp(action->op.resource, resource) == 0) {
             return action->task;
         }
     }
@@ -173,16 +173,16 @@ services_count(const struct making *making, const struct mu_state_node *node,
         uint32_t primitive;
 
         if (row->slot != MU_SLOT_LAST ||
-            strcmp(row->class_name, "stonith") == 0 ||
-            mu_safety_hold(state, node, row->resource) != MU_HOLD_YES) {
+            strcmp(row->agent.class_name, "stonith") == 0 ||
+            mu_safety_hold(state, node, row->op.resource) != MU_HOLD_YES) {
             continue;
         }
-        primitive = mu_state_find_primitive(state->config, row->resource);
+        primitive = mu_state_find_primitive(state->config, row->op.resource);
         if (primitive == MU_CONFIG_NONE) {
             continue;
         }
         service_book(making, &state->config->resources[primitive], to);
-        if (task_ahead(state, node->id, row->resource) != MU_TASK_STOP) {
+        if (task_ahead(state, node->id, row->op.resource) != MU_TASK_STOP) {
             service_name(making, primitive, &names);
         }
     }
@@ -194,10 +194,10 @@ services_count(const struct making *making, const struct mu_state_node *node,
 
         if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_START ||
             action->node_id != node->id || action->run != MU_RUN_WAITING ||
-            mu_safety_hold(state, node, action->resource) == MU_HOLD_YES) {
+            mu_safety_hold(state, node, action->op.resource) == MU_HOLD_YES) {
             continue;
         }
-        primitive = mu_state_find_primitive(state->config, action->resource);
+        primitive = mu_state_find_primitive(state->config, action->op.resource);
         if (primitive != MU_CONFIG_NONE) {
             service_book(making, &state->config->resources[primitive], to);
         }
@@ -283,13 +283,13 @@ mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *
 
         if (row->slot != MU_SLOT_LAST ||
             !is_part_of(state->config,
-                        mu_state_find_primitive(state->config, row->resource),
+                        mu_state_find_primitive(state->config, row->op.resource),
                         resource)) {
             continue;
         }
-        hold = mu_safety_hold(state, node, row->resource);
+        hold = mu_safety_hold(state, node, row->op.resource);
         if (hold == MU_HOLD_NO ||
-            task_ahead(state, node->id, row->resource) == MU_TASK_STOP) {
+            task_ahead(state, node->id, row->op.resource) == MU_TASK_STOP) {
             is_gone = true;
         } else if (hold == MU_HOLD_YES) {
             return false;

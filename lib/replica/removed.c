@@ -60,9 +60,9 @@ static struct mu_state_history
 key_of(const struct mu_state_removed *removed, const struct mu_state_node *node)
 {
     return (struct mu_state_history){.node_id = node->id,
-                                     .resource = removed->resource,
+                                     .op.resource = removed->resource,
                                      .slot = MU_SLOT_LAST,
-                                     .op_name = "monitor"};
+                                     .op.name = "monitor"};
 }
 
 /* What is recorded of a member counts. Who is cut off may have gone on alone since,
@@ -71,7 +71,7 @@ static bool
 is_known(const struct mu_state *state, const struct mu_state_node *node,
          const struct mu_state_history *row)
 {
-    bool is_running = row && row->rc == 0 && strcmp(row->op_name, "stop") != 0;
+    bool is_running = row && row->rc == 0 && strcmp(row->op.name, "stop") != 0;
 
     return row && (is_running || mu_state_is_reachable(state, node->id));
 }
@@ -183,7 +183,7 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
     for (uint32_t i = 0; i < origin->probes->actions_count; i++) {
         const struct mu_action *action = &origin->probes->actions[i];
 
-        if (action->task == MU_TASK_MONITOR && action->interval_ms == 0 &&
+        if (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0 &&
             action->primitive == primitive && action->node != MU_PLAN_NONE &&
             strcmp(origin->status->nodes[action->node].name, node->name) == 0) {
             return false;
@@ -205,7 +205,7 @@ presume(struct origin *origin, struct mu_state *state, const struct mu_state_nod
 
     if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP && !is_held &&
         (last && last->rc == MU_RC_NOT_INSTALLED
-             ? strcmp(last->type, removed->type) == 0
+             ? strcmp(last->agent.type, removed->type) == 0
              : is_undiscovered(origin, state, node, removed->resource))) {
         return;
     }
@@ -216,9 +216,9 @@ presume(struct origin *origin, struct mu_state *state, const struct mu_state_nod
     put->rc = put->expected_rc = 0;
     put->status = MU_OP_STATUS_DONE;
     put->agent_class = removed->agent_class;
-    put->class_name = mu_state_text(state, removed->class_name);
-    put->provider = mu_state_text(state, removed->provider);
-    put->type = mu_state_text(state, removed->type);
+    put->agent.class_name = mu_state_text(state, removed->class_name);
+    put->agent.provider = mu_state_text(state, removed->provider);
+    put->agent.type = mu_state_text(state, removed->type);
     put->call_id = state->next_call_id++;
     put->changed_ms = state->wall_ms;
 }
@@ -227,11 +227,11 @@ void
 mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
                    const struct mu_state_history *like)
 {
-    const struct mu_state_removed removed = {.resource = like->resource,
+    const struct mu_state_removed removed = {.resource = like->op.resource,
                                              .agent_class = like->agent_class,
-                                             .class_name = like->class_name,
-                                             .provider = like->provider,
-                                             .type = like->type};
+                                             .class_name = like->agent.class_name,
+                                             .provider = like->agent.provider,
+                                             .type = like->agent.type};
     struct origin origin;
 
     origin_init(&origin, state);
@@ -314,11 +314,11 @@ put(struct mu_state *state, const struct mu_removed *list)
 static bool
 is_stopping(const struct mu_state *state, const struct mu_state_history *row)
 {
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->task == MU_TASK_STOP && flight->node_id == row->node_id &&
-            strcmp(flight->resource, row->resource) == 0) {
+            strcmp(flight->op.resource, row->op.resource) == 0) {
             return true;
         }
     }
@@ -334,12 +334,12 @@ presumptions_withdraw(struct mu_state *state)
 
     while ((row = mu_state_next_history(state, &cursor))) {
         if (mu_evidence_is_presumed(state, row) && row->status != MU_OP_STATUS_PENDING &&
-            mu_state_find_primitive(state->config, row->resource) != MU_CONFIG_NONE &&
+            mu_state_find_primitive(state->config, row->op.resource) != MU_CONFIG_NONE &&
             !mu_evidence_has_former_agent(state, row) &&
             !is_stopping(state, row)) {
             (void)mu_state_forget(state,
                                   &(struct mu_state_filter){.node_id = row->node_id,
-                                                            .resource = row->resource});
+                                                            .resource = row->op.resource});
             cursor.row--;
         }
     }
@@ -466,7 +466,7 @@ mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_filter filter = {.node_id = node_id, .resource = resource};
     const struct mu_state_history key = {
-        .node_id = node_id, .resource = resource, .slot = MU_SLOT_LAST};
+        .node_id = node_id, .op.resource = resource, .slot = MU_SLOT_LAST};
     const struct mu_state_history *found = mu_state_find_history(state, &key);
     struct mu_state_history last;
     struct mu_state_history *row;
@@ -478,8 +478,8 @@ mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
     (void)mu_state_forget(state, &filter);
     row = mu_state_put_history(state, &last);
     *row = last;
-    row->op_name = "monitor";
-    row->interval_ms = 0;
+    row->op.name = "monitor";
+    row->op.interval_ms = 0;
     row->rc = 0;
     row->status = MU_OP_STATUS_DONE;
     row->exit_reason = "";

@@ -30,12 +30,12 @@ action_copy(struct mu_state *state, const struct mu_state_action *from,
             struct mu_state_action *to)
 {
     *to = *from;
-    to->op_name = mu_state_text(state, from->op_name);
-    to->resource = mu_state_text(state, from->resource);
+    to->op.name = mu_state_text(state, from->op.name);
+    to->op.resource = mu_state_text(state, from->op.resource);
     to->instance = mu_state_text(state, from->instance);
-    to->class_name = mu_state_text(state, from->class_name);
-    to->provider = mu_state_text(state, from->provider);
-    to->type = mu_state_text(state, from->type);
+    to->agent.class_name = mu_state_text(state, from->agent.class_name);
+    to->agent.provider = mu_state_text(state, from->agent.provider);
+    to->agent.type = mu_state_text(state, from->agent.type);
     to->run = MU_RUN_WAITING;
     to->meta = mu_arena_new(state->arena, struct mu_pair, from->meta_count + 1);
     for (uint32_t i = 0; i < from->meta_count; i++) {
@@ -55,7 +55,7 @@ flight_adopt(struct mu_apply *apply, uint32_t index)
 {
     struct mu_state *state = apply->state;
     struct mu_state_action *action = &state->actions[index];
-    struct mu_state_flight *flight = mu_state_get_flight(state, action->op_id);
+    struct mu_pending_op *flight = mu_state_get_pending_op(state, action->op_id);
     struct mu_state_fence *fence = mu_state_get_fence(state, action->op_id);
 
     if (flight) {
@@ -89,7 +89,7 @@ slack_ms(const struct mu_state *state)
 
 /* Returns the cluster time at which an operation was released. */
 static int64_t
-released_ms(const struct mu_state *state, const struct mu_state_flight *flight)
+released_ms(const struct mu_state *state, const struct mu_pending_op *flight)
 {
     return flight->deadline_ms - flight->timeout_ms - slack_ms(state);
 }
@@ -99,19 +99,19 @@ released_ms(const struct mu_state *state, const struct mu_state_flight *flight)
  * it yields as all later ones do. A plan that stops what is still being told of
  * something has given up hope of an answer. */
 static bool
-gives_way(const struct mu_state *state, const struct mu_state_flight *flight,
+gives_way(const struct mu_state *state, const struct mu_pending_op *flight,
           const struct mu_state_action *action)
 {
     bool is_yielding =
         flight->task == MU_TASK_MONITOR
-            ? flight->interval_ms > 0 && action->task != MU_TASK_MONITOR &&
+            ? flight->op.interval_ms > 0 && action->task != MU_TASK_MONITOR &&
                   released_ms(state, flight) + YIELD_MS <= state->time_ms
             : flight->task == MU_TASK_NOTIFY &&
                   (action->task == MU_TASK_STOP ||
                    action->task == MU_TASK_DEMOTE);
 
     return is_yielding && flight->node_id == action->node_id &&
-           strcmp(flight->resource, action->resource) == 0;
+           strcmp(flight->op.resource, action->op.resource) == 0;
 }
 
 /* A limit that somebody has set counts an operation for as long as it runs. The
@@ -124,15 +124,15 @@ load_measure(const struct mu_state *state, const struct mu_state_action *action,
 {
     struct load load = {0};
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
         bool is_fresh =
             released_ms(state, flight) + FRESH_MS > state->time_ms;
 
         load.in_batch++;
         if (flight->node_id == action->node_id) {
             load.on_node += is_fresh || options->node_action_limit > 0 ? 1 : 0;
-            load.is_busy |= strcmp(flight->resource, action->resource) == 0 &&
+            load.is_busy |= strcmp(flight->op.resource, action->op.resource) == 0 &&
                             !gives_way(state, flight, action);
         }
     }
@@ -146,8 +146,8 @@ has_moves(const struct mu_state *state, const char *name, int32_t limit)
 {
     int32_t count = 0;
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         count += (flight->task == MU_TASK_MIGRATE_TO ||
                   flight->task == MU_TASK_MIGRATE_FROM) &&
@@ -215,7 +215,7 @@ static bool
 is_of_same(const struct mu_state_action *a, const struct mu_state_action *b)
 {
     return a->kind == MU_ACTION_RESOURCE && a->node_id == b->node_id &&
-           strcmp(a->resource, b->resource) == 0;
+           strcmp(a->op.resource, b->op.resource) == 0;
 }
 
 /* Tells whether the monitor that a cancel ends watches on until its instance changes
@@ -240,10 +240,10 @@ static void
 monitor_end(struct mu_state *state, const struct mu_state_action *cancel)
 {
     const struct mu_state_filter filter = {.node_id = cancel->node_id,
-                                           .resource = cancel->resource,
+                                           .resource = cancel->op.resource,
                                            .recurring_only = true,
-                                           .interval_ms = cancel->interval_ms,
-                                           .op_name = cancel->op_name};
+                                           .interval_ms = cancel->op.interval_ms,
+                                           .op_name = cancel->op.name};
 
     (void)mu_state_forget(state, &filter);
 }
@@ -272,14 +272,14 @@ way_clear(struct mu_apply *apply, const struct mu_state_action *action)
     struct mu_state *state = apply->state;
     uint32_t i = 0;
 
-    while (i < state->flights_count) {
-        uint32_t yielding = state->flights[i].action;
+    while (i < state->pending_ops_count) {
+        uint32_t yielding = state->pending_ops[i].action;
 
-        if (!gives_way(state, &state->flights[i], action)) {
+        if (!gives_way(state, &state->pending_ops[i], action)) {
             i++;
             continue;
         }
-        mu_apply_cut_short(apply, state->flights[i].op_id); /* Removes it. */
+        mu_apply_cut_short(apply, state->pending_ops[i].op_id); /* Removes it. */
         if (yielding != MU_PLAN_NONE) {
             action_done(state, yielding);
         }
@@ -288,17 +288,17 @@ way_clear(struct mu_apply *apply, const struct mu_state_action *action)
 
 /* Only the agent that runs a resource can stop it, whatever is configured now. */
 static void
-flight_keep_agent(const struct mu_state *state, struct mu_state_flight *flight)
+flight_keep_agent(const struct mu_state *state, struct mu_pending_op *flight)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, flight->node_id, flight->resource);
+        mu_evidence_find_last(state, flight->node_id, flight->op.resource);
 
-    if (last && *last->type && mu_state_level(state) >= MU_FEATURE_AGENT_CHANGE &&
+    if (last && *last->agent.type && mu_state_level(state) >= MU_FEATURE_AGENT_CHANGE &&
         (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE ||
          flight->task == MU_TASK_MIGRATE_TO)) {
-        flight->class_name = last->class_name;
-        flight->provider = last->provider;
-        flight->type = last->type;
+        flight->agent.class_name = last->agent.class_name;
+        flight->agent.provider = last->agent.provider;
+        flight->agent.type = last->agent.type;
     }
 }
 
@@ -308,22 +308,22 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     struct mu_state *state = apply->state;
     struct mu_state_action *action = &state->actions[index];
     struct mu_outcome *outcome;
-    struct mu_state_flight *flight;
+    struct mu_pending_op *flight;
 
     action->op_id = state->next_op_id++;
     action->run = MU_RUN_RUNNING;
-    flight = mu_state_add_flight(state, action->op_id);
+    flight = mu_state_add_pending_op(state, action->op_id);
     flight->node_id = action->node_id;
-    flight->resource = action->resource;
+    flight->op.resource = action->op.resource;
     flight->instance = action->instance;
     flight->task = action->task;
-    flight->op_name = action->op_name;
-    flight->interval_ms = action->interval_ms;
+    flight->op.name = action->op.name;
+    flight->op.interval_ms = action->op.interval_ms;
     flight->timeout_ms = action->timeout_ms;
     flight->expected_rc = action->expected_rc;
-    flight->class_name = action->class_name;
-    flight->provider = action->provider;
-    flight->type = action->type;
+    flight->agent.class_name = action->agent.class_name;
+    flight->agent.provider = action->agent.provider;
+    flight->agent.type = action->agent.type;
     flight_keep_agent(state, flight);
     flight->migrate_source =
         mu_state_text(state, mu_state_get_meta(action, "migrate_source"));
@@ -334,7 +334,7 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     flight->deadline_ms = state->time_ms + action->start_delay_ms +
                           action->timeout_ms + slack_ms(state) +
                           mu_fence_busy_ms(state, action->node_id,
-                                           action->resource);
+                                           action->op.resource);
     flight->released_wall_ms = state->wall_ms;
     flight->lock_ms = action->lock_ms;
     flight->action = index;
@@ -349,22 +349,24 @@ static void
 history_delete(struct mu_apply *apply, const struct mu_state_action *action)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_history key = {
-        .node_id = action->node_id, .resource = action->resource, .slot = MU_SLOT_LAST};
+    const struct mu_state_history key = {.node_id = action->node_id,
+                                         .op.resource = action->op.resource,
+                                         .slot = MU_SLOT_LAST};
     const struct mu_state_history *last = mu_state_find_history(state, &key);
 
     if (last && mu_evidence_is_failure(last) &&
         mu_evidence_hold(state, last) == MU_HOLD_YES &&
-        mu_state_find_primitive(state->config, action->resource) == MU_CONFIG_NONE) {
-        (void)mu_removed_retry(state, action->node_id, action->resource);
+        mu_state_find_primitive(state->config, action->op.resource) == MU_CONFIG_NONE) {
+        (void)mu_removed_retry(state, action->node_id, action->op.resource);
         mu_apply_touch(apply);
         return;
     }
     if (last && mu_evidence_has_former_agent(state, last)) {
         mu_apply_touch(apply); /* The next plan probes: the new agent may be missing. */
     }
-    (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = action->node_id,
-                                                           .resource = action->resource});
+    (void)mu_state_forget(state,
+                          &(struct mu_state_filter){.node_id = action->node_id,
+                                                    .resource = action->op.resource});
 }
 
 static void
@@ -373,11 +375,11 @@ release_resource(struct mu_apply *apply, uint32_t index)
     struct mu_state *state = apply->state;
     struct mu_state_action *action = &state->actions[index];
     const struct mu_effect_trace about = {
-        .resource = action->resource,
+        .resource = action->op.resource,
         .node = mu_apply_node_name(apply, action->node_id),
-        .op_name = mu_plan_word(action->task, action->op_name)};
+        .op_name = mu_plan_word(action->task, action->op.name)};
     struct mu_state_filter filter = {.node_id = action->node_id,
-                                     .resource = action->resource};
+                                     .resource = action->op.resource};
     struct mu_errbuf err;
 
     if (action->task == MU_TASK_CANCEL) {
@@ -396,7 +398,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
     if (!mu_safety_may_release(state, action, &err)) {
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_RELEASE, &about,
                        "%s of %s on %s is held back: %s", about.op_name,
-                       action->resource, about.node, err.text);
+                       action->op.resource, about.node, err.text);
         action->run = MU_RUN_HELD;
         return;
     }
@@ -416,7 +418,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
                    action->task == MU_TASK_MONITOR ? MU_TRACE_DEBUG
                                                    : MU_TRACE_INFO,
                    MU_TOPIC_RELEASE, &about, "%s %s on %s", about.op_name,
-                   action->resource, about.node);
+                   action->op.resource, about.node);
 }
 
 /* The failure itself goes, too, or it would be cleared in every plan to come. */
@@ -425,10 +427,10 @@ failcount_clear(struct mu_apply *apply, const struct mu_state_action *action)
 {
     struct mu_state *state = apply->state;
     const struct mu_state_filter filter = {.node_id = action->node_id,
-                                           .resource = action->resource,
+                                           .resource = action->op.resource,
                                            .interval_ms = -1,
                                            .failures_only = true};
-    const struct mu_failcount_op any = {action->resource, NULL, -1};
+    const struct mu_failcount_op any = {action->op.resource, NULL, -1};
     struct mu_state_node *node = mu_state_get_node(state, action->node_id);
     uint32_t i = 0;
 
@@ -457,7 +459,7 @@ release_node(struct mu_apply *apply, uint32_t index)
     } else if (action->task == MU_TASK_LRM_DELETE ||
                action->task == MU_TASK_DELETE) {
         history_delete(apply, action);
-        (void)mu_state_end_locks(state, action->node_id, action->resource);
+        (void)mu_state_end_locks(state, action->node_id, action->op.resource);
     } else if (action->task == MU_TASK_SHUTDOWN && node) {
         struct mu_errbuf err;
 
@@ -563,8 +565,8 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
             }
         }
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        state->flights[i].action = MU_PLAN_NONE;
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        state->pending_ops[i].action = MU_PLAN_NONE;
     }
     for (uint32_t i = 0; i < state->fences_count; i++) {
         state->fences[i].action_index = MU_PLAN_NONE;
@@ -633,14 +635,14 @@ mu_runner_tick(struct mu_apply *apply)
     struct mu_state *state = apply->state;
     uint32_t i = 0;
 
-    while (i < state->flights_count) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    while (i < state->pending_ops_count) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
         struct mu_body_result lost = {.op_id = flight->op_id,
-                                      .end = MU_OP_END_TIMEOUT,
-                                      .rc = 1,
-                                      .exec_ms = flight->timeout_ms,
-                                      .wall_ms = state->wall_ms,
-                                      .reason = "its node sent no result",
+                                      .result.end = MU_OP_END_TIMEOUT,
+                                      .result.rc = 1,
+                                      .result.exec_ms = flight->timeout_ms,
+                                      .result.wall_ms = state->wall_ms,
+                                      .result.reason = "its node sent no result",
                                       .params_digest = ""};
         const struct mu_state_node *node =
             mu_state_find_node(state, flight->node_id);
@@ -660,8 +662,8 @@ mu_runner_deadline(const struct mu_state *state)
 {
     int64_t deadline_ms = INT64_MAX;
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
         const struct mu_state_node *node =
             mu_state_find_node(state, flight->node_id);
         bool is_excused = node && node->state == MU_NODE_STATE_LOST_GRACE;
@@ -700,7 +702,7 @@ mu_runner_is_held(const struct mu_state *state)
 
 int64_t
 mu_runner_age_ms(const struct mu_state *state,
-                 const struct mu_state_flight *flight)
+                 const struct mu_pending_op *flight)
 {
     return state->time_ms - released_ms(state, flight);
 }

@@ -39,7 +39,7 @@ int64_t mu_runner_deadline(const struct mu_state *state);
 
 /* Returns for how long an operation has been under way. */
 int64_t mu_runner_age_ms(const struct mu_state *state,
-                         const struct mu_state_flight *flight);
+                         const struct mu_pending_op *flight);
 
 /* Returns for how long what comes next for an instance waits for a run of its
  * monitor: short enough for the result to come in time all the same. */

@@ -14,15 +14,15 @@ static bool
 is_arriving(const struct mu_state *state, const struct mu_state_node *node,
             const char *resource, const struct mu_state_history *own)
 {
-    struct mu_state_history key = {.resource = resource,
+    struct mu_state_history key = {.op.resource = resource,
                                    .slot = MU_SLOT_LAST};
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->task == MU_TASK_MIGRATE_TO &&
             strcmp(flight->migrate_target, node->name) == 0 &&
-            strcmp(flight->resource, resource) == 0) {
+            strcmp(flight->op.resource, resource) == 0) {
             return true;
         }
     }
@@ -37,7 +37,7 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
 
         key.node_id = state->nodes[i].id;
         row = mu_state_find_history(state, &key);
-        if (row && strcmp(row->op_name, "migrate_to") == 0 &&
+        if (row && strcmp(row->op.name, "migrate_to") == 0 &&
             strcmp(row->migrate_target, node->name) == 0 &&
             (!own || own->call_id < row->call_id)) {
             return true;
@@ -51,19 +51,19 @@ mu_safety_hold(const struct mu_state *state, const struct mu_state_node *node,
                const char *resource)
 {
     const struct mu_state_history key = {
-        .node_id = node->id, .resource = resource, .slot = MU_SLOT_LAST};
+        .node_id = node->id, .op.resource = resource, .slot = MU_SLOT_LAST};
     const struct mu_state_history *row =
         mu_state_find_history(state, &key);
 
     if (is_arriving(state, node, resource, row)) {
         return MU_HOLD_YES;
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->node_id == node->id &&
             flight->task != MU_TASK_MONITOR &&
-            strcmp(flight->resource, resource) == 0) {
+            strcmp(flight->op.resource, resource) == 0) {
             return MU_HOLD_YES;
         }
     }
@@ -89,7 +89,7 @@ has_quorum_for(const struct mu_state *state,
         /* Recovery in place of what was here already. */
         node = mu_state_find_node(state, action->node_id);
         return node &&
-               mu_safety_hold(state, node, action->resource) == MU_HOLD_YES;
+               mu_safety_hold(state, node, action->op.resource) == MU_HOLD_YES;
     case MU_QUORUM_STOP:
     case MU_QUORUM_DEMOTE:
     case MU_QUORUM_FENCE:
@@ -160,12 +160,12 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
             return true;
         }
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->task == MU_TASK_PROMOTE &&
             flight->node_id == row->node_id &&
-            strcmp(flight->resource, row->resource) == 0) {
+            strcmp(flight->op.resource, row->op.resource) == 0) {
             return true;
         }
     }
@@ -195,7 +195,7 @@ is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (is_instance_of(row->resource, id)) {
+        if (is_instance_of(row->op.resource, id)) {
             return true;
         }
     }
@@ -296,7 +296,7 @@ has_promoted(const struct mu_state *state, const struct mu_state_node *node,
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_LAST &&
-            is_instance_of(row->resource, id) &&
+            is_instance_of(row->op.resource, id) &&
             may_be_promoted(state, primitive, row)) {
             return true;
         }
@@ -312,7 +312,7 @@ promote_is_safe(const struct mu_state *state,
                 const struct mu_state_action *action, struct mu_errbuf *err)
 {
     uint32_t primitive =
-        mu_state_find_primitive(state->config, action->resource);
+        mu_state_find_primitive(state->config, action->op.resource);
     int32_t left = promoted_max(state, primitive);
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
@@ -322,10 +322,10 @@ promote_is_safe(const struct mu_state *state,
     }
     while ((row = mu_state_next_history(state, &cursor))) {
         if (row->slot != MU_SLOT_LAST ||
-            !is_instance_of(row->resource,
+            !is_instance_of(row->op.resource,
                             state->config->resources[primitive].id) ||
             (row->node_id == action->node_id &&
-             strcmp(row->resource, action->resource) == 0) ||
+             strcmp(row->op.resource, action->op.resource) == 0) ||
             !may_be_promoted(state, primitive, row)) {
             continue;
         }
@@ -377,15 +377,15 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
              const struct mu_state_action *action, struct mu_errbuf *err)
 {
     const struct mu_config *config = state->config;
-    uint32_t primitive = mu_state_find_primitive(config, action->resource);
+    uint32_t primitive = mu_state_find_primitive(config, action->op.resource);
     bool needs_fencing = !config || config->options.fencing_enabled;
-    enum mu_hold hold = mu_safety_hold(state, node, action->resource);
+    enum mu_hold hold = mu_safety_hold(state, node, action->op.resource);
     bool is_other = node->id != action->node_id;
 
     if (node->state == MU_NODE_STATE_DOWN) {
         return false;
     }
-    if (is_other && may_run_on_many(config, primitive, action->resource)) {
+    if (is_other && may_run_on_many(config, primitive, action->op.resource)) {
         return false;
     }
     if (node->state == MU_NODE_STATE_UNKNOWN) {
@@ -430,17 +430,17 @@ is_clone_full(const struct mu_state *state,
               const struct mu_state_action *action, struct mu_errbuf *err)
 {
     uint32_t primitive =
-        mu_state_find_primitive(state->config, action->resource);
+        mu_state_find_primitive(state->config, action->op.resource);
     const char *text = meta_of(state, primitive, "clone-max");
     int32_t left;
 
-    if (!may_run_on_many(state->config, primitive, action->resource) || !text ||
+    if (!may_run_on_many(state->config, primitive, action->op.resource) || !text ||
         mu_text_parse_score(text, &left) < 0) {
         return false;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        enum mu_hold hold = mu_safety_hold(state, node, action->resource);
+        enum mu_hold hold = mu_safety_hold(state, node, action->op.resource);
 
         if (node->id == action->node_id || node->state == MU_NODE_STATE_DOWN ||
             (hold != MU_HOLD_YES && !is_unseen(state, node, primitive))) {
@@ -463,7 +463,7 @@ static bool
 start_is_safe(const struct mu_state *state,
               const struct mu_state_action *action, struct mu_errbuf *err)
 {
-    if (strcmp(action->class_name, "stonith") == 0) {
+    if (strcmp(action->agent.class_name, "stonith") == 0) {
         return true; /* Only a registration; several do no harm. */
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -488,11 +488,11 @@ mu_safety_may_release(const struct mu_state *state,
                       node ? node->name : "(unknown)");
         return false;
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (state->flights[i].node_id == node->id &&
-            strcmp(state->flights[i].resource, action->resource) == 0) {
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].node_id == node->id &&
+            strcmp(state->pending_ops[i].op.resource, action->op.resource) == 0) {
             mu_errbuf_set(err, "another operation of %s is in flight on %s",
-                          action->resource, node->name);
+                          action->op.resource, node->name);
             return false;
         }
     }
@@ -511,10 +511,10 @@ mu_safety_may_release(const struct mu_state *state,
 }
 
 bool
-mu_safety_may_begin(const struct mu_state *state, const struct mu_state_flight *flight)
+mu_safety_may_begin(const struct mu_state *state, const struct mu_pending_op *flight)
 {
-    const struct mu_state_action action = {.resource = flight->resource,
-                                           .class_name = flight->class_name,
+    const struct mu_state_action action = {.op.resource = flight->op.resource,
+                                           .agent.class_name = flight->agent.class_name,
                                            .node_id = flight->node_id};
     struct mu_errbuf err;
 
@@ -599,12 +599,12 @@ mu_safety_may_leave(const struct mu_state *state,
     const char *unseen = unseen_find(state, node);
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->node_id == node->id) {
             mu_errbuf_set(err, "an operation of %s is in flight there",
-                          flight->resource);
+                          flight->op.resource);
             return false;
         }
     }
@@ -619,10 +619,10 @@ mu_safety_may_leave(const struct mu_state *state,
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_LAST &&
-            strcmp(row->class_name, "stonith") != 0 &&
+            strcmp(row->agent.class_name, "stonith") != 0 &&
             mu_evidence_hold(state, row) == MU_HOLD_YES &&
-            is_managed(state, row->resource)) {
-            mu_errbuf_set(err, "it still holds %s", row->resource);
+            is_managed(state, row->op.resource)) {
+            mu_errbuf_set(err, "it still holds %s", row->op.resource);
             return false;
         }
     }
@@ -664,11 +664,11 @@ mu_safety_is_left_alone(const struct mu_state *state,
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot != MU_SLOT_LAST ||
-            strcmp(row->class_name, "stonith") == 0 ||
+            strcmp(row->agent.class_name, "stonith") == 0 ||
             mu_evidence_hold(state, row) != MU_HOLD_YES) {
             continue;
         }
-        if (!is_all && is_managed(state, row->resource)) {
+        if (!is_all && is_managed(state, row->op.resource)) {
             return false;
         }
         is_any = true;

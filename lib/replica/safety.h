@@ -27,7 +27,7 @@ bool mu_safety_may_release(const struct mu_state *state,
 /* Returns whether what was released may still begin. Without fencing, a node that was
  * taken for dead then may be back by now, with all that it runs. */
 bool mu_safety_may_begin(const struct mu_state *state,
-                         const struct mu_state_flight *flight);
+                         const struct mu_pending_op *flight);
 
 /* Returns whether 'node' may leave as one that runs nothing: no operation is in
  * flight there, it holds no resource that is managed, and there is none for

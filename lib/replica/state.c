@@ -351,7 +351,7 @@ node_history_put(struct mu_state *state, uint32_t node_id)
 static int
 history_cmp(const struct mu_state_history *a, const struct mu_state_history *b)
 {
-    int order = strcmp(a->resource, b->resource);
+    int order = strcmp(a->op.resource, b->op.resource);
 
     if (order != 0) {
         return order;
@@ -362,10 +362,10 @@ history_cmp(const struct mu_state_history *a, const struct mu_state_history *b)
     if (a->slot != MU_SLOT_RECURRING) {
         return 0; /* There is one newest and one newest failure. */
     }
-    if (a->interval_ms != b->interval_ms) {
-        return a->interval_ms < b->interval_ms ? -1 : 1;
+    if (a->op.interval_ms != b->op.interval_ms) {
+        return a->op.interval_ms < b->op.interval_ms ? -1 : 1;
     }
-    return strcmp(a->op_name, b->op_name);
+    return strcmp(a->op.name, b->op.name);
 }
 
 static uint32_t
@@ -428,16 +428,16 @@ mu_state_put_history(struct mu_state *state, const struct mu_state_history *key)
         row = &history->rows[at];
         *row = (struct mu_state_history){
             .node_id = key->node_id,
-            .resource = mu_state_text(state, key->resource),
+            .op.resource = mu_state_text(state, key->op.resource),
             .slot = key->slot,
         };
     }
     row = &history->rows[at];
-    row->op_name = mu_state_text(state, key->op_name);
-    row->interval_ms = key->interval_ms;
-    row->class_name = key->class_name ? key->class_name : "";
-    row->provider = key->provider ? key->provider : "";
-    row->type = key->type ? key->type : "";
+    row->op.name = mu_state_text(state, key->op.name);
+    row->op.interval_ms = key->op.interval_ms;
+    row->agent.class_name = key->agent.class_name ? key->agent.class_name : "";
+    row->agent.provider = key->agent.provider ? key->agent.provider : "";
+    row->agent.type = key->agent.type ? key->agent.type : "";
     row->exit_reason = row->params_digest = "";
     row->migrate_source = row->migrate_target = "";
     row->parts = mu_state_no_parts();
@@ -448,17 +448,17 @@ static bool
 filter_matches(const struct mu_state_filter *filter,
                const struct mu_state_history *row)
 {
-    if (filter->resource && strcmp(row->resource, filter->resource) != 0) {
+    if (filter->resource && strcmp(row->op.resource, filter->resource) != 0) {
         return false;
     }
-    if (filter->op_name && strcmp(row->op_name, filter->op_name) != 0) {
+    if (filter->op_name && strcmp(row->op.name, filter->op_name) != 0) {
         return false;
     }
     if (filter->recurring_only && row->slot != MU_SLOT_RECURRING) {
         return false;
     }
     if (filter->recurring_only && filter->interval_ms >= 0 &&
-        row->interval_ms != filter->interval_ms) {
+        row->op.interval_ms != filter->interval_ms) {
         return false;
     }
     if (filter->failures_only && row->slot != MU_SLOT_FAILURE) {
@@ -500,48 +500,48 @@ mu_state_forget(struct mu_state *state, const struct mu_state_filter *filter)
     return forgotten;
 }
 
-struct mu_state_flight *
-mu_state_add_flight(struct mu_state *state, uint64_t op_id)
+struct mu_pending_op *
+mu_state_add_pending_op(struct mu_state *state, uint64_t op_id)
 {
-    struct mu_state_flight *flight;
+    struct mu_pending_op *flight;
 
-    mu_assert(state->flights_count == 0 ||
-              state->flights[state->flights_count - 1].op_id < op_id ||
-              !mu_state_get_flight(state, op_id));
-    MU_ROWS_ROOM(state->arena, state->flights, state->flights_count,
-                 state->flights_capacity);
-    flight = &state->flights[state->flights_count++];
+    mu_assert(state->pending_ops_count == 0 ||
+              state->pending_ops[state->pending_ops_count - 1].op_id < op_id ||
+              !mu_state_get_pending_op(state, op_id));
+    MU_ROWS_ROOM(state->arena, state->pending_ops, state->pending_ops_count,
+                 state->pending_ops_capacity);
+    flight = &state->pending_ops[state->pending_ops_count++];
     /* Released in any order, kept in the order of ids. */
-    while (flight > state->flights && flight[-1].op_id > op_id) {
+    while (flight > state->pending_ops && flight[-1].op_id > op_id) {
         *flight = flight[-1];
         flight--;
     }
-    *flight = (struct mu_state_flight){.op_id = op_id};
+    *flight = (struct mu_pending_op){.op_id = op_id};
     return flight;
 }
 
-struct mu_state_flight *
-mu_state_get_flight(struct mu_state *state, uint64_t op_id)
+struct mu_pending_op *
+mu_state_get_pending_op(struct mu_state *state, uint64_t op_id)
 {
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (state->flights[i].op_id == op_id) {
-            return &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].op_id == op_id) {
+            return &state->pending_ops[i];
         }
     }
     return NULL;
 }
 
 void
-mu_state_remove_flight(struct mu_state *state, uint64_t op_id)
+mu_state_remove_pending_op(struct mu_state *state, uint64_t op_id)
 {
     uint32_t kept = 0;
 
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        if (state->flights[i].op_id != op_id) {
-            state->flights[kept++] = state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].op_id != op_id) {
+            state->pending_ops[kept++] = state->pending_ops[i];
         }
     }
-    state->flights_count = kept;
+    state->pending_ops_count = kept;
 }
 
 struct mu_state_fence *

@@ -22,6 +22,7 @@
 #include "job/job.h"
 #include "model/config.h"
 #include "model/config_part.h"
+#include "model/op.h"
 #include "model/snapshot.h"
 #include "replica/revision.h"
 #include "sched/plan.h"
@@ -84,14 +85,10 @@ struct mu_state_parts {
 
 struct mu_state_history {
     uint32_t node_id;
-    const char *resource;   /* History id. */
+    struct mu_op op;
     enum mu_slot slot;
-    const char *op_name;
-    int64_t interval_ms;
     enum mu_agent_class agent_class;
-    const char *class_name;
-    const char *provider;   /* Empty when the class has none. */
-    const char *type;
+    struct mu_agent_spec agent; /* The provider is empty when the class has none. */
     int32_t call_id;        /* Grows with each result in the cluster. */
     int32_t rc;
     int32_t expected_rc;
@@ -122,19 +119,15 @@ struct mu_state_history_cursor {
 };
 
 /* An agent's operation that has been released and has not answered. */
-struct mu_state_flight {
+struct mu_pending_op {
     uint64_t op_id;
     uint32_t node_id;       /* Where it runs. */
-    const char *resource;   /* History id. */
+    struct mu_op op;
     const char *instance;   /* Numbered name; equal to 'resource' mostly. */
     enum mu_task task;
-    const char *op_name;    /* As in mu_action. */
-    int64_t interval_ms;
     int64_t timeout_ms;
     int32_t expected_rc;
-    const char *class_name;
-    const char *provider;
-    const char *type;
+    struct mu_agent_spec agent;
     const char *migrate_source; /* Node names; empty except for migrations. */
     const char *migrate_target;
     struct mu_pair *meta;   /* What only the plan knew. */
@@ -199,14 +192,10 @@ enum mu_run { /* Progress of one action of the plan. */
 struct mu_state_action {
     enum mu_action_kind kind;
     enum mu_task task;
-    const char *op_name;   /* As in mu_action. */
-    const char *resource;  /* Empty unless about a resource. */
+    struct mu_op op;       /* As in mu_action; absent strings are empty. */
     const char *instance;
-    const char *class_name;
-    const char *provider;
-    const char *type;
+    struct mu_agent_spec agent;
     uint32_t node_id;      /* 0 for pseudo actions. */
-    int64_t interval_ms;
     int64_t timeout_ms;
     int64_t start_delay_ms;
     int64_t fence_delay_ms;
@@ -360,9 +349,9 @@ struct mu_state {
     struct mu_state_node_history *node_histories; /* Sorted by node id. */
     uint32_t node_histories_count;
     uint32_t node_histories_capacity;
-    struct mu_state_flight *flights;
-    uint32_t flights_count;
-    uint32_t flights_capacity;
+    struct mu_pending_op *pending_ops;
+    uint32_t pending_ops_count;
+    uint32_t pending_ops_capacity;
     struct mu_state_fence *fences;
     uint32_t fences_count;
     struct mu_status_ticket *tickets; /* Sorted by id. */
@@ -518,11 +507,11 @@ struct mu_state_history *mu_state_get_history(struct mu_state *state,
 struct mu_state_history *
 mu_state_put_history(struct mu_state *state,
                      const struct mu_state_history *key);
-struct mu_state_flight *mu_state_add_flight(struct mu_state *state,
+struct mu_pending_op *mu_state_add_pending_op(struct mu_state *state,
                                             uint64_t op_id);
-struct mu_state_flight *mu_state_get_flight(struct mu_state *state,
+struct mu_pending_op *mu_state_get_pending_op(struct mu_state *state,
                                             uint64_t op_id);
-void mu_state_remove_flight(struct mu_state *state, uint64_t op_id);
+void mu_state_remove_pending_op(struct mu_state *state, uint64_t op_id);
 struct mu_state_fence *mu_state_add_fence(struct mu_state *state,
                                           uint64_t op_id);
 struct mu_state_fence *mu_state_get_fence(struct mu_state *state,

@@ -59,16 +59,16 @@ visit_history(struct mu_archive *archive, struct mu_state_history *row)
     int32_t status = row->status;
 
     mu_archive_u32(archive, &row->node_id);
-    mu_archive_text(archive, &row->resource);
+    mu_archive_text(archive, &row->op.resource);
     row->slot =
         (enum mu_slot)mu_archive_enum(archive, row->slot, MU_SLOT_RECURRING + 1);
-    mu_archive_text(archive, &row->op_name);
-    mu_archive_i64(archive, &row->interval_ms);
+    mu_archive_text(archive, &row->op.name);
+    mu_archive_i64(archive, &row->op.interval_ms);
     row->agent_class = (enum mu_agent_class)mu_archive_enum(
         archive, row->agent_class, MU_AGENT_OTHER + 1);
-    mu_archive_text(archive, &row->class_name);
-    mu_archive_text(archive, &row->provider);
-    mu_archive_text(archive, &row->type);
+    mu_archive_text(archive, &row->agent.class_name);
+    mu_archive_text(archive, &row->agent.provider);
+    mu_archive_text(archive, &row->agent.type);
     mu_archive_i32(archive, &row->call_id);
     mu_archive_i32(archive, &row->rc);
     mu_archive_i32(archive, &row->expected_rc);
@@ -154,21 +154,21 @@ visit_histories_promoted(struct mu_archive *archive, struct mu_state *state)
 }
 
 static void
-visit_flight(struct mu_archive *archive, struct mu_state_flight *flight)
+visit_flight(struct mu_archive *archive, struct mu_pending_op *flight)
 {
     mu_archive_u64(archive, &flight->op_id);
     mu_archive_u32(archive, &flight->node_id);
-    mu_archive_text(archive, &flight->resource);
+    mu_archive_text(archive, &flight->op.resource);
     mu_archive_text(archive, &flight->instance);
     flight->task =
         (enum mu_task)mu_archive_enum(archive, flight->task, MU_TASK_PSEUDO + 1);
-    mu_archive_text(archive, &flight->op_name);
-    mu_archive_i64(archive, &flight->interval_ms);
+    mu_archive_text(archive, &flight->op.name);
+    mu_archive_i64(archive, &flight->op.interval_ms);
     mu_archive_i64(archive, &flight->timeout_ms);
     mu_archive_i32(archive, &flight->expected_rc);
-    mu_archive_text(archive, &flight->class_name);
-    mu_archive_text(archive, &flight->provider);
-    mu_archive_text(archive, &flight->type);
+    mu_archive_text(archive, &flight->agent.class_name);
+    mu_archive_text(archive, &flight->agent.provider);
+    mu_archive_text(archive, &flight->agent.type);
     mu_archive_text(archive, &flight->migrate_source);
     mu_archive_text(archive, &flight->migrate_target);
     mu_archive_pairs(archive, &flight->meta, &flight->meta_count);
@@ -464,8 +464,8 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, state->nodes_capacity,
                     visit_node);
     visit_histories(archive, state);
-    MU_ARCHIVE_ROWS(archive, state->flights, state->flights_count,
-               state->flights_capacity, visit_flight);
+    MU_ARCHIVE_ROWS(archive, state->pending_ops, state->pending_ops_count,
+               state->pending_ops_capacity, visit_flight);
     MU_ARCHIVE_ROWS(archive, state->fences, state->fences_count, ignored,
                visit_fence);
     visit_tickets(archive, state);

@@ -81,20 +81,20 @@ op_fill(const struct mu_state_history *row, struct mu_arena *arena,
 {
     switch (row->slot) {
     case MU_SLOT_LAST:
-        op->id = mu_text_make(arena, "%s_last_0", row->resource);
+        op->id = mu_text_make(arena, "%s_last_0", row->op.resource);
         break;
     case MU_SLOT_FAILURE:
-        op->id = mu_text_make(arena, "%s_last_failure_0", row->resource);
+        op->id = mu_text_make(arena, "%s_last_failure_0", row->op.resource);
         op->is_failure = true;
         break;
     case MU_SLOT_RECURRING:
-        op->id = mu_text_make(arena, "%s_%s_%lld", row->resource, row->op_name,
-                              (long long)row->interval_ms);
+        op->id = mu_text_make(arena, "%s_%s_%lld", row->op.resource, row->op.name,
+                              (long long)row->op.interval_ms);
         break;
     }
-    op->name = row->op_name;
-    op->task = mu_names_op_task(row->op_name);
-    op->interval_ms = row->interval_ms;
+    op->key.name = row->op.name;
+    op->task = mu_names_op_task(row->op.name);
+    op->key.interval_ms = row->op.interval_ms;
     op->call_id = row->status == MU_OP_STATUS_PENDING ? -1 : row->call_id;
     op->rc = row->rc;
     op->expected_rc = row->expected_rc;
@@ -143,12 +143,12 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
         const struct mu_state_history *row = &history->rows[i];
         struct mu_status_resource *resource;
 
-        if (i == 0 || strcmp(row->resource, history->rows[i - 1].resource) != 0) {
+        if (i == 0 || strcmp(row->op.resource, history->rows[i - 1].op.resource) != 0) {
             resource = &resources[to->resources_count++];
-            resource->id = row->resource;
-            resource->class_name = row->class_name;
-            resource->provider = null_if_empty(row->provider);
-            resource->type = row->type;
+            resource->id = row->op.resource;
+            resource->class_name = row->agent.class_name;
+            resource->provider = null_if_empty(row->agent.provider);
+            resource->type = row->agent.type;
             resource->ops = &ops[i];
         }
         resource = &resources[to->resources_count - 1];
@@ -296,19 +296,19 @@ flights_fill(const struct mu_state *state, const struct order *order,
              struct mu_arena *arena, struct mu_status *status)
 {
     status->flights = mu_arena_new(arena, struct mu_status_flight,
-                                   state->flights_count +
+                                   state->pending_ops_count +
                                        state->fences_count + 1);
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *from = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *from = &state->pending_ops[i];
         const struct mu_state_node *node =
             mu_state_find_node(state, from->node_id);
 
         mu_assert(node);
         status->flights[status->flights_count++] = (struct mu_status_flight){
             .op_id = from->op_id,
-            .resource = from->resource,
-            .task = from->op_name,
-            .interval_ms = from->interval_ms,
+            .op.resource = from->op.resource,
+            .op.name = from->op.name,
+            .op.interval_ms = from->op.interval_ms,
             .node = order->indexes[node - state->nodes],
             .migrate_source = null_if_empty(from->migrate_source),
             .migrate_target = null_if_empty(from->migrate_target)};
@@ -324,7 +324,7 @@ flights_fill(const struct mu_state *state, const struct order *order,
         }
         status->flights[status->flights_count++] = (struct mu_status_flight){
             .op_id = from->op_id,
-            .task = from->action,
+            .op.name = from->action,
             .node = order->indexes[node - state->nodes]};
     }
 }
@@ -383,7 +383,7 @@ run_find(const struct mu_state *state, const struct mu_status_notice *notice,
 
         if (action->node_id == 0 || action->kind == MU_ACTION_NODE ||
             strcmp(mu_plan_task_name(action->task), notice->task) != 0 ||
-            !is_word(*action->instance ? action->instance : action->resource,
+            !is_word(*action->instance ? action->instance : action->op.resource,
                      instance)) {
             continue;
         }
@@ -436,13 +436,13 @@ notice_add(const struct mu_state *state, const struct order *order,
     if (!node) {
         return;
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        is_flying |= state->flights[i].op_id == action->op_id;
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        is_flying |= state->pending_ops[i].op_id == action->op_id;
     }
     *notice = (struct mu_status_notice){
         .op_id = action->op_id,
         .has_ended = action->op_id != 0 && !is_flying,
-        .resource = action->resource,
+        .resource = action->op.resource,
         .node = order->indexes[node - state->nodes],
         .is_post = strcmp(mu_state_get_meta(action, "notify_type"), "post") == 0,
         .task = mu_state_get_meta(action, "notify_operation"),
@@ -464,7 +464,7 @@ static void
 notices_fill(const struct mu_state *state, const struct order *order,
              struct mu_arena *arena, struct mu_status *status)
 {
-    uint32_t count = state->flights_count;
+    uint32_t count = state->pending_ops_count;
 
     for (uint32_t i = 0; i < state->actions_count; i++) {
         count += state->actions[i].task == MU_TASK_NOTIFY;
@@ -476,12 +476,12 @@ notices_fill(const struct mu_state *state, const struct order *order,
             notice_add(state, order, &state->actions[i], arena, status);
         }
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *flight = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->task == MU_TASK_NOTIFY && flight->action == MU_PLAN_NONE) {
             const struct mu_state_action action = {
-                .resource = flight->resource,
+                .op.resource = flight->op.resource,
                 .node_id = flight->node_id,
                 .op_id = flight->op_id,
                 .meta = flight->meta,

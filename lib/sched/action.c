@@ -430,11 +430,11 @@ timing_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     if (action->resource->config == MU_STATE_NONE) {
         out->timeout_ms = mu_action_timeout_removed(
             sched, action->resource, mu_action_verb_name(action->verb),
-            out->interval_ms);
+            out->op.interval_ms);
         return;
     }
     params = mu_action_params(sched, action->resource, action->node,
-                              out->op_name, out->interval_ms);
+                              out->op.name, out->op.interval_ms);
     out->timeout_ms = params->timeout_ms;
     out->start_delay_ms = params->has_origin ? 0 : params->start_delay_ms;
     out->params = params->params;

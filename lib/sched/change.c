@@ -34,7 +34,7 @@ cancel_schedule(const struct past *past, const char *why)
     struct mu_sched_action *cancel;
     uint64_t key;
 
-    if (!mu_recurring_key(past->sched, past->op->name, past->op->interval_ms,
+    if (!mu_recurring_key(past->sched, past->op->key.name, past->op->key.interval_ms,
                           &key)) {
         return;
     }
@@ -54,9 +54,9 @@ is_configured(const struct past *past)
         &past->sched->config->resources[past->resource->config];
 
     for (uint32_t i = 0; i < config->ops_count; i++) {
-        if (config->ops[i].interval_ms == past->op->interval_ms &&
+        if (config->ops[i].interval_ms == past->op->key.interval_ms &&
             !config->ops[i].is_off &&
-            strcmp(config->ops[i].name, past->op->name) == 0) {
+            strcmp(config->ops[i].name, past->op->key.name) == 0) {
             return true;
         }
     }
@@ -68,24 +68,24 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
              uint32_t node, const struct mu_status_op *op)
 {
     /* What left the configuration has no parameters any more. */
-    struct mu_params removed = {.interval_ms = op->interval_ms};
+    struct mu_params removed = {.interval_ms = op->key.interval_ms};
     const struct mu_params *params = &removed;
     const char *digest = NULL;
     /* What makes a resource active is compared with a start of today, what failed to
      * change its role with itself: it may have parameters of its own. */
-    bool is_itself = op->interval_ms > 0 || op->task == MU_OP_TASK_DEMOTE ||
+    bool is_itself = op->key.interval_ms > 0 || op->task == MU_OP_TASK_DEMOTE ||
                      (op->is_failure && op->task == MU_OP_TASK_PROMOTE);
-    const char *name = is_itself ? op->name : "start";
+    const char *name = is_itself ? op->key.name : "start";
 
     if (resource->config == MU_STATE_NONE) {
         removed.timeout_ms =
-            mu_action_timeout_removed(sched, resource, name, op->interval_ms);
+            mu_action_timeout_removed(sched, resource, name, op->key.interval_ms);
     } else {
-        params = mu_action_params(sched, resource, node, name, op->interval_ms);
+        params = mu_action_params(sched, resource, node, name, op->key.interval_ms);
         if (op->digest_all) {
             digest = mu_params_cache_digest(sched->cache, resource->config,
                                             sched->nodes[node].status, name,
-                                            op->interval_ms);
+                                            op->key.interval_ms);
         }
     }
     switch (mu_params_compare(params, digest, op)) {
@@ -159,7 +159,7 @@ past_differs(const struct past *past)
     enum mu_change change;
     uint64_t key;
 
-    if (op->interval_ms > 0 && !is_configured(past)) {
+    if (op->key.interval_ms > 0 && !is_configured(past)) {
         /* What tells of a failure would stay after a cancel, to be cancelled
          * again. */
         if (!op->is_failure && past->sched->options->cancel_removed_actions) {
@@ -174,8 +174,8 @@ past_differs(const struct past *past)
     if (change == MU_CHANGE_NONE) {
         return false;
     }
-    if (op->interval_ms > 0) {
-        if (mu_recurring_key(past->sched, op->name, op->interval_ms, &key)) {
+    if (op->key.interval_ms > 0) {
+        if (mu_recurring_key(past->sched, op->key.name, op->key.interval_ms, &key)) {
             struct mu_sched_action *monitor = mu_action_get(
                 past->sched, past->resource, key, past->node, false);
 
@@ -210,16 +210,16 @@ past_check(const struct past *past)
     struct mu_sched *sched = past->sched;
     const struct mu_status_op *op = past->op;
 
-    if (op->interval_ms == 0 && past->resource->starting_on == past->node) {
+    if (op->key.interval_ms == 0 && past->resource->starting_on == past->node) {
         return; /* What starts there has parameters of its own. */
     }
-    if (!op->is_failure && op->interval_ms > 0 &&
+    if (!op->is_failure && op->key.interval_ms > 0 &&
         (past->resource->is_in_maintenance ||
          sched->nodes[past->node].is_in_maintenance)) {
         cancel_schedule(past, "it is in maintenance");
         return;
     }
-    if (op->interval_ms == 0 && op->task != MU_OP_TASK_MONITOR &&
+    if (op->key.interval_ms == 0 && op->task != MU_OP_TASK_MONITOR &&
         op->task != MU_OP_TASK_START && op->task != MU_OP_TASK_PROMOTE &&
         op->task != MU_OP_TASK_MIGRATE_FROM) {
         return;
@@ -229,7 +229,7 @@ past_check(const struct past *past)
         struct mu_sched_action *action =
             mu_change_clear_failcount(past->sched, past->resource, past->node);
 
-        if (op->interval_ms > 0 && !is_configured(past)) {
+        if (op->key.interval_ms > 0 && !is_configured(past)) {
             mu_explain_cause(sched, action,
                              "what failed is no longer configured");
         } else {

@@ -13,7 +13,7 @@ disturbed_find(const struct mu_plan *plan)
         if (action->kind == MU_ACTION_RESOURCE && action->in_flight == 0 &&
             (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
              action->task == MU_TASK_MIGRATE_TO)) {
-            return action->instance ? action->instance : action->resource;
+            return action->instance ? action->instance : action->op.resource;
         }
     }
     return NULL;

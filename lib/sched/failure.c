@@ -176,8 +176,8 @@ has_failed_op(const struct mu_status_node *node, const char *name,
         for (uint32_t j = 0; j < known->ops_count; j++) {
             const struct mu_status_op *entry = &known->ops[j];
 
-            if (strcmp(entry->name, op->name) == 0 &&
-                entry->interval_ms == op->interval_ms &&
+            if (strcmp(entry->key.name, op->name) == 0 &&
+                entry->key.interval_ms == op->interval_ms &&
                 entry->rc != entry->expected_rc) {
                 return true;
             }
@@ -305,8 +305,8 @@ on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource,
     if (resource->config == MU_STATE_NONE) {
         return MU_ON_FAIL_DEFAULT;
     }
-    params = mu_action_params(sched, resource, node, op->name, op->interval_ms);
-    is_watching_promoted = op->interval_ms > 0 &&
+    params = mu_action_params(sched, resource, node, op->key.name, op->key.interval_ms);
+    is_watching_promoted = op->key.interval_ms > 0 &&
                            op->task == MU_OP_TASK_MONITOR &&
                            params->role == MU_ROLE_PROMOTED;
     if (params->on_fail == MU_ON_FAIL_DEMOTE && !is_watching_promoted &&

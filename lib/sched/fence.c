@@ -32,10 +32,10 @@ flight_mark_fence(struct mu_sched *sched, struct mu_sched_action *fence)
     for (uint32_t i = 0; i < sched->status->flights_count; i++) {
         const struct mu_status_flight *flight = &sched->status->flights[i];
 
-        if (!flight->resource && flight->node == fence->node &&
-            mu_action_verb_of(flight->task) == fence->verb) {
+        if (!flight->op.resource && flight->node == fence->node &&
+            mu_action_verb_of(flight->op.name) == fence->verb) {
             fence->in_flight = flight->op_id;
-            fence->is_fence_off = strcmp(flight->task, "off") == 0;
+            fence->is_fence_off = strcmp(flight->op.name, "off") == 0;
             return;
         }
     }

@@ -13,7 +13,7 @@
 static bool
 is_fencing(const struct mu_status_flight *flight)
 {
-    return !flight->resource;
+    return !flight->op.resource;
 }
 
 /* The answer of a node that is to be fenced, or gone, will never come. */
@@ -29,14 +29,14 @@ static struct mu_sched_resource *
 resource_of(struct mu_sched *sched, const struct mu_status_flight *flight,
             uint32_t node)
 {
-    struct mu_status_resource known = {.id = flight->resource};
+    struct mu_status_resource known = {.id = flight->op.resource};
 
     /* The instance that the flight was counted for, if there is one. */
     for (size_t i = 0; i < sched->nodes[node].running.count; i++) {
         struct mu_sched_resource *resource =
             sched->nodes[node].running.items[i];
 
-        if (strcmp(resource->name, flight->resource) == 0) {
+        if (strcmp(resource->name, flight->op.resource) == 0) {
             return resource;
         }
     }
@@ -95,13 +95,13 @@ flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
 {
     struct mu_sched_resource *resource =
         resource_of(sched, flight, flight->node);
-    enum mu_verb verb = mu_action_verb_of(flight->task);
+    enum mu_verb verb = mu_action_verb_of(flight->op.name);
 
     if (!resource) {
         return;
     }
     if (!resource->pending_task && is_conflicting(verb)) {
-        resource->pending_task = flight->task;
+        resource->pending_task = flight->op.name;
         resource->pending_node = flight->node;
     }
     mu_history_add_known(resource, flight->node);
@@ -171,7 +171,7 @@ conflicts_order(struct mu_sched *sched, struct mu_sched_action *flying)
 static void
 flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
 {
-    enum mu_verb verb = mu_action_verb_of(flight->task);
+    enum mu_verb verb = mu_action_verb_of(flight->op.name);
     struct mu_sched_resource *resource =
         resource_of(sched, flight, flight->node);
     struct mu_sched_action *action;
@@ -181,8 +181,8 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
         return;
     }
     key = mu_key(verb);
-    if (flight->interval_ms > 0) {
-        if (!mu_recurring_key(sched, flight->task, flight->interval_ms, &key)) {
+    if (flight->op.interval_ms > 0) {
+        if (!mu_recurring_key(sched, flight->op.name, flight->op.interval_ms, &key)) {
             return;
         }
         verb = MU_VERB_MONITOR;
@@ -196,7 +196,7 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
     action->in_flight = flight->op_id;
     action->flags |= MU_FLAG_RUNNABLE | MU_FLAG_ALWAYS;
     action->flags &= ~(uint32_t)(MU_FLAG_OPTIONAL | MU_FLAG_PSEUDO);
-    if (verb == MU_VERB_MONITOR && flight->interval_ms == 0) {
+    if (verb == MU_VERB_MONITOR && flight->op.interval_ms == 0) {
         struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
         action->expected_rc = RC_NOT_RUNNING;

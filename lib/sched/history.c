@@ -180,7 +180,7 @@ migrate_stop_target(struct mu_sched *sched, struct mu_sched_resource *resource,
 static inline bool
 op_is_probe(const struct mu_status_op *op)
 {
-    return op->interval_ms == 0 && op->task == MU_OP_TASK_MONITOR;
+    return op->key.interval_ms == 0 && op->task == MU_OP_TASK_MONITOR;
 }
 
 /* An operation that was under way when this was recorded, and is not known to
@@ -201,7 +201,7 @@ op_pending(struct mu_history *history)
         migrate_stop_target(history->sched, resource, op->migrate_target);
     }
     if (!resource->pending_task && !op_is_probe(op)) {
-        resource->pending_task = op->name;
+        resource->pending_task = op->key.name;
         resource->pending_node = history->node;
     }
 }
@@ -296,7 +296,7 @@ result_correct_hard(struct mu_history *history)
         history->status = MU_OP_STATUS_ERROR_FATAL;
         break;
     case MU_RC_UNIMPLEMENTED:
-        if (history->op->interval_ms > 0) {
+        if (history->op->key.interval_ms > 0) {
             history->status = MU_OP_STATUS_NOT_SUPPORTED;
             break;
         }
@@ -392,9 +392,9 @@ has_recovered(const struct mu_history *history)
         const struct mu_status_op *op = &history->known->ops[i];
 
         if (op != failed && op->call_id >= failed->call_id &&
-            op->interval_ms == failed->interval_ms &&
+            op->key.interval_ms == failed->key.interval_ms &&
             op->rc == op->expected_rc &&
-            mu_text_equal(op->name, failed->name)) {
+            mu_text_equal(op->key.name, failed->key.name)) {
             return true;
         }
     }
@@ -786,7 +786,7 @@ op_done(struct mu_history *history, int32_t rc)
     } else if (op->task == MU_OP_TASK_MONITOR) {
         is_clear = history->last_failure &&
                    history->last_failure->task == op->task &&
-                   history->last_failure->interval_ms == op->interval_ms;
+                   history->last_failure->key.interval_ms == op->key.interval_ms;
         if (resource->role < MU_ROLE_STARTED) {
             mu_history_set_active(resource);
         }
@@ -982,7 +982,7 @@ op_replay(struct mu_history *history)
     }
     is_expired =
         op->status != MU_OP_STATUS_NOT_INSTALLED && failure_is_expired(history);
-    if (is_expired && op->interval_ms == 0 && op->rc != op->expected_rc) {
+    if (is_expired && op->key.interval_ms == 0 && op->rc != op->expected_rc) {
         return; /* Long forgotten. */
     }
     history_result_correct(history, is_expired);
@@ -990,7 +990,7 @@ op_replay(struct mu_history *history)
         history->sched->nodes[history->node].is_online &&
         !history->sched->nodes[history->node].is_unclean) {
         if (op->digest_all && !has_recovered(history) &&
-            mu_recurring_key(history->sched, op->name, op->interval_ms, &key)) {
+            mu_recurring_key(history->sched, op->key.name, op->key.interval_ms, &key)) {
             /* The monitor would not report the same result again: set it up
              * anew. */
             mu_action_get(history->sched, history->resource, key, history->node,
@@ -1013,7 +1013,7 @@ static bool
 has_recurring(const struct mu_status_resource *known)
 {
     for (uint32_t i = 0; i < known->ops_count; i++) {
-        if (known->ops[i].interval_ms != 0) {
+        if (known->ops[i].key.interval_ms != 0) {
             return true;
         }
     }
@@ -1037,9 +1037,9 @@ recurring_note(struct mu_history *history)
     for (int32_t i = 0; i < (int32_t)history->known->ops_count; i++) {
         const struct mu_status_op *op = &history->known->ops[i];
 
-        if ((start < stop && i <= stop) || i < start || op->interval_ms == 0 ||
+        if ((start < stop && i <= stop) || i < start || op->key.interval_ms == 0 ||
             op->status == MU_OP_STATUS_PENDING ||
-            !mu_recurring_key(history->sched, op->name, op->interval_ms,
+            !mu_recurring_key(history->sched, op->key.name, op->key.interval_ms,
                               &key)) {
             continue;
         }

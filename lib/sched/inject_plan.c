@@ -106,7 +106,7 @@ is_active(const struct mu_status_resource *row)
 static struct mu_status_resource *
 row_find(const struct rows *rows, const struct mu_action *action)
 {
-    size_t length = strlen(action->resource);
+    size_t length = strlen(action->op.resource);
     struct mu_status_resource *found = NULL;
     unsigned found_rank = 0;
 
@@ -115,7 +115,7 @@ row_find(const struct rows *rows, const struct mu_action *action)
         const char *id = row->id;
         unsigned rank;
 
-        if (strncmp(id, action->resource, length) != 0) {
+        if (strncmp(id, action->op.resource, length) != 0) {
             continue;
         }
         if (id[length] == '\0') {
@@ -144,13 +144,13 @@ row_get(struct course *course, const struct mu_action *action)
         return row;
     }
     while (at < rows->items.count &&
-           strcmp(rows->items.items[at].id, action->resource) < 0) {
+           strcmp(rows->items.items[at].id, action->op.resource) < 0) {
         at++;
     }
     (void)mu_vec_add(course->arena, &rows->items);
     memmove(&rows->items.items[at + 1], &rows->items.items[at],
             (rows->items.count - 1 - at) * sizeof(rows->items.items[0]));
-    rows->items.items[at] = (struct mu_status_resource){.id = action->resource};
+    rows->items.items[at] = (struct mu_status_resource){.id = action->op.resource};
     return &rows->items.items[at];
 }
 
@@ -189,7 +189,7 @@ reloaded_note(struct course *course, struct mu_status_resource *row,
                                              row->ops_count * sizeof(*ops));
 
     for (uint32_t i = 0; i < row->ops_count; i++) {
-        if (ops[i].interval_ms == 0 && !ops[i].is_failure) {
+        if (ops[i].key.interval_ms == 0 && !ops[i].is_failure) {
             ops[i].digest_all = digest_of(course, action, "start", 0);
         }
     }
@@ -201,7 +201,7 @@ failure_put(struct course *course, const struct mu_action *action,
             const struct mu_status_op *op)
 {
     const struct mu_failcount_failure failure = {
-        .op = {action->resource, op->name, op->interval_ms},
+        .op = {action->op.resource, op->key.name, op->key.interval_ms},
         .is_start_fatal = action->is_failure_fatal,
         .now_ms = course->snapshot->now_ms};
 
@@ -215,10 +215,10 @@ static void
 result_put(struct course *course, struct mu_status_resource *row,
            const struct mu_action *action, int32_t rc)
 {
-    const char *name = action->op_name;
+    const char *name = action->op.name;
     struct mu_status_op op = {
-        .name = name,
-        .interval_ms = action->interval_ms,
+        .key.name = name,
+        .key.interval_ms = action->op.interval_ms,
         .task = mu_names_op_task(name),
         .rc = rc,
         .expected_rc = action->expected_rc,
@@ -241,11 +241,11 @@ result_put(struct course *course, struct mu_status_resource *row,
     if (!mark.may_stay_locked) {
         row->shutdown_lock_ms = mark.is_expected ? action->lock_ms : 0;
     }
-    row->class_name = action->class_name;
-    row->provider = action->provider;
-    row->type = action->type;
+    row->class_name = action->agent.class_name;
+    row->provider = action->agent.provider;
+    row->type = action->agent.type;
     op.call_id = course->next_call_id++;
-    op.digest_all = digest_of(course, action, name, action->interval_ms);
+    op.digest_all = digest_of(course, action, name, action->op.interval_ms);
     mu_status_put_op(course->arena, row, &op);
     if (mark.is_failure) {
         failure_put(course, action, &op);
@@ -259,8 +259,8 @@ history_cut(struct course *course, struct mu_status_resource *row,
 {
     const bool is_cancel = action->task == MU_TASK_CANCEL;
     const struct mu_status_op recurring = {
-        .name = is_cancel ? action->op_name : NULL,
-        .interval_ms = is_cancel ? action->interval_ms : 1};
+        .key.name = is_cancel ? action->op.name : NULL,
+        .key.interval_ms = is_cancel ? action->op.interval_ms : 1};
 
     if (action->task == MU_TASK_DELETE) {
         row_clear(row);
@@ -300,7 +300,7 @@ node_end(struct course *course, uint32_t node)
 static void
 failures_forget(struct course *course, const struct mu_action *action)
 {
-    const struct mu_failcount_op any = {action->resource, NULL, -1};
+    const struct mu_failcount_op any = {action->op.resource, NULL, -1};
     const struct mu_status_op failures = {.is_failure = true};
     struct mu_status_node *status = &course->status->nodes[action->node];
 
@@ -368,7 +368,7 @@ pending_end(struct course *course, struct mu_status_resource *row)
         struct mu_status_op op = ops[i];
         uint32_t at = i;
 
-        if (op.status != MU_OP_STATUS_PENDING || op.interval_ms > 0) {
+        if (op.status != MU_OP_STATUS_PENDING || op.key.interval_ms > 0) {
             continue;
         }
         op.status = MU_OP_STATUS_DONE;

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "model/op.h"
 #include "model/snapshot.h"
 
 enum mu_action_kind {
@@ -52,15 +53,12 @@ struct mu_action {
     enum mu_action_kind kind;
     enum mu_task task;
     const char *name;     /* Pseudo actions: such as web-group_running_0. */
-    const char *resource; /* As the agent sees it: web, or web:1 if unique. */
+    struct mu_op op;      /* For a cancel action: the operation to cancel. */
     const char *instance; /* Numbered name where it differs, else null. */
-    const char *op_name;  /* The operation as agents and histories know it; of
-                             cancel: the one that ends. */
     uint32_t primitive;   /* Index into config->resources, or NONE (removed
                              resources, fencing). */
     uint32_t node;        /* Index into status->nodes: where it runs, or the
                              target of fencing; NONE for pseudo actions. */
-    int64_t interval_ms;
     int64_t timeout_ms;
     int64_t start_delay_ms; /* Delay before it runs; for a recurring
                                operation, before its first run. */
@@ -71,9 +69,7 @@ struct mu_action {
     int64_t fence_delay_ms; /* priority-fencing-delay for this target. */
     int64_t lock_ms;        /* Its success locks the resource to the node,
                                as of then (wall clock); 0: it does not. */
-    const char *class_name; /* Agent, also for removed resources. */
-    const char *provider;
-    const char *type;
+    struct mu_agent_spec agent; /* Also for removed resources. */
     const struct mu_pair *params; /* Instance attributes, the op's included;
                                      none for fencing and removed resources. */
     uint32_t params_count;

@@ -24,7 +24,7 @@ static bool
 is_probe(const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE &&
-           action->task == MU_TASK_MONITOR && action->interval_ms == 0;
+           action->task == MU_TASK_MONITOR && action->op.interval_ms == 0;
 }
 
 static void
@@ -180,7 +180,7 @@ is_forced(const struct gating *gating, const struct mu_action *action)
 
         if (placement->node == action->node &&
             strcmp(full_name(placement->resource, placement->instance),
-                   full_name(action->resource, action->instance)) == 0) {
+                   full_name(action->op.resource, action->instance)) == 0) {
             return placement->is_failed;
         }
     }
@@ -199,7 +199,7 @@ has_restart(const struct gating *gating, const struct mu_action *action)
         if (other->kind == MU_ACTION_RESOURCE &&
             (other->task == MU_TASK_START ||
              other->task == MU_TASK_MIGRATE_FROM) &&
-            strcmp(other->resource, action->resource) == 0) {
+            strcmp(other->op.resource, action->op.resource) == 0) {
             return true;
         }
     }

@@ -584,10 +584,10 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
         .kind = action->kind,
         .task = mu_action_task(action),
         .name = action->name,
-        .op_name = op_name_of(sched, action),
+        .op.name = op_name_of(sched, action),
         .primitive = MU_PLAN_NONE,
         .node = action->node == MU_STATE_NONE ? MU_PLAN_NONE : action->node,
-        .interval_ms = mu_key_interval_ms(action->key),
+        .op.interval_ms = mu_key_interval_ms(action->key),
         .expected_rc = action->expected_rc,
         .priority = action->priority,
         .in_flight = action->in_flight,
@@ -601,13 +601,13 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
         out->kind = MU_ACTION_PSEUDO;
     }
     if (resource) {
-        out->resource = resource->name;
+        out->op.resource = resource->name;
         out->instance =
             strcmp(resource->id, resource->name) == 0 ? NULL : resource->id;
         out->primitive = resource->config;
-        out->class_name = resource->class_name;
-        out->provider = resource->provider;
-        out->type = resource->type;
+        out->agent.class_name = resource->class_name;
+        out->agent.provider = resource->provider;
+        out->agent.type = resource->type;
         if (mu_promote_urgency(resource) > out->priority) {
             out->priority = mu_promote_urgency(resource);
         }

@@ -12,7 +12,7 @@ is_unsettled(const struct mu_plan *plan, const struct mu_action *action)
 
         if (before->kind == MU_ACTION_RESOURCE &&
             before->node == action->node && before->task != MU_TASK_CANCEL &&
-            strcmp(before->resource, action->resource) == 0) {
+            strcmp(before->op.resource, action->op.resource) == 0) {
             return true;
         }
     }
@@ -28,7 +28,7 @@ touched_ms(const struct mu_status_resource *resource)
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         const struct mu_status_op *op = &resource->ops[i];
 
-        if (op->interval_ms == 0 && !op->is_failure &&
+        if (op->key.interval_ms == 0 && !op->is_failure &&
             op->last_change_ms > newest_ms) {
             newest_ms = op->last_change_ms;
         }
@@ -44,7 +44,7 @@ settled_ms(const struct mu_snapshot *snapshot, const struct mu_action *action)
     const struct mu_status_node *node = &snapshot->status->nodes[action->node];
 
     for (uint32_t i = 0; i < node->resources_count; i++) {
-        if (strcmp(node->resources[i].id, action->resource) == 0) {
+        if (strcmp(node->resources[i].id, action->op.resource) == 0) {
             return touched_ms(&node->resources[i]);
         }
     }
@@ -58,7 +58,7 @@ due_ms(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
        const struct mu_action *action)
 {
     if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_MONITOR ||
-        action->interval_ms == 0 || action->start_delay_ms == 0 ||
+        action->op.interval_ms == 0 || action->start_delay_ms == 0 ||
         action->in_flight != 0) {
         return 0;
     }

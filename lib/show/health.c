@@ -26,7 +26,7 @@ has_failed(const struct mu_state *state, const char *resource)
     const struct mu_state_history *row;
 
     while ((row = mu_state_next_history(state, &cursor))) {
-        if (row->slot == MU_SLOT_FAILURE && strcmp(row->resource, resource) == 0) {
+        if (row->slot == MU_SLOT_FAILURE && strcmp(row->op.resource, resource) == 0) {
             return true;
         }
     }

@@ -457,14 +457,14 @@ static bool
 is_copy_of_failure(const struct mu_state *state, const struct mu_state_history *row)
 {
     const struct mu_state_history key = {
-        .node_id = row->node_id, .resource = row->resource, .slot = MU_SLOT_FAILURE};
+        .node_id = row->node_id, .op.resource = row->op.resource, .slot = MU_SLOT_FAILURE};
     const struct mu_state_history *failure =
         row->slot == MU_SLOT_FAILURE ? NULL : mu_state_find_history(state, &key);
 
     return failure && failure->call_id >= row->call_id - 1 &&
            failure->call_id <= row->call_id + 1 &&
            failure->changed_ms == row->changed_ms && failure->rc == row->rc &&
-           failure->status == row->status && strcmp(failure->op_name, row->op_name) == 0;
+           failure->status == row->status && strcmp(failure->op.name, row->op.name) == 0;
 }
 
 /* The operation whose result this is, or null. */
@@ -476,9 +476,9 @@ flight_find(struct mu_notes *history,
         struct seen_flight *one = &history->flights[i];
 
         if (one->node_id == result->node_id &&
-            one->interval_ms == result->interval_ms &&
-            strcmp(one->op_name, result->op_name) == 0 &&
-            strcmp(one->resource, result->resource) == 0) {
+            one->interval_ms == result->op.interval_ms &&
+            strcmp(one->op_name, result->op.name) == 0 &&
+            strcmp(one->resource, result->op.resource) == 0) {
             return one;
         }
     }
@@ -512,12 +512,12 @@ begin_link(struct pass *pass, const struct mu_state_history *result,
 {
     struct link link;
 
-    if (strcmp(result->op_name, "monitor") == 0 ||
+    if (strcmp(result->op.name, "monitor") == 0 ||
         result->changed_ms - result->exec_ms < pass->history->looked_wall_ms) {
         return (struct link){0};
     }
     link = link_make(&pass->history->plan_link, "x%" PRId32, result->call_id);
-    note_begin(pass, result->op_name, result->resource, node, &link);
+    note_begin(pass, result->op.name, result->op.resource, node, &link);
     return link;
 }
 
@@ -528,7 +528,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
     struct mu_notes *history = pass->history;
     const struct seen_flight *begun = flight_find(history, one);
     bool is_probe =
-        strcmp(one->op_name, "monitor") == 0 && one->interval_ms == 0;
+        strcmp(one->op.name, "monitor") == 0 && one->op.interval_ms == 0;
     bool is_good = one->status == MU_OP_STATUS_DONE &&
                    (one->rc == one->expected_rc ||
                     (is_probe && (one->rc == 0 || one->rc == 8)));
@@ -552,7 +552,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
     }
     mu_text_format(
         text, sizeof(text), "%s of %s on %s: %s (%" PRId64 " ms)%s%s",
-        is_probe ? "probe" : one->op_name, one->resource, node ? node : "?",
+        is_probe ? "probe" : one->op.name, one->op.resource, node ? node : "?",
         one->status == MU_OP_STATUS_TIMEOUT ? "timed out"
         : one->rc == one->expected_rc       ? "ok"
         : is_good                           ? "it runs there"
@@ -561,19 +561,19 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         one->exec_ms, *one->exit_reason ? ": " : "", one->exit_reason);
     if (!is_good) {
         history->trigger = link;
-        mu_timeline_begin(history->timeline, link.id, node, one->resource,
+        mu_timeline_begin(history->timeline, link.id, node, one->op.resource,
                           pass->sight->wall_ms);
     }
     mu_text_format(reason, sizeof(reason), "%s", one->exit_reason);
     operation = json_pack(
-        "{s:s, s:I, s:b, s:I, s:s}", "task", one->op_name, "interval",
-        (json_int_t)one->interval_ms, "ok",
+        "{s:s, s:I, s:b, s:I, s:s}", "task", one->op.name, "interval",
+        (json_int_t)one->op.interval_ms, "ok",
         one->status == MU_OP_STATUS_DONE && one->rc == one->expected_rc, "ms",
         (json_int_t)one->exec_ms, "reason", mu_show_clean(reason));
     note(pass,
          &(struct about){.kind = "result",
                          .node = node,
-                         .resource = one->resource,
+                         .resource = one->op.resource,
                          .cause = cause,
                          .operation = operation},
          &link, text);
@@ -586,8 +586,8 @@ note_measured(struct pass *pass, const struct mu_state_duration *one)
 {
     const struct mu_state_history row = {
         .node_id = one->node_id,
-        .resource = one->name,
-        .op_name = mu_plan_task_name(one->task),
+        .op.resource = one->name,
+        .op.name = mu_plan_task_name(one->task),
         .status = MU_OP_STATUS_DONE,
         .exec_ms = one->newest_ms,
         .exit_reason = "",
@@ -763,8 +763,8 @@ compare_flights(struct pass *pass)
     for (uint32_t i = 0; i < known; i++) {
         history->flights[i].is_there = false;
     }
-    for (uint32_t i = 0; i < state->flights_count; i++) {
-        const struct mu_state_flight *one = &state->flights[i];
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *one = &state->pending_ops[i];
         const char *node = mu_show_node(state, one->node_id);
         struct seen_flight *seen = NULL;
         bool is_silent = one->task == MU_TASK_MONITOR ||
@@ -787,9 +787,9 @@ compare_flights(struct pass *pass)
         *seen = (struct seen_flight){
             .op_id = one->op_id,
             .node_id = one->node_id,
-            .interval_ms = one->interval_ms,
-            .op_name = strdup(one->op_name),
-            .resource = strdup(one->resource),
+            .interval_ms = one->op.interval_ms,
+            .op_name = strdup(one->op.name),
+            .resource = strdup(one->op.resource),
             .is_there = true,
             .link = link_make(&history->plan_link, "o%" PRIu64, one->op_id)};
         if (!seen->resource || !seen->op_name) {
@@ -801,7 +801,7 @@ compare_flights(struct pass *pass)
             seen->link = history->plan_link;
             continue;
         }
-        note_begin(pass, one->op_name, one->resource, node, &seen->link);
+        note_begin(pass, one->op.name, one->op.resource, node, &seen->link);
     }
 }
 

@@ -12,15 +12,15 @@ flights_build(const struct mu_sight *sight)
 {
     json_t *flights = json_array();
 
-    for (uint32_t i = 0; sight->state && i < sight->state->flights_count; i++) {
-        const struct mu_state_flight *one = &sight->state->flights[i];
+    for (uint32_t i = 0; sight->state && i < sight->state->pending_ops_count; i++) {
+        const struct mu_pending_op *one = &sight->state->pending_ops[i];
 
         (void)json_array_append_new(
             flights,
             json_pack("{s:s, s:s, s:s?, s:I, s:o, s:I}", "task",
-                      mu_plan_word(one->task, one->op_name), "resource", one->instance,
+                      mu_plan_word(one->task, one->op.name), "resource", one->instance,
                       "node", mu_show_node(sight->state, one->node_id),
-                      "interval", (json_int_t)one->interval_ms, "since",
+                      "interval", (json_int_t)one->op.interval_ms, "since",
                       mu_show_time(one->released_wall_ms), "timeout",
                       (json_int_t)one->timeout_ms));
     }
@@ -67,13 +67,13 @@ mu_show_actions(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
                       "task",
                       one->kind == MU_ACTION_PSEUDO && one->name
                           ? one->name
-                          : mu_plan_word(one->task, one->op_name),
-                      "resource", one->instance ? one->instance : one->resource,
+                          : mu_plan_word(one->task, one->op.name),
+                      "resource", one->instance ? one->instance : one->op.resource,
                       "node",
                       one->node == MU_PLAN_NONE
                           ? NULL
                           : snapshot->status->nodes[one->node].name,
-                      "interval", (json_int_t)one->interval_ms, "in_flight",
+                      "interval", (json_int_t)one->op.interval_ms, "in_flight",
                       one->in_flight ? 1 : 0, "cause", one->cause,
                       "waits_for", mu_why_spared(&waits, i), "after", after));
     }

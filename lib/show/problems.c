@@ -499,7 +499,7 @@ find_instance(const struct report *report, const char *resource,
 static const char *
 next_steps(const struct report *report, const struct mu_state_history *failure)
 {
-    const char *resource = failure->resource;
+    const char *resource = failure->op.resource;
     const struct mu_plan *plan = report->sight->plan;
     const struct mu_status *status = report->sight->snapshot->status;
     struct mu_text_buffer text;
@@ -509,8 +509,8 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *one = &plan->actions[i];
 
-        if (one->kind != MU_ACTION_RESOURCE || !one->resource ||
-            strcmp(one->resource, resource) != 0 ||
+        if (one->kind != MU_ACTION_RESOURCE || !one->op.resource ||
+            strcmp(one->op.resource, resource) != 0 ||
             one->task == MU_TASK_MONITOR || one->task == MU_TASK_NOTIFY ||
             one->task == MU_TASK_CANCEL || one->node == MU_PLAN_NONE ||
             count == ACTIONS_NAMED_MAX) {
@@ -577,25 +577,25 @@ add_failure(struct report *report, const struct mu_state_history *failure)
     }
     count = attribute_of(
         node, mu_failcount_name(
-                  arena, &(struct mu_failcount_op){failure->resource,
-                                                   failure->op_name,
-                                                   failure->interval_ms}));
-    instance = find_instance(report, failure->resource, node->name);
+                  arena, &(struct mu_failcount_op){failure->op.resource,
+                                                   failure->op.name,
+                                                   failure->op.interval_ms}));
+    instance = find_instance(report, failure->op.resource, node->name);
     is_well = instance && !instance->reason && !instance->is_failed &&
               !instance->is_unknown && instance->nodes_count > 0 &&
-              !lacks_copy(report, failure->resource, node->name);
+              !lacks_copy(report, failure->op.resource, node->name);
     add(report,
         &(struct problem){
             .severity =
                 is_well || (instance && instance->is_disabled) ? NOTICE : ERROR,
-            .what = failure->resource,
+            .what = failure->op.resource,
             .node = node->name,
             .text = mu_text_make(
                 arena, "%s %s%s%s%s%s%s",
-                failure->interval_ms == 0 &&
-                        strcmp(failure->op_name, "monitor") == 0
+                failure->op.interval_ms == 0 &&
+                        strcmp(failure->op.name, "monitor") == 0
                     ? "probe"
-                    : failure->op_name,
+                    : failure->op.name,
                 words,
                 count && strcmp(count, "1") != 0 &&
                         strcmp(count, "INFINITY") != 0
@@ -623,7 +623,7 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                           "is cleaned up"
                         : next_steps(report, failure),
             .clear = mu_text_make(arena, "muster resource cleanup %s",
-                                  failure->resource),
+                                  failure->op.resource),
             .since_ms = failure->changed_ms});
 }
 
@@ -728,7 +728,7 @@ add_unplaced(struct report *report)
         for (uint32_t j = 0; j < state->nodes_count && !is_named; j++) {
             is_named = mu_state_find_history(
                 state, &(struct mu_state_history){.node_id = state->nodes[j].id,
-                                                  .resource = one->resource,
+                                                  .op.resource = one->resource,
                                                   .slot = MU_SLOT_FAILURE});
         }
         if (is_named) {
@@ -866,7 +866,7 @@ add_held(struct report *report)
 {
     const struct mu_state *state = report->sight->state;
 
-    for (uint32_t i = 0; state->flights_count == 0 && i < state->actions_count; i++) {
+    for (uint32_t i = 0; state->pending_ops_count == 0 && i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
         struct mu_errbuf why;
 
@@ -877,14 +877,14 @@ add_held(struct report *report)
         add(report,
             &(struct problem){
                 .severity = ERROR,
-                .what = action->resource,
+                .what = action->op.resource,
                 .node = mu_show_node(state, action->node_id),
                 .text = mu_text_make(report->arena, "%s is held back: %s",
                                      mu_plan_task_name(action->task), why.text),
                 .next = "waits for proof that it is safe: that node reports, or is fenced; "
                         "after a failure there, end the service by hand and clean up",
                 .clear = mu_text_make(report->arena, "muster resource cleanup %s",
-                                      action->resource)});
+                                      action->op.resource)});
     }
 }
 

@@ -63,7 +63,7 @@ since_of(const struct build *build, const struct mu_tree_item *item)
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history wanted = {.node_id = state->nodes[i].id,
-                                                .resource = item->resource,
+                                                .op.resource = item->resource,
                                                 .slot = MU_SLOT_LAST};
         const struct mu_state_history *one =
             !place || place->id == wanted.node_id ? mu_state_find_history(state, &wanted)

@@ -27,7 +27,7 @@ struct steps {
 static bool
 is_step(const struct mu_action *action)
 {
-    return action->kind == MU_ACTION_RESOURCE && action->interval_ms == 0 &&
+    return action->kind == MU_ACTION_RESOURCE && action->op.interval_ms == 0 &&
            action->task != MU_TASK_NOTIFY;
 }
 
@@ -78,11 +78,11 @@ next_task(const struct build *build, const struct steps *steps,
     uint32_t i = steps->first ? *steps_of(build, steps, item->index) : MU_PLAN_NONE;
 
     while (i != MU_PLAN_NONE &&
-           strcmp(actions[i].instance ? actions[i].instance : actions[i].resource,
+           strcmp(actions[i].instance ? actions[i].instance : actions[i].op.resource,
                   item->name) != 0) {
         i = steps->next[i];
     }
-    return i == MU_PLAN_NONE ? NULL : actions[i].op_name;
+    return i == MU_PLAN_NONE ? NULL : actions[i].op.name;
 }
 
 /* Why an instance is not as the plan leaves it, or null. */

@@ -466,7 +466,7 @@ starts_in_vain(const struct trial *trial, const struct mu_plan_placement *place)
             (action->task == MU_TASK_START ||
              (action->task == MU_TASK_PROMOTE &&
               place->role == MU_ROLE_PROMOTED)) &&
-            strcmp(action->resource, place->resource) == 0) {
+            strcmp(action->op.resource, place->resource) == 0) {
             return true;
         }
     }
@@ -487,7 +487,7 @@ runs_on(const struct trial *trial, const struct mu_plan_placement *place)
             (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
              action->task == MU_TASK_MIGRATE_TO) &&
             is_here(trial->snapshot, action->node) &&
-            strcmp(action->resource, place->resource) == 0 &&
+            strcmp(action->op.resource, place->resource) == 0 &&
             (!place->instance || !action->instance ||
              strcmp(action->instance, place->instance) == 0)) {
             return true;

@@ -85,10 +85,10 @@ static void
 measure_op(struct estimate *estimate, const char *resource,
            const struct mu_status_op *op)
 {
-    enum mu_task task = task_of(op->name);
+    enum mu_task task = task_of(op->key.name);
     struct measured *measured;
 
-    if (op->interval_ms != 0 || op->status != MU_OP_STATUS_DONE ||
+    if (op->key.interval_ms != 0 || op->status != MU_OP_STATUS_DONE ||
         op->is_failure || op->exec_ms <= 0 || task == MU_TASK_PSEUDO ||
         (op->rc != 0 && op->rc != op->expected_rc)) {
         return;
@@ -138,12 +138,12 @@ duration_of(const struct estimate *estimate, const struct mu_action *action,
             bool *ret_measured)
 {
     const struct mu_status *status = estimate->snapshot->status;
-    const char *name = action->resource;
+    const char *name = action->op.resource;
     uint32_t id;
 
     *ret_measured = true;
     if (action->kind == MU_ACTION_PSEUDO || action->kind == MU_ACTION_NODE ||
-        action->interval_ms > 0 || action->task == MU_TASK_CANCEL ||
+        action->op.interval_ms > 0 || action->task == MU_TASK_CANCEL ||
         action->task == MU_TASK_DELETE) {
         return 0;
     }
@@ -299,7 +299,7 @@ is_of_primitive(const struct estimate *estimate, const struct mu_action *action)
 {
     const struct mu_config *config = estimate->snapshot->config;
 
-    return action->resource &&
+    return action->op.resource &&
            (action->primitive == MU_PLAN_NONE
                 ? action->kind == MU_ACTION_RESOURCE
                 : config->resources[action->primitive].kind ==
@@ -326,7 +326,7 @@ collect_actions(struct estimate *estimate)
             }
             service = service_get(
                 estimate, k,
-                name_of(estimate, k, action->resource, action->instance),
+                name_of(estimate, k, action->op.resource, action->instance),
                 action->primitive);
             if (is_down && service->down == MU_PLAN_NONE) {
                 service->down = i;
@@ -444,7 +444,7 @@ mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (plan->actions[i].kind != MU_ACTION_PSEUDO &&
-            plan->actions[i].interval_ms == 0 &&
+            plan->actions[i].op.interval_ms == 0 &&
             estimate.timings[i].end_ms > downtimes->whole_ms) {
             downtimes->whole_ms = estimate.timings[i].end_ms;
             last = i;
@@ -521,9 +521,9 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
         mu_text_buffer_add(
             &text, "; no measurement yet of %s%s%s, at most the timeout %s",
-            mu_plan_word(action->task, action->op_name),
-            action->resource ? " of " : "",
-            action->resource ? action->resource : "",
+            mu_plan_word(action->task, action->op.name),
+            action->op.resource ? " of " : "",
+            action->op.resource ? action->op.resource : "",
             downtime_span(arena, action->timeout_ms));
     }
     return text.data;

@@ -91,8 +91,8 @@ failure_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     struct mu_status_op failed;
 
     for (uint32_t i = 0; i < count; i++) {
-        if (ops[i].interval_ms > 0 ||
-            (ops[i].task == MU_OP_TASK_START && ops[found].interval_ms == 0)) {
+        if (ops[i].key.interval_ms > 0 ||
+            (ops[i].task == MU_OP_TASK_START && ops[found].key.interval_ms == 0)) {
             found = i;
         }
         call_id = ops[i].call_id > call_id ? ops[i].call_id : call_id;
@@ -131,7 +131,7 @@ mu_inject_resource_failed(struct mu_arena *arena,
         /* A start that is blamed did work at its time. */
         mu_inject_count_failure(arena, where,
                                 &(struct mu_failcount_failure){
-                                    .op = {resource, op->name, op->interval_ms},
+                                    .op = {resource, op->key.name, op->key.interval_ms},
                                     .now_ms = snapshot->now_ms},
                                 is_for_good);
     }
@@ -268,7 +268,7 @@ op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         call_id = ops[i].call_id > call_id ? ops[i].call_id : call_id;
     }
     ops[count] = (struct mu_status_op){
-        .name = op,
+        .key.name = op,
         .task = mu_names_op_task(op),
         .call_id = call_id + 1,
         .rc = MU_INJECT_RC_BROKEN,

@@ -223,7 +223,7 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
     for (uint32_t i = 0; i < later.plan->actions_count; i++) {
         const struct mu_action *one = &later.plan->actions[i];
 
-        if (!*ret_why && one->cause && one->resource &&
+        if (!*ret_why && one->cause && one->op.resource &&
             (one->task == MU_TASK_STOP || one->task == MU_TASK_MIGRATE_TO) &&
             mu_intent_is_below(
                 snapshot->config, one->primitive,

@@ -449,7 +449,7 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
                          : action->kind == MU_ACTION_FENCE
                              ? mu_text_make(table->arena, "fence (%s)",
                                             mu_plan_task_name(action->task))
-                             : mu_plan_word(action->task, action->op_name);
+                             : mu_plan_word(action->task, action->op.name);
     row->cells[0].color =
         action->kind == MU_ACTION_FENCE || action->task == MU_TASK_STOP
             ? MU_TABLE_YELLOW
@@ -457,9 +457,9 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
     row->cells[1].text =
         mu_text_make(table->arena, "%s%s%s%s",
                      action->instance   ? action->instance
-                     : action->resource ? action->resource
+                     : action->op.resource ? action->op.resource
                                         : "",
-                     action->resource && node ? " on " : "", node ? node : "",
+                     action->op.resource && node ? " on " : "", node ? node : "",
                      action->in_flight ? " (running)" : "");
     row->cells[2].text =
         until ? mu_text_make(table->arena, "after %s%s%s", until,

@@ -133,10 +133,10 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
         }
         step = mu_vec_add(&tool->arena, &report->steps);
         *step = (struct step){
-            .task = mu_plan_word(action->task, action->op_name),
-            .resource = action->resource ? action->resource : "",
+            .task = mu_plan_word(action->task, action->op.name),
+            .resource = action->op.resource ? action->op.resource : "",
             .shown = action->instance   ? action->instance
-                     : action->resource ? action->resource
+                     : action->op.resource ? action->op.resource
                                         : "",
             .node = snapshot->status->nodes[action->node].name,
             .reason = "",

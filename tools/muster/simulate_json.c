@@ -170,14 +170,14 @@ mu_muster_simulate_json(const struct mu_snapshot *snapshot,
 static void
 action_task_json(json_t *out, const struct mu_action *action)
 {
-    const char *id = action->instance ? action->instance : action->resource;
+    const char *id = action->instance ? action->instance : action->op.resource;
     const char *task = action->name;
     size_t length;
 
-    set(out, "rsc", action->resource);
+    set(out, "rsc", action->op.resource);
     set(out, "inst", action->instance);
     if (!task) {
-        set(out, "task", mu_plan_word(action->task, action->op_name));
+        set(out, "task", mu_plan_word(action->task, action->op.name));
         return;
     }
     if (id && strncmp(task, id, strlen(id)) == 0) {
@@ -273,9 +273,9 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
     if (action->node != MU_PLAN_NONE) {
         set(out, "node", snapshot->status->nodes[action->node].name);
     }
-    if (action->interval_ms > 0) {
+    if (action->op.interval_ms > 0) {
         json_object_set_new(out, "interval",
-                            json_integer(action->interval_ms));
+                            json_integer(action->op.interval_ms));
     }
     notify_set(out, action);
     if (is_by_agent(action)) {

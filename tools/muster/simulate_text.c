@@ -121,10 +121,10 @@ mu_muster_simulate_print_action(const struct mu_snapshot *snapshot,
                                 const struct mu_action *action,
                                 const char *after)
 {
-    const char *id = action->instance ? action->instance : action->resource;
-    const char *word = mu_plan_word(action->task, action->op_name);
+    const char *id = action->instance ? action->instance : action->op.resource;
+    const char *word = mu_plan_word(action->task, action->op.name);
 
-    if (action->task == MU_TASK_MONITOR && action->interval_ms == 0) {
+    if (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0) {
         word = "probe";
     } else if (action->task == MU_TASK_FENCE_ON) {
         word = "unfence";
@@ -138,8 +138,8 @@ mu_muster_simulate_print_action(const struct mu_snapshot *snapshot,
                          action->kind == MU_ACTION_FENCE ? "node " : "on ",
                          snapshot->status->nodes[action->node].name);
     }
-    if (action->interval_ms > 0) {
-        mu_output_format(" every %" PRId64 " ms", action->interval_ms);
+    if (action->op.interval_ms > 0) {
+        mu_output_format(" every %" PRId64 " ms", action->op.interval_ms);
     }
     if (action->in_flight) {
         mu_output_format(" (under way)");

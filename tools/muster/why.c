@@ -349,7 +349,7 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *one = &plan->actions[i];
-        const char *name = one->instance ? one->instance : one->resource;
+        const char *name = one->instance ? one->instance : one->op.resource;
         const char *wait;
         const char *cause;
 
@@ -364,13 +364,13 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
                     : one->cause;
         mu_text_buffer_add(
             &answer->text, "  %s: %s on %s%s%s%s%s\n",
-            one->in_flight ? "now" : "next", mu_plan_word(one->task, one->op_name),
+            one->in_flight ? "now" : "next", mu_plan_word(one->task, one->op.name),
             node_name(answer, one->node), cause ? ", because " : "",
             cause ? cause : "", wait ? "\n    after: " : "",
             wait ? wait : "");
         (void)json_array_append_new(
             actions, json_pack("{s:s, s:s, s:s?, s:s?}", "task",
-                               mu_plan_word(one->task, one->op_name), "node",
+                               mu_plan_word(one->task, one->op.name), "node",
                                node_name(answer, one->node), "cause",
                                one->cause, "waits_for", wait));
     }
@@ -606,18 +606,18 @@ static bool
 is_asked(const struct answer *answer, const struct asked *asked,
          const struct mu_action *action)
 {
-    const char *task = mu_plan_word(action->task, action->op_name);
+    const char *task = mu_plan_word(action->task, action->op.name);
     bool is_same = strcmp(task, asked->task) == 0;
 
     if (action->kind == MU_ACTION_FENCE) {
         is_same = is_same || strcmp(asked->task, "fence") == 0;
-    } else if (action->task == MU_TASK_MONITOR && action->interval_ms == 0) {
+    } else if (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0) {
         is_same = is_same || strcmp(asked->task, "probe") == 0;
     } else if (action->task == MU_TASK_MIGRATE_TO) {
         is_same = is_same || strcmp(asked->task, "move") == 0;
     }
     if (!is_same || (asked->interval_ms >= 0 &&
-                     asked->interval_ms != action->interval_ms)) {
+                     asked->interval_ms != action->op.interval_ms)) {
         return false;
     }
     if (*asked->node &&
@@ -626,10 +626,10 @@ is_asked(const struct answer *answer, const struct asked *asked,
         return false;
     }
     if (!*asked->resource) {
-        return !action->resource;
+        return !action->op.resource;
     }
-    return (action->resource &&
-            strcmp(action->resource, asked->resource) == 0) ||
+    return (action->op.resource &&
+            strcmp(action->op.resource, asked->resource) == 0) ||
            (action->instance && strcmp(action->instance, asked->resource) == 0);
 }
 
@@ -661,16 +661,16 @@ answer_chain(struct answer *answer, uint32_t action)
         }
         (void)json_array_append_new(
             chain, json_pack("{s:s, s:s?, s:s?, s:s?}", "task",
-                             mu_plan_word(one->task, one->op_name), "resource",
-                             one->instance ? one->instance : one->resource,
+                             mu_plan_word(one->task, one->op.name), "resource",
+                             one->instance ? one->instance : one->op.resource,
                              "node", node_name(answer, one->node), "cause",
                              one->cause));
     }
     (void)json_array_append_new(
         answer->json,
         json_pack("{s:s, s:s?, s:s?, s:s?, s:s?, s:o}", "task",
-                  mu_plan_word(first->task, first->op_name), "resource",
-                  first->instance ? first->instance : first->resource, "node",
+                  mu_plan_word(first->task, first->op.name), "resource",
+                  first->instance ? first->instance : first->op.resource, "node",
                   node_name(answer, first->node), "cause", first->cause,
                   "waits_for", wait, "chain", chain));
 }
@@ -689,8 +689,8 @@ answer_actions(struct answer *answer, const struct asked *asked)
         if (is_asked(answer, asked, one)) {
             answer_chain(answer, i);
             count++;
-        } else if (one->resource && *asked->resource &&
-                   strcmp(one->resource, asked->resource) == 0 &&
+        } else if (one->op.resource && *asked->resource &&
+                   strcmp(one->op.resource, asked->resource) == 0 &&
                    one->kind != MU_ACTION_PSEUDO && strlen(others) < 200) {
             others = mu_text_make(&answer->tool->arena, "%s%s%s", others,
                                   *others ? ", " : "",

@@ -33,7 +33,7 @@ pending_print(const struct mu_pcmk_look *look)
     for (uint32_t i = 0; !code && i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        if (!action->resource || action->node == MU_PLAN_NONE) {
+        if (!action->op.resource || action->node == MU_PLAN_NONE) {
             continue;
         }
         if (!is_busy) {
@@ -42,8 +42,8 @@ pending_print(const struct mu_pcmk_look *look)
         is_busy = true;
         mu_pcmk_look_info(
             look, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
-            action->resource, mu_plan_task_name(action->task),
-            action->interval_ms, snapshot->status->nodes[action->node].name);
+            action->op.resource, mu_plan_task_name(action->task),
+            action->op.interval_ms, snapshot->status->nodes[action->node].name);
     }
     return is_busy ? MU_PCMK_TIMEOUT : code;
 }

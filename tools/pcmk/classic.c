@@ -21,7 +21,7 @@ enum {
 static bool
 is_failure(const struct mu_status_op *op)
 {
-    bool is_probe = strcmp(op->name, "monitor") == 0 && op->interval_ms == 0;
+    bool is_probe = strcmp(op->key.name, "monitor") == 0 && op->key.interval_ms == 0;
 
     switch (op->status) {
     case MU_OP_STATUS_PENDING:
@@ -95,8 +95,8 @@ is_known(const struct mu_classic *classic, uint32_t node, const char *resource,
         const struct mu_classic_failure *one = &classic->failures.items[i];
 
         if (one->node == node && strcmp(one->resource, resource) == 0 &&
-            strcmp(one->op->name, op->name) == 0 &&
-            one->op->interval_ms == op->interval_ms) {
+            strcmp(one->op->key.name, op->key.name) == 0 &&
+            one->op->key.interval_ms == op->key.interval_ms) {
             return true;
         }
     }
@@ -106,7 +106,7 @@ is_known(const struct mu_classic *classic, uint32_t node, const char *resource,
 static bool
 is_masked(const struct mu_status_op *op)
 {
-    return strcmp(op->name, "monitor") == 0 && op->interval_ms == 0 &&
+    return strcmp(op->key.name, "monitor") == 0 && op->key.interval_ms == 0 &&
            (op->rc == RC_NOT_INSTALLED || op->rc == MU_RC_INVALID_PARAM ||
             op->status == MU_OP_STATUS_NOT_INSTALLED);
 }

@@ -17,8 +17,8 @@ enum {
 static const char *
 task_of(const struct mu_status_op *op)
 {
-    return op->task == MU_OP_TASK_MONITOR && op->interval_ms == 0 ? "probe"
-                                                                  : op->name;
+    return op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 ? "probe"
+                                                                  : op->key.name;
 }
 
 /* Notifications, and probes that found nothing, are not listed. */
@@ -57,7 +57,7 @@ operation_write(const struct mu_classic_writer *writer,
         "call", mu_classic_number(arena, op->call_id), "task", task_of(op),
         "rc", mu_classic_number(arena, op->rc), "rc_text",
         mu_peer_words_rc(op->rc), "interval",
-        op->interval_ms > 0 ? milliseconds(arena, op->interval_ms) : NULL,
+        op->key.interval_ms > 0 ? milliseconds(arena, op->key.interval_ms) : NULL,
         "last-rc-change",
         has_timing && op->last_change_ms > 0
             ? mu_classic_words_time(arena, op->last_change_ms)
@@ -68,7 +68,7 @@ operation_write(const struct mu_classic_writer *writer,
 
     mu_text_buffer_init(&line, arena);
     mu_text_buffer_add(&line, "(%" PRId32 ") %s%s", op->call_id, task_of(op),
-                       op->interval_ms > 0 || has_timing ? ":" : "");
+                       op->key.interval_ms > 0 || has_timing ? ":" : "");
     /* From the interval on, the text has the attributes of the XML. */
     for (const char *const *pair = &pairs[8]; pair[0]; pair += 2) {
         if (pair[1]) {
@@ -205,7 +205,7 @@ static const char *
 key_of(struct mu_arena *arena, const struct mu_classic_failure *failure)
 {
     return mu_text_make(arena, "%s_%s_%" PRId64, failure->resource,
-                        failure->op->name, failure->op->interval_ms);
+                        failure->op->key.name, failure->op->key.interval_ms);
 }
 
 static void
@@ -240,9 +240,9 @@ sentence_write(const struct mu_classic_failure *failure, const char *node,
     const char *reason = op->exit_reason ? op->exit_reason : "";
 
     mu_text_buffer_add(line, "%s ", failure->resource);
-    if (op->interval_ms > 0) {
+    if (op->key.interval_ms > 0) {
         mu_text_buffer_add(line, "%s-interval ",
-                           span(line->arena, op->interval_ms));
+                           span(line->arena, op->key.interval_ms));
     }
     mu_text_buffer_add(line, "%s on %s ", task_of(op), node);
     if (op->status == MU_OP_STATUS_DONE) {
@@ -293,8 +293,8 @@ failure_write(const struct mu_classic_writer *writer,
             "exec",
             has_durations ? mu_classic_number(arena, op->exec_ms) : NULL,
             "interval",
-            has_time ? mu_classic_number(arena, op->interval_ms) : NULL, "task",
-            has_time ? op->name : NULL));
+            has_time ? mu_classic_number(arena, op->key.interval_ms) : NULL, "task",
+            has_time ? op->key.name : NULL));
 }
 
 void

@@ -24,8 +24,8 @@ struct digest {
 static bool
 sets_parameters(const struct mu_status_op *op)
 {
-    return op->interval_ms == 0 &&
-           mu_names_is_among(op->name, "monitor start promote migrate_from");
+    return op->key.interval_ms == 0 &&
+           mu_names_is_among(op->key.name, "monitor start promote migrate_from");
 }
 
 /* Tells whether 'op', which is newer, describes the parameters at least as well
@@ -35,7 +35,7 @@ is_as_good(const struct mu_status_op *op, const struct mu_status_op *best)
 {
     if (!sets_parameters(op) &&
         (sets_parameters(best) ||
-         (best->interval_ms != 0 && op->interval_ms == 0))) {
+         (best->key.interval_ms != 0 && op->key.interval_ms == 0))) {
         return false;
     }
     return (best->is_failure || !op->is_failure) &&
@@ -185,10 +185,10 @@ mu_pcmk_digest_run(struct mu_pcmk_look *look)
          last ? last->private_params : "passwd password user"},
         {"nonreloadable", "non-reloadable", last ? last->restart_params : NULL,
          NULL}};
-    const char *task = last ? last->name : "start";
+    const char *task = last ? last->key.name : "start";
     struct mu_params params = {.interval_ms =
                                    override_ms(look, "CRM_meta_interval",
-                                               last ? last->interval_ms : 0)};
+                                               last ? last->key.interval_ms : 0)};
     struct mu_pcmk_pairs all = {0};
     struct mu_pcmk_list list = {0};
 

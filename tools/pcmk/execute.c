@@ -37,9 +37,9 @@ static const char *
 name_of(const struct execution *execution, const struct mu_action *action)
 {
     return action->instance && mu_index_find(&execution->histories,
-                                             action->resource) == MU_INDEX_NONE
+                                             action->op.resource) == MU_INDEX_NONE
                ? action->instance
-               : action->resource;
+               : action->op.resource;
 }
 
 static const char *
@@ -58,7 +58,7 @@ digest_of(const struct execution *execution, const struct mu_action *action)
                 .node = &snapshot->status->nodes[action->node],
                 .is_coordinator = action->node == snapshot->coordinator,
                 .now_ms = snapshot->now_ms},
-            action->op_name, action->interval_ms, &params);
+            action->op.name, action->op.interval_ms, &params);
     }
     mu_params_digest(&params, digest);
     return digest;
@@ -89,18 +89,18 @@ operation_run(struct execution *execution, const struct mu_action *action)
     struct mu_classic_page *page = execution->simulation->page;
     const char *name = name_of(execution, action);
     const char *interval =
-        action->interval_ms > 0
-            ? mu_text_make(execution->arena, "%" PRId64, action->interval_ms)
+        action->op.interval_ms > 0
+            ? mu_text_make(execution->arena, "%" PRId64, action->op.interval_ms)
             : NULL;
     struct mu_pcmk_operation operation = {
-        .resource = action->resource,
-        .task = action->task == MU_TASK_CANCEL ? "cancel" : action->op_name,
-        .interval_ms = action->interval_ms,
+        .resource = action->op.resource,
+        .task = action->task == MU_TASK_CANCEL ? "cancel" : action->op.name,
+        .interval_ms = action->op.interval_ms,
         .node = node_of(execution, action),
         .expected_rc = action->expected_rc > 0 ? action->expected_rc : 0,
-        .class_name = action->class_name,
-        .provider = action->provider,
-        .type = action->type,
+        .class_name = action->agent.class_name,
+        .provider = action->agent.provider,
+        .type = action->agent.type,
         .reason = "User-injected result",
         .action = action};
     const struct mu_pcmk_operation *failure =
@@ -157,11 +157,11 @@ action_run(struct execution *execution, const struct mu_action *action)
         mu_classic_page_add(
             page,
             mu_text_make(arena, "Cluster action:  %s%s%s on %s", task,
-                         action->resource ? " for " : "",
-                         action->resource ? action->resource : "", node),
+                         action->op.resource ? " for " : "",
+                         action->op.resource ? action->op.resource : "", node),
             "cluster_action",
             MU_CLASSIC_PAIRS("task", task, "node", node, "id",
-                             action->resource));
+                             action->op.resource));
         break;
     case MU_ACTION_PSEUDO:
         task = action->instance && action->primitive != MU_PLAN_NONE &&

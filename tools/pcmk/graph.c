@@ -18,13 +18,13 @@ number_text(struct mu_arena *arena, int64_t number)
 static const char *
 key_of(struct mu_arena *arena, const struct mu_action *action)
 {
-    if (!action->resource) {
+    if (!action->op.resource) {
         return action->name ? action->name : mu_plan_task_name(action->task);
     }
-    return mu_text_make(arena, "%s_%s_%" PRId64, action->resource,
-                        action->op_name ? action->op_name
+    return mu_text_make(arena, "%s_%s_%" PRId64, action->op.resource,
+                        action->op.name ? action->op.name
                                         : mu_plan_task_name(action->task),
-                        action->interval_ms);
+                        action->op.interval_ms);
 }
 
 static bool
@@ -45,13 +45,13 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
     bool is_pseudo = action->kind == MU_ACTION_PSEUDO;
     struct mu_doc_element *one = mu_doc_add(
         parent, is_pseudo                                 ? "pseudo_event"
-                : action->resource && !is_fencing(action) ? "rsc_op"
+                : action->op.resource && !is_fencing(action) ? "rsc_op"
                                                           : "crm_event");
 
     mu_doc_set(one, "id", number_text(arena, index + 1));
     mu_doc_set(one, "operation",
                is_fencing(action) ? "stonith"
-               : action->op_name  ? action->op_name
+               : action->op.name  ? action->op.name
                                   : mu_plan_task_name(action->task));
     mu_doc_set(one, "operation_key", key_of(arena, action));
     if (action->node != MU_PLAN_NONE) {
@@ -69,18 +69,18 @@ agent_add(struct mu_doc_element *parent, const struct mu_action *action)
 {
     struct mu_doc_element *one = mu_doc_add(parent, "primitive");
 
-    mu_doc_set(one, "id", action->resource);
+    mu_doc_set(one, "id", action->op.resource);
     if (action->instance) {
         mu_doc_set(one, "long-id", action->instance);
     }
-    if (action->class_name) {
-        mu_doc_set(one, "class", action->class_name);
+    if (action->agent.class_name) {
+        mu_doc_set(one, "class", action->agent.class_name);
     }
-    if (action->provider) {
-        mu_doc_set(one, "provider", action->provider);
+    if (action->agent.provider) {
+        mu_doc_set(one, "provider", action->agent.provider);
     }
-    if (action->type) {
-        mu_doc_set(one, "type", action->type);
+    if (action->agent.type) {
+        mu_doc_set(one, "type", action->agent.type);
     }
 }
 

@@ -24,7 +24,7 @@ struct work {
     const char *resource; /* Null: the agent is named by options. */
     const char *node;     /* This one, or "". */
     const char *class_name;
-    struct mu_effect_exec effect;
+    struct mu_exec_request effect;
     struct mu_pcmk_pairs params;
     int rc;
     enum mu_op_status status;
@@ -114,7 +114,7 @@ command_run(const struct mu_pcmk_look *look,
                            ? "Process did not exit within specified timeout"
                            : strerror(-error);
     } else if (work->effect.agent_class == MU_AGENT_LSB) {
-        work->rc = mu_agent_lsb_rc(work->effect.op_name, work->rc);
+        work->rc = mu_agent_lsb_rc(work->effect.op.name, work->rc);
     }
 }
 
@@ -126,7 +126,7 @@ agent_run(const struct mu_pcmk_look *look, struct work *work)
         .arena = look->arena,
         .config = &config,
         .effect = &work->effect,
-        .action = work->effect.op_name,
+        .action = work->effect.op.name,
         .marker = mu_text_make(look->arena, "by-hand-%d", (int)getpid())};
     enum mu_agent_class class = work->effect.agent_class;
     struct mu_agent_command command;
@@ -278,7 +278,7 @@ agent_read(struct mu_pcmk_look *look, struct work *work)
     work->params = call->options;
     work->effect.provider = call->provider;
     work->effect.type = call->type;
-    work->effect.resource = "test";
+    work->effect.op.resource = "test";
     work->effect.timeout_ms = AGENT_MS;
     return MU_PCMK_OK;
 }
@@ -297,7 +297,7 @@ primitive_find(const struct mu_pcmk_look *look, const struct work *work,
         mu_pcmk_look_is_on(top, item == top ? MU_CONFIG_NONE : here);
 
     if (is_active && !look->call->is_forced &&
-        mu_names_is_among(work->effect.op_name, "start promote demote")) {
+        mu_names_is_among(work->effect.op.name, "start promote demote")) {
         mu_pcmk_result_complain(look->tool,
                                 "It is not safe to %s %s here: the cluster "
                                 "claims it is already active",
@@ -344,7 +344,7 @@ resource_read(struct mu_pcmk_look *look, struct work *work)
     context = mu_pcmk_look_context(look, item->index,
                                    mu_pcmk_look_find_node(look, work->node));
     one = &look->config->resources[item->index];
-    mu_params_resolve(look->arena, &context, work->effect.op_name, 0, &params);
+    mu_params_resolve(look->arena, &context, work->effect.op.name, 0, &params);
     for (uint32_t i = 0; i < params.params_count; i++) {
         *mu_vec_add(look->arena, &work->params.all) = params.params[i];
     }
@@ -355,7 +355,7 @@ resource_read(struct mu_pcmk_look *look, struct work *work)
     work->class_name = one->class_name;
     work->effect.provider = one->provider;
     work->effect.type = one->type;
-    work->effect.resource = item->resource;
+    work->effect.op.resource = item->resource;
     work->effect.timeout_ms = params.timeout_ms;
     work->effect.meta = params.meta;
     work->effect.meta_count = params.meta_count;
@@ -372,7 +372,7 @@ mu_pcmk_execute_run(struct mu_pcmk_look *look)
     const struct mu_pcmk_resource *call = look->call;
     struct work work = {.name = names[call->what - MU_PCMK_VALIDATE][0],
                         .node = "",
-                        .effect.op_name =
+                        .effect.op.name =
                             names[call->what - MU_PCMK_VALIDATE][1]};
     struct mu_pcmk_pairs overrides = call->overrides;
     int code =
