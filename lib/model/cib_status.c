@@ -576,6 +576,9 @@ resource_seal(struct reader *reader)
         reader->resources.count--;
         return;
     }
+    for (size_t i = 0; i < reader->ops.count; i++) {
+        reader->ops.items[i].op.key.resource = resource->id;
+    }
     resource->ops = mu_cib_status_op_sort(reader->arena, &reader->scratch,
                                           reader->ops.items, reader->ops.count);
     resource->ops_count = (uint32_t)reader->ops.count;

@@ -11,14 +11,14 @@
 
 static const char *
 name_make(struct mu_arena *arena, const char *prefix,
-          const struct mu_failcount_op *op)
+          const struct mu_op *op)
 {
     return mu_text_make(arena, "%s%s#%s_%lld", prefix, op->resource, op->name,
                         (long long)op->interval_ms);
 }
 
 const char *
-mu_failcount_name(struct mu_arena *arena, const struct mu_failcount_op *op)
+mu_failcount_name(struct mu_arena *arena, const struct mu_op *op)
 {
     return name_make(arena, COUNT, op);
 }
@@ -61,7 +61,7 @@ is_text(const char *text, size_t length, const char *wanted)
 
 bool
 mu_failcount_is_of(const struct mu_failcount_key *key,
-                   const struct mu_failcount_op *op)
+                   const struct mu_op *op)
 {
     return key->op &&
            is_text(key->resource, key->resource_length, op->resource) &&

@@ -15,12 +15,7 @@
 
 #include "base/arena.h"
 #include "base/pair.h"
-
-struct mu_failcount_op {
-    const char *resource; /* History id. */
-    const char *name;     /* start, monitor, ...; when comparing, null: any. */
-    int64_t interval_ms;  /* When comparing, -1: any. */
-};
+#include "model/op.h"
 
 /* What an attribute tells. Texts lie in its name, and end by their lengths. */
 struct mu_failcount_key {
@@ -36,21 +31,22 @@ struct mu_failcount_key {
 
 /* A failure that has just been seen. */
 struct mu_failcount_failure {
-    struct mu_failcount_op op;
+    struct mu_op op;
     bool is_start_fatal; /* The option start-failure-is-fatal. */
     int64_t now_ms;      /* Wall clock. */
 };
 
 /* Returns the name of the attribute that counts failures of 'op'. */
 const char *mu_failcount_name(struct mu_arena *arena,
-                              const struct mu_failcount_op *op);
+                              const struct mu_op *op);
 
 /* Tells whether the attribute 'name' is one of these, and what it is about. */
 bool mu_failcount_read(const char *name, struct mu_failcount_key *ret_key);
 
-/* Tells whether 'key' is about 'op'. */
+/* Tells whether 'key' is about 'op', in which a null name and an interval of -1 match
+ * any. */
 bool mu_failcount_is_of(const struct mu_failcount_key *key,
-                        const struct mu_failcount_op *op);
+                        const struct mu_op *op);
 
 /* Counts a failure on a node with these attributes: 'ret_pairs' are to be set.
  * Returns false when it is not counted, as that of a probe. */

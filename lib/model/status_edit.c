@@ -128,6 +128,7 @@ mu_status_put_op(struct mu_arena *arena, struct mu_status_resource *resource,
     struct mu_status_op *ops = ops_without(arena, resource, op, &count);
 
     ops[count] = *op;
+    ops[count].key.resource = resource->id;
     resource->ops = ops;
     resource->ops_count = count + 1;
 }

@@ -24,12 +24,6 @@ static const int64_t REST_MS = 10 * 1000;
 static const int64_t PROBE_FOR_STOP_MS = 10000;
 static const size_t MEMORY_SIZE_MIN = 1 << 20;
 
-static void
-text_copy(char *to, size_t size, const char *from)
-{
-    (void)mu_text_format(to, size, "%s", from);
-}
-
 bool
 mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
 {
@@ -75,16 +69,20 @@ is_known(const struct mu_core *core, const char *resource)
     return flight_of(core, resource) != NULL;
 }
 
+/* The key under which the parameters of a resource are cached. */
+static struct mu_op
+params_key(const char *resource)
+{
+    return (struct mu_op){.resource = resource, .name = ""};
+}
+
 static struct mu_core_memory *
-memory_find(const struct mu_core *core, const char *resource,
-            const char *op_name, int64_t interval_ms)
+memory_find(const struct mu_core *core, struct mu_op op)
 {
     for (size_t i = 0; i < core->execution.memories.count; i++) {
         struct mu_core_memory *memory = &core->execution.memories.items[i];
 
-        if (memory->op.interval_ms == interval_ms &&
-            strcmp(memory->op.resource, resource) == 0 &&
-            strcmp(memory->op.name, op_name) == 0) {
+        if (mu_op_equal(mu_op_load(&memory->op), op)) {
             return memory;
         }
     }
@@ -148,24 +146,20 @@ memories_compact(struct mu_core *core)
 }
 
 /* Takes the pairs of 'told' for those that the resource, or its recurring
- * operation 'op_name', was told last. */
+ * operation 'op', was told last. */
 static void
-remember(struct mu_core *core, const struct mu_core_memory *told,
-         const char *resource, const char *op_name)
+remember(struct mu_core *core, const struct mu_core_memory *told, struct mu_op op)
 {
-    struct mu_core_memory *memory =
-        memory_find(core, resource, op_name, told->op.interval_ms);
+    struct mu_core_memory *memory = memory_find(core, op);
 
     if (memory && pairs_are_equal(memory, told)) {
         return;
     }
     memories_compact(core);
-    memory = memory_find(core, resource, op_name, told->op.interval_ms);
+    memory = memory_find(core, op);
     if (!memory) {
         memory = mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
-        memory->op.interval_ms = told->op.interval_ms;
-        text_copy(memory->op.resource, sizeof(memory->op.resource), resource);
-        text_copy(memory->op.name, sizeof(memory->op.name), op_name);
+        mu_op_store(&memory->op, op);
     }
     memory->pairs =
         pairs_copy(&core->execution.memory_arena, told->pairs, told->pairs_count);
@@ -401,10 +395,10 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
             core,
             &(struct mu_core_memory){.pairs = effect->exec.params,
                                      .pairs_count = effect->exec.params_count},
-            exec->op.resource, "");
+            params_key(exec->op.resource));
     } else {
         const struct mu_core_memory *memory =
-            memory_find(core, exec->op.resource, "", 0);
+            memory_find(core, params_key(exec->op.resource));
 
         if (memory) {
             effect->exec.params =
@@ -472,10 +466,7 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
                     : mu_state_find_primitive(core->state.config, flight->op.resource);
     exec = exec_add(core, MU_CORE_EXEC_FLIGHT);
     exec->op_id = op_id;
-    text_copy(exec->op.resource, sizeof(exec->op.resource), flight->op.resource);
-    text_copy(exec->op.name, sizeof(exec->op.name),
-              flight->op.name);
-    exec->op.interval_ms = flight->op.interval_ms;
+    mu_op_store(&exec->op, flight->op);
     effect = effect_fill(core, exec, primitive);
     effect->agent_class = mu_names_agent_class(flight->agent.class_name);
     effect->provider = *flight->agent.provider ? flight->agent.provider : NULL;
@@ -490,10 +481,9 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
     }
     if (flight->op.interval_ms > 0) {
         remember(core,
-                 &(struct mu_core_memory){.op.interval_ms = flight->op.interval_ms,
-                                          .pairs = flight->meta,
+                 &(struct mu_core_memory){.pairs = flight->meta,
                                           .pairs_count = flight->meta_count},
-                 flight->op.resource, flight->op.name);
+                 flight->op);
     }
 }
 
@@ -519,8 +509,7 @@ static struct mu_state_parts
 parts_make(struct mu_core *core, const struct mu_core_exec *exec,
            const struct mu_exec_result *event)
 {
-    const struct mu_core_memory *memory =
-        memory_find(core, exec->op.resource, "", 0);
+    const struct mu_core_memory *memory = memory_find(core, params_key(exec->op.resource));
     struct mu_state_parts parts = mu_state_no_parts();
     struct mu_params params = {0};
     char digest[MU_DIGEST_TEXT_SIZE];
@@ -582,6 +571,16 @@ move_tell(struct mu_core *core, const struct mu_core_exec *exec)
     return true;
 }
 
+static struct mu_op_result
+result_make(const struct mu_core *core, const struct mu_exec_result *event)
+{
+    return (struct mu_op_result){.end = event->end,
+                                 .rc = event->rc,
+                                 .exec_ms = event->exec_ms,
+                                 .wall_ms = core->wall_ms,
+                                 .reason = event->exit_reason ? event->exit_reason : ""};
+}
+
 static void
 flight_result(struct mu_core *core, const struct mu_core_exec *exec,
               const struct mu_exec_result *event)
@@ -589,11 +588,7 @@ flight_result(struct mu_core *core, const struct mu_core_exec *exec,
     struct mu_body_result result = {
         .op_id = exec->op_id,
         .attempt = exec->attempt,
-        .result.end = event->end,
-        .result.rc = event->rc,
-        .result.exec_ms = event->exec_ms,
-        .result.wall_ms = core->wall_ms,
-        .result.reason = event->exit_reason ? event->exit_reason : "",
+        .result = result_make(core, event),
         .params_digest = exec->params_digest,
         .parts = parts_make(core, exec, event),
         .has_moved = move_tell(core, exec),
@@ -620,8 +615,7 @@ mu_execution_check_moves(struct mu_core *core)
             core->execution.unheard.items[kept++] = core->execution.unheard.items[i];
         } else if (flight) {
             exec.op_id = flight->op_id;
-            text_copy(exec.op.resource, sizeof(exec.op.resource), flight->op.resource);
-            text_copy(exec.op.name, sizeof(exec.op.name), flight->op.name);
+            mu_op_store(&exec.op, flight->op);
             flight_result(core, &exec,
                           &(struct mu_exec_result){
                               .end = MU_OP_END_ERROR,
@@ -702,8 +696,7 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     exec = exec_add(core, MU_CORE_EXEC_FENCE);
     exec->op_id = op_id;
     exec->attempt = fence->attempt;
-    text_copy(exec->op.resource, sizeof(exec->op.resource), fence->device);
-    text_copy(exec->op.name, sizeof(exec->op.name), attempt.action);
+    mu_op_store(&exec->op, (struct mu_op){fence->device, attempt.action, 0});
     effect = effect_fill(core, exec, attempt.device);
     effect->timeout_ms = attempt.timeout_ms;
     effect->delay_ms = attempt.delay_ms;
@@ -730,21 +723,17 @@ mu_execution_run_unplanned(struct mu_core *core, const char *resource, const cha
 {
     struct mu_core_exec *exec = exec_add(core, MU_CORE_EXEC_END);
 
-    text_copy(exec->op.resource, sizeof(exec->op.resource), resource);
-    text_copy(exec->op.name, sizeof(exec->op.name), op_name);
+    mu_op_store(&exec->op, (struct mu_op){resource, op_name, 0});
     (void)effect_fill(core, exec, mu_state_find_primitive(core->state.config, resource));
 }
 
 static struct mu_core_recurring *
-recurring_find(struct mu_core *core, const char *resource, const char *op_name,
-               int64_t interval_ms)
+recurring_find(struct mu_core *core, struct mu_op op)
 {
     for (size_t i = 0; i < core->execution.recurring.count; i++) {
         struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
 
-        if (recurring->op.resource[0] && recurring->op.interval_ms == interval_ms &&
-            strcmp(recurring->op.resource, resource) == 0 &&
-            strcmp(recurring->op.name, op_name) == 0) {
+        if (recurring->op.resource[0] && mu_op_equal(mu_op_load(&recurring->op), op)) {
             return recurring;
         }
     }
@@ -752,14 +741,10 @@ recurring_find(struct mu_core *core, const char *resource, const char *op_name,
 }
 
 static const struct mu_state_history *
-row_find(const struct mu_core *core, const char *resource, const char *op_name,
-         int64_t interval_ms)
+row_find(const struct mu_core *core, struct mu_op op)
 {
-    const struct mu_state_history key = {.node_id = core->node_id,
-                                         .op.resource = resource,
-                                         .slot = MU_SLOT_RECURRING,
-                                         .op.name = op_name,
-                                         .op.interval_ms = interval_ms};
+    const struct mu_state_history key = {
+        .node_id = core->node_id, .op = op, .slot = MU_SLOT_RECURRING};
 
     return mu_state_find_history(&core->state, &key);
 }
@@ -784,20 +769,11 @@ static void
 recurring_result(struct mu_core *core, const struct mu_core_exec *exec,
                  const struct mu_exec_result *event)
 {
-    struct mu_core_recurring *recurring = recurring_find(
-        core, exec->op.resource, exec->op.name, exec->op.interval_ms);
+    struct mu_core_recurring *recurring = recurring_find(core, mu_op_load(&exec->op));
     const struct mu_state_history *row =
-        row_find(core, exec->op.resource, exec->op.name, exec->op.interval_ms);
-    struct mu_body_recurring news = {
-        .op.resource = exec->op.resource,
-        .op.name = exec->op.name,
-        .op.interval_ms = exec->op.interval_ms,
-        .result.end = event->end,
-        .result.rc = event->rc,
-        .result.exec_ms = event->exec_ms,
-        .result.wall_ms = core->wall_ms,
-        .result.reason = event->exit_reason ? event->exit_reason : "",
-    };
+        row_find(core, mu_op_load(&exec->op));
+    struct mu_body_recurring news = {.op = mu_op_load(&exec->op),
+                                     .result = result_make(core, event)};
     bool is_ok = event->end == MU_OP_END_EXITED;
 
     if (!recurring || recurring->exec_id != exec->exec_id) {
@@ -890,8 +866,7 @@ mu_execution_disown(struct mu_core *core)
 static void
 recurring_add(struct mu_core *core, const struct mu_state_history *row)
 {
-    struct mu_core_recurring *recurring = recurring_find(
-        core, row->op.resource, row->op.name, row->op.interval_ms);
+    struct mu_core_recurring *recurring = recurring_find(core, row->op);
     uint32_t primitive =
         mu_state_find_primitive(core->state.config, row->op.resource);
     struct mu_params params = {.has_origin = false};
@@ -909,10 +884,8 @@ recurring_add(struct mu_core *core, const struct mu_state_history *row)
     if (!recurring) {
         recurring = mu_vec_add(&core->execution.arena, &core->execution.recurring);
     }
-    *recurring = (struct mu_core_recurring){.op.interval_ms = row->op.interval_ms,
-                                            .is_wanted = true};
-    text_copy(recurring->op.resource, sizeof(recurring->op.resource), row->op.resource);
-    text_copy(recurring->op.name, sizeof(recurring->op.name), row->op.name);
+    *recurring = (struct mu_core_recurring){.is_wanted = true};
+    mu_op_store(&recurring->op, row->op);
     digest = mu_digest_of(row->op.resource, strlen(row->op.resource));
     if (primitive != MU_CONFIG_NONE) {
         params_resolve(core, primitive, row->op.name, row->op.interval_ms,
@@ -962,9 +935,7 @@ is_to_end(const struct mu_core *core, const struct mu_core_recurring *recurring)
 
         if (action->task == MU_TASK_CANCEL &&
             action->node_id == core->node_id &&
-            action->op.interval_ms == recurring->op.interval_ms &&
-            strcmp(action->op.resource, recurring->op.resource) == 0 &&
-            strcmp(action->op.name, recurring->op.name) == 0) {
+            mu_op_equal(action->op, mu_op_load(&recurring->op))) {
             return true;
         }
     }
@@ -1006,8 +977,7 @@ is_of_former_role(const struct mu_core *core,
                   const struct mu_core_recurring *recurring)
 {
     const struct mu_state_history *row =
-        row_find(core, recurring->op.resource, recurring->op.name,
-                 recurring->op.interval_ms);
+        row_find(core, mu_op_load(&recurring->op));
     const struct mu_state_history *last = mu_state_find_history(
         &core->state,
         &(struct mu_state_history){.node_id = core->node_id,
@@ -1048,22 +1018,18 @@ recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
         primitive == MU_CONFIG_NONE || is_of_former_role(core, recurring)) {
         return;
     }
-    if (!has_joined(core) && !memory_find(core, recurring->op.resource, recurring->op.name,
-                                          recurring->op.interval_ms)) {
+    if (!has_joined(core) && !memory_find(core, mu_op_load(&recurring->op))) {
         return; /* Told less than before, its agent might find a fault where none is. */
     }
     exec = exec_add(core, MU_CORE_EXEC_RECURRING);
-    text_copy(exec->op.resource, sizeof(exec->op.resource), recurring->op.resource);
-    text_copy(exec->op.name, sizeof(exec->op.name), recurring->op.name);
-    exec->op.interval_ms = recurring->op.interval_ms;
+    exec->op = recurring->op;
     recurring->exec_id = exec->exec_id;
     recurring->is_to_choose = false;
     effect = effect_fill(core, exec, primitive);
     recurring->due = mu_instant_after(core->now, exec->again_ms);
     mu_assert(effect->timeout_ms >= 0);
     effect->is_beside = flight_of(core, recurring->op.resource) != NULL;
-    memory = memory_find(core, recurring->op.resource, recurring->op.name,
-                         recurring->op.interval_ms);
+    memory = memory_find(core, mu_op_load(&recurring->op));
     if (memory) {
         meta_add(core, effect,
                  pairs_copy(&core->scratch, memory->pairs, memory->pairs_count),

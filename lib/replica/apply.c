@@ -263,9 +263,7 @@ mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node)
         struct mu_state_history key = {.node_id = node->id,
                                        .op.resource = flight.op.resource,
                                        .op.name = flight.op.name,
-                                       .agent.class_name = flight.agent.class_name,
-                                       .agent.provider = flight.agent.provider,
-                                       .agent.type = flight.agent.type};
+                                       .agent = flight.agent};
         struct mu_state_history *row;
 
         if (flight.node_id != node->id) {

@@ -482,9 +482,7 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
         return -ENOENT;
     }
     key.node_id = found->id;
-    key.agent.class_name = last->agent.class_name;
-    key.agent.provider = last->agent.provider;
-    key.agent.type = last->agent.type;
+    key.agent = last->agent;
     row = mu_state_put_history(state, &key);
     row->call_id = state->next_call_id++;
     row->rc = 1;
@@ -493,8 +491,7 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
     row->exit_reason = mu_state_text(state, "reported from outside");
     if (mu_state_level(state) >= MU_FEATURE_FAIL_COUNTS) {
-        mu_apply_count_failure(apply, found->id,
-                               (struct mu_failcount_op){body->resource, key.op.name, 0});
+        mu_apply_count_failure(apply, found->id, key.op);
     }
     mu_apply_touch(apply);
     return 0;

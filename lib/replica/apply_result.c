@@ -31,28 +31,52 @@ status_of(enum mu_op_end end)
     mu_unreachable();
 }
 
-/* What the operation in 'flight' was, and how it ended. */
-static struct mu_status_op
-op_make(const struct mu_pending_op *flight, const struct mu_body_result *body)
+static void
+entry_set_result(struct mu_state_history *entry, const struct mu_op_result *result)
 {
-    enum mu_op_status status = status_of(body->result.end);
+    entry->status = status_of(result->end);
+    entry->rc =
+        entry->status == MU_OP_STATUS_NOT_INSTALLED ? MU_RC_NOT_INSTALLED : result->rc;
+    entry->changed_ms = result->wall_ms;
+    entry->exec_ms = result->exec_ms;
+    entry->exit_reason = result->reason;
+}
 
-    return (struct mu_status_op){
-        .key.name = flight->op.name,
-        .key.interval_ms = flight->op.interval_ms,
-        .task = mu_names_op_task(flight->op.name),
-        .rc = status == MU_OP_STATUS_NOT_INSTALLED ? MU_RC_NOT_INSTALLED : body->result.rc,
-        .expected_rc = flight->expected_rc,
-        .status = status};
+/* Returns the history entry for a result. It borrows its strings, and row_write() adds
+ * what depends on the state. */
+static struct mu_state_history
+entry_make(const struct mu_pending_op *pending, const struct mu_body_result *body)
+{
+    struct mu_state_history entry = {.node_id = pending->node_id,
+                                     .op = pending->op,
+                                     .agent = pending->agent,
+                                     .expected_rc = pending->expected_rc,
+                                     .params_digest = body->params_digest,
+                                     .parts = body->parts,
+                                     .migrate_source = pending->migrate_source,
+                                     .migrate_target = pending->migrate_target};
+
+    entry_set_result(&entry, &body->result);
+    return entry;
+}
+
+static struct mu_status_mark
+entry_classify(const struct mu_state_history *entry)
+{
+    return mu_status_mark(&(struct mu_status_op){.key = entry->op,
+                                                 .task = mu_names_op_task(entry->op.name),
+                                                 .rc = entry->rc,
+                                                 .expected_rc = entry->expected_rc,
+                                                 .status = entry->status});
 }
 
 static void
 params_write(struct mu_state *state, struct mu_state_history *row,
-             const struct mu_body_result *body)
+             const struct mu_state_history *entry)
 {
-    const struct mu_state_parts *parts = &body->parts;
+    const struct mu_state_parts *parts = &entry->parts;
 
-    row->params_digest = mu_state_text(state, body->params_digest);
+    row->params_digest = mu_state_text(state, entry->params_digest);
     row->parts = (struct mu_state_parts){
         .restart_params = mu_state_text(state, parts->restart_params),
         .restart_digest = mu_state_text(state, parts->restart_digest),
@@ -62,67 +86,54 @@ params_write(struct mu_state *state, struct mu_state_history *row,
 }
 
 static void
-reload_write(struct mu_state *state, const struct mu_pending_op *flight,
-             const struct mu_body_result *body)
+reload_write(struct mu_state *state, struct mu_state_history entry)
 {
-    const struct mu_state_history key = {.node_id = flight->node_id,
-                                         .op.resource = flight->op.resource,
-                                         .slot = MU_SLOT_LAST,
-                                         .op.name = ""};
-    struct mu_state_history *found = mu_state_get_history(state, &key);
+    struct mu_state_history *found;
 
+    entry.slot = MU_SLOT_LAST;
+    found = mu_state_get_history(state, &entry);
     if (found) {
-        params_write(state, found, body);
+        params_write(state, found, &entry);
     }
 }
 
 /* Takes the row's place in the history; see MU_SLOT_LAST and friends. */
 static void
-row_write(struct mu_apply *apply, const struct mu_pending_op *flight,
-          const struct mu_body_result *body, enum mu_slot slot)
+row_write(struct mu_apply *apply, struct mu_state_history entry, enum mu_slot slot)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_history key = {.node_id = flight->node_id,
-                                         .op.resource = flight->op.resource,
-                                         .slot = slot,
-                                         .op.name = flight->op.name,
-                                         .op.interval_ms = flight->op.interval_ms,
-                                         .agent.class_name = flight->agent.class_name,
-                                         .agent.provider = flight->agent.provider,
-                                         .agent.type = flight->agent.type};
-    struct mu_state_history *row = mu_evidence_put(state, &key);
-    const struct mu_status_op op = op_make(flight, body);
-    uint32_t primitive =
-        mu_state_find_primitive(state->config, flight->op.resource);
+    uint32_t primitive = mu_state_find_primitive(state->config, entry.op.resource);
+    struct mu_state_history *row;
 
+    entry.slot = slot;
+    row = mu_evidence_put(state, &entry);
     row->agent_class = primitive == MU_CONFIG_NONE
                            ? MU_AGENT_OTHER
                            : state->config->resources[primitive].agent_class;
     row->call_id = state->next_call_id++;
-    row->rc = op.rc;
-    row->expected_rc = op.expected_rc;
-    row->status = op.status;
-    row->changed_ms = mu_apply_bound_wall_ms(apply, body->result.wall_ms);
-    row->exec_ms = body->result.exec_ms;
-    row->exit_reason = mu_state_text(state, body->result.reason);
-    params_write(state, row, body);
+    row->rc = entry.rc;
+    row->expected_rc = entry.expected_rc;
+    row->status = entry.status;
+    row->changed_ms = mu_apply_bound_wall_ms(apply, entry.changed_ms);
+    row->exec_ms = entry.exec_ms;
+    row->exit_reason = mu_state_text(state, entry.exit_reason);
+    params_write(state, row, &entry);
     if (slot != MU_SLOT_LAST) {
         row->parts = mu_state_no_parts();
     }
-    row->migrate_source = flight->migrate_source;
-    row->migrate_target = flight->migrate_target;
+    row->migrate_source = entry.migrate_source;
+    row->migrate_target = entry.migrate_target;
 }
 
 /* The newest of its kind. A resource that was stopped because its node leaves waits
  * for that node, until it is anything but stopped there. */
 static void
 newest_write(struct mu_apply *apply, const struct mu_pending_op *flight,
-             const struct mu_body_result *body, const struct mu_status_mark *mark)
+             const struct mu_state_history *entry, const struct mu_status_mark *mark)
 {
     struct mu_state *state = apply->state;
 
-    row_write(apply, flight, body,
-              flight->op.interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
+    row_write(apply, *entry, entry->op.interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
     if (mark->is_expected && flight->lock_ms > 0) {
         mu_state_put_lock(state, &(struct mu_state_lock){flight->node_id,
                                                          flight->op.resource,
@@ -133,7 +144,7 @@ newest_write(struct mu_apply *apply, const struct mu_pending_op *flight,
 }
 
 void
-mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_failcount_op op)
+mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_op op)
 {
     const struct mu_state *state = apply->state;
     struct mu_state_node *node = mu_state_get_node(apply->state, node_id);
@@ -155,49 +166,46 @@ mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_failc
 }
 
 static void
-failure_write(struct mu_apply *apply, const struct mu_pending_op *flight,
-              const struct mu_body_result *body)
+failure_write(struct mu_apply *apply, const struct mu_state_history *entry)
 {
-    row_write(apply, flight, body, MU_SLOT_FAILURE);
-    mu_apply_count_failure(apply, flight->node_id,
-                           (struct mu_failcount_op){flight->op.resource, flight->op.name,
-                                                    flight->op.interval_ms});
+    row_write(apply, *entry, MU_SLOT_FAILURE);
+    mu_apply_count_failure(apply, entry->node_id, entry->op);
 }
 
 static void
-result_trace(struct mu_apply *apply, const struct mu_pending_op *flight,
-             const struct mu_body_result *body, bool is_expected)
+result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
+             const struct mu_op_result *result, enum mu_task task, bool is_expected)
 {
     const struct mu_effect_trace about = {
-        .resource = flight->op.resource,
-        .node = mu_apply_node_name(apply, flight->node_id),
-        .op_name = flight->op.name};
-    bool is_monitor = flight->task == MU_TASK_MONITOR;
-    bool has_reason = body->result.reason && *body->result.reason;
+        .resource = entry->op.resource,
+        .node = mu_apply_node_name(apply, entry->node_id),
+        .op_name = entry->op.name};
+    bool is_monitor = task == MU_TASK_MONITOR;
+    bool has_reason = result->reason && *result->reason;
 
     if (is_expected) {
         mu_apply_trace(apply, is_monitor ? MU_TRACE_DEBUG : MU_TRACE_INFO,
                        MU_TOPIC_RESULT, &about, "%s of %s on %s: ok in %lld ms",
-                       about.op_name, flight->op.resource, about.node,
-                       (long long)body->result.exec_ms);
+                       about.op_name, entry->op.resource, about.node,
+                       (long long)result->exec_ms);
         return;
     }
-    if (is_monitor && flight->op.interval_ms == 0 &&
-        body->result.end == MU_OP_END_EXITED &&
-        (body->result.rc == 0 || body->result.rc == 8)) {
+    if (is_monitor && entry->op.interval_ms == 0 &&
+        result->end == MU_OP_END_EXITED &&
+        (result->rc == 0 || result->rc == 8)) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_RESULT, &about,
-                       "%s was found running on %s", flight->op.resource,
+                       "%s was found running on %s", entry->op.resource,
                        about.node);
         return;
     }
     mu_apply_trace(
         apply, MU_TRACE_WARNING, MU_TOPIC_RESULT, &about,
-        "%s of %s on %s failed: %s%s%s", about.op_name, flight->op.resource,
+        "%s of %s on %s failed: %s%s%s", about.op_name, entry->op.resource,
         about.node,
-        body->result.end == MU_OP_END_TIMEOUT
+        result->end == MU_OP_END_TIMEOUT
             ? "no answer in time"
-            : mu_text_make(apply->scratch, "exit code %d", body->result.rc),
-        has_reason ? ", " : "", has_reason ? body->result.reason : "");
+            : mu_text_make(apply->scratch, "exit code %d", result->rc),
+        has_reason ? ", " : "", has_reason ? result->reason : "");
 }
 
 /* Tells whether no operation has shown the resource to be active on the node of 'stop'. A
@@ -233,7 +241,8 @@ presumption_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
 {
     struct mu_body_result *stopped;
 
-    if (flight->task != MU_TASK_STOP || op_make(flight, body).rc != MU_RC_NOT_INSTALLED ||
+    if (flight->task != MU_TASK_STOP ||
+        entry_make(flight, body).rc != MU_RC_NOT_INSTALLED ||
         !is_only_suspected(apply->state, flight)) {
         return body;
     }
@@ -263,7 +272,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     struct mu_pending_op flight;
     struct mu_state_node *node;
     struct mu_status_mark mark;
-    struct mu_status_op op;
+    struct mu_state_history entry;
     bool is_news;
 
     if (!found) {
@@ -278,8 +287,8 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     flight = *found;
     is_news = replaces_presumption(state, &flight);
     body = presumption_resolve(apply, &flight, body);
-    op = op_make(&flight, body);
-    mark = mu_status_mark(&op);
+    entry = entry_make(&flight, body);
+    mark = entry_classify(&entry);
     node = mu_state_get_node(state, flight.node_id);
     mu_state_remove_pending_op(state, body->op_id);
     if (node && flight.task != MU_TASK_NOTIFY && flight.op.interval_ms == 0 &&
@@ -287,9 +296,9 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_apply_touch(apply);
     }
     if (mark.is_reload) {
-        reload_write(state, &flight, body);
+        reload_write(state, entry);
     } else if (mark.is_newest) {
-        newest_write(apply, &flight, body, &mark);
+        newest_write(apply, &flight, &entry, &mark);
     }
     if (node && body->has_moved) {
         mu_apply_move_found(state, node, flight.op.resource);
@@ -298,7 +307,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_apply_moves_end(apply, node, flight.op.resource);
     }
     if (mark.is_failure && node) {
-        failure_write(apply, &flight, body);
+        failure_write(apply, &entry);
     }
     if (mark.is_expected && flight.op.interval_ms == 0 && body->result.exec_ms >= 0) {
         mu_state_measure(state, &(struct mu_state_duration){
@@ -308,7 +317,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
                                     .call_id = state->next_call_id - 1,
                                     .newest_ms = body->result.exec_ms});
     }
-    result_trace(apply, &flight, body, mark.is_expected);
+    result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
     mu_runner_end(apply, flight.action, mark.is_expected);
     if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {
@@ -354,7 +363,7 @@ mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
     flight = *found;
     mu_state_remove_pending_op(state, op_id);
     if (flight.op.interval_ms > 0) {
-        row_write(apply, &flight, &nothing, MU_SLOT_RECURRING);
+        row_write(apply, entry_make(&flight, &nothing), MU_SLOT_RECURRING);
     }
     mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = op_id;
 }
@@ -363,44 +372,22 @@ void
 mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
                    const struct mu_body_recurring *body)
 {
-    struct mu_state *state = apply->state;
-    const struct mu_state_history key = {.node_id = node_id,
-                                         .op.resource = body->op.resource,
-                                         .slot = MU_SLOT_RECURRING,
-                                         .op.name = body->op.name,
-                                         .op.interval_ms = body->op.interval_ms};
-    const struct mu_state_history *row = mu_state_find_history(state, &key);
-    struct mu_pending_op like;
-    struct mu_body_result result;
+    const struct mu_state_history *row = mu_state_find_history(
+        apply->state, &(struct mu_state_history){
+                          .node_id = node_id, .op = body->op, .slot = MU_SLOT_RECURRING});
+    struct mu_state_history entry;
     struct mu_status_mark mark;
-    struct mu_status_op op;
 
     if (!row || !is_from_executor(apply, node_id)) {
         return; /* Cancelled meanwhile. */
     }
-    like = (struct mu_pending_op){.node_id = key.node_id,
-                                    .op.resource = row->op.resource,
-                                    .task = MU_TASK_MONITOR,
-                                    .op.name = row->op.name,
-                                    .op.interval_ms = key.op.interval_ms,
-                                    .expected_rc = row->expected_rc,
-                                    .agent.class_name = row->agent.class_name,
-                                    .agent.provider = row->agent.provider,
-                                    .agent.type = row->agent.type,
-                                    .migrate_source = "",
-                                    .migrate_target = ""};
-    result = (struct mu_body_result){.result.end = body->result.end,
-                                     .result.rc = body->result.rc,
-                                     .result.exec_ms = body->result.exec_ms,
-                                     .result.wall_ms = body->result.wall_ms,
-                                     .result.reason = body->result.reason,
-                                     .params_digest = row->params_digest};
-    op = op_make(&like, &result);
-    mark = mu_status_mark(&op);
-    row_write(apply, &like, &result, MU_SLOT_RECURRING);
+    entry = *row;
+    entry_set_result(&entry, &body->result);
+    mark = entry_classify(&entry);
+    row_write(apply, entry, MU_SLOT_RECURRING);
     if (mark.is_failure) {
-        failure_write(apply, &like, &result);
+        failure_write(apply, &entry);
     }
-    result_trace(apply, &like, &result, mark.is_expected);
+    result_trace(apply, &entry, &body->result, MU_TASK_MONITOR, mark.is_expected);
     mu_apply_touch(apply);
 }

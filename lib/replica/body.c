@@ -217,17 +217,23 @@ mu_body_parts(struct mu_archive *archive, struct mu_state_parts *parts)
     mu_archive_text(archive, &parts->nonprivate_digest);
 }
 
+static void
+result_visit(struct mu_archive *archive, struct mu_op_result *result)
+{
+    result->end =
+        (enum mu_op_end)mu_archive_enum(archive, result->end, MU_OP_END_ERROR + 1);
+    mu_archive_i32(archive, &result->rc);
+    mu_archive_i64(archive, &result->exec_ms);
+    mu_archive_i64(archive, &result->wall_ms);
+    mu_archive_text(archive, &result->reason);
+}
+
 void
 mu_body_result(struct mu_archive *archive, struct mu_body_result *body)
 {
     mu_archive_u64(archive, &body->op_id);
     mu_archive_u32(archive, &body->attempt);
-    body->result.end = (enum mu_op_end)mu_archive_enum(archive, body->result.end,
-                                                MU_OP_END_ERROR + 1);
-    mu_archive_i32(archive, &body->result.rc);
-    mu_archive_i64(archive, &body->result.exec_ms);
-    mu_archive_i64(archive, &body->result.wall_ms);
-    mu_archive_text(archive, &body->result.reason);
+    result_visit(archive, &body->result);
     mu_archive_text(archive, &body->params_digest);
     if (mu_archive_more(archive, body->has_moved ||
                                      mu_state_has_parts(&body->parts))) {
@@ -246,12 +252,7 @@ mu_body_recurring(struct mu_archive *archive, struct mu_body_recurring *body)
     mu_archive_text(archive, &body->op.resource);
     mu_archive_text(archive, &body->op.name);
     mu_archive_i64(archive, &body->op.interval_ms);
-    body->result.end = (enum mu_op_end)mu_archive_enum(archive, body->result.end,
-                                                MU_OP_END_ERROR + 1);
-    mu_archive_i32(archive, &body->result.rc);
-    mu_archive_i64(archive, &body->result.exec_ms);
-    mu_archive_i64(archive, &body->result.wall_ms);
-    mu_archive_text(archive, &body->result.reason);
+    result_visit(archive, &body->result);
 }
 
 static const char *

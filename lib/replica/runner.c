@@ -296,9 +296,7 @@ flight_keep_agent(const struct mu_state *state, struct mu_pending_op *flight)
     if (last && *last->agent.type && mu_state_level(state) >= MU_FEATURE_AGENT_CHANGE &&
         (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE ||
          flight->task == MU_TASK_MIGRATE_TO)) {
-        flight->agent.class_name = last->agent.class_name;
-        flight->agent.provider = last->agent.provider;
-        flight->agent.type = last->agent.type;
+        flight->agent = last->agent;
     }
 }
 
@@ -314,16 +312,12 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     action->run = MU_RUN_RUNNING;
     flight = mu_state_add_pending_op(state, action->op_id);
     flight->node_id = action->node_id;
-    flight->op.resource = action->op.resource;
+    flight->op = action->op;
     flight->instance = action->instance;
     flight->task = action->task;
-    flight->op.name = action->op.name;
-    flight->op.interval_ms = action->op.interval_ms;
     flight->timeout_ms = action->timeout_ms;
     flight->expected_rc = action->expected_rc;
-    flight->agent.class_name = action->agent.class_name;
-    flight->agent.provider = action->agent.provider;
-    flight->agent.type = action->agent.type;
+    flight->agent = action->agent;
     flight_keep_agent(state, flight);
     flight->migrate_source =
         mu_state_text(state, mu_state_get_meta(action, "migrate_source"));
@@ -430,7 +424,7 @@ failcount_clear(struct mu_apply *apply, const struct mu_state_action *action)
                                            .resource = action->op.resource,
                                            .interval_ms = -1,
                                            .failures_only = true};
-    const struct mu_failcount_op any = {action->op.resource, NULL, -1};
+    const struct mu_op any = {action->op.resource, NULL, -1};
     struct mu_state_node *node = mu_state_get_node(state, action->node_id);
     uint32_t i = 0;
 

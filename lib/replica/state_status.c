@@ -92,9 +92,8 @@ op_fill(const struct mu_state_history *row, struct mu_arena *arena,
                               (long long)row->op.interval_ms);
         break;
     }
-    op->key.name = row->op.name;
+    op->key = row->op;
     op->task = mu_names_op_task(row->op.name);
-    op->key.interval_ms = row->op.interval_ms;
     op->call_id = row->status == MU_OP_STATUS_PENDING ? -1 : row->call_id;
     op->rc = row->rc;
     op->expected_rc = row->expected_rc;
@@ -306,9 +305,7 @@ flights_fill(const struct mu_state *state, const struct order *order,
         mu_assert(node);
         status->flights[status->flights_count++] = (struct mu_status_flight){
             .op_id = from->op_id,
-            .op.resource = from->op.resource,
-            .op.name = from->op.name,
-            .op.interval_ms = from->op.interval_ms,
+            .op = from->op,
             .node = order->indexes[node - state->nodes],
             .migrate_source = null_if_empty(from->migrate_source),
             .migrate_target = null_if_empty(from->migrate_target)};

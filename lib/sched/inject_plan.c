@@ -201,7 +201,7 @@ failure_put(struct course *course, const struct mu_action *action,
             const struct mu_status_op *op)
 {
     const struct mu_failcount_failure failure = {
-        .op = {action->op.resource, op->key.name, op->key.interval_ms},
+        .op = op->key,
         .is_start_fatal = action->is_failure_fatal,
         .now_ms = course->snapshot->now_ms};
 
@@ -217,8 +217,7 @@ result_put(struct course *course, struct mu_status_resource *row,
 {
     const char *name = action->op.name;
     struct mu_status_op op = {
-        .key.name = name,
-        .key.interval_ms = action->op.interval_ms,
+        .key = action->op,
         .task = mu_names_op_task(name),
         .rc = rc,
         .expected_rc = action->expected_rc,
@@ -300,7 +299,7 @@ node_end(struct course *course, uint32_t node)
 static void
 failures_forget(struct course *course, const struct mu_action *action)
 {
-    const struct mu_failcount_op any = {action->op.resource, NULL, -1};
+    const struct mu_op any = {action->op.resource, NULL, -1};
     const struct mu_status_op failures = {.is_failure = true};
     struct mu_status_node *status = &course->status->nodes[action->node];
 

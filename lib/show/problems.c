@@ -577,9 +577,7 @@ add_failure(struct report *report, const struct mu_state_history *failure)
     }
     count = attribute_of(
         node, mu_failcount_name(
-                  arena, &(struct mu_failcount_op){failure->op.resource,
-                                                   failure->op.name,
-                                                   failure->op.interval_ms}));
+                  arena, &failure->op));
     instance = find_instance(report, failure->op.resource, node->name);
     is_well = instance && !instance->reason && !instance->is_failed &&
               !instance->is_unknown && instance->nodes_count > 0 &&

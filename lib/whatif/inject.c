@@ -131,7 +131,7 @@ mu_inject_resource_failed(struct mu_arena *arena,
         /* A start that is blamed did work at its time. */
         mu_inject_count_failure(arena, where,
                                 &(struct mu_failcount_failure){
-                                    .op = {resource, op->key.name, op->key.interval_ms},
+                                    .op = op->key,
                                     .now_ms = snapshot->now_ms},
                                 is_for_good);
     }
@@ -268,7 +268,7 @@ op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         call_id = ops[i].call_id > call_id ? ops[i].call_id : call_id;
     }
     ops[count] = (struct mu_status_op){
-        .key.name = op,
+        .key = {.resource = resource->id, .name = op},
         .task = mu_names_op_task(op),
         .call_id = call_id + 1,
         .rc = MU_INJECT_RC_BROKEN,

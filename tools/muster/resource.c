@@ -386,7 +386,7 @@ static int
 fail_count_set(struct mu_tool *tool, const struct fail_count *count,
                const char *value)
 {
-    const struct mu_failcount_op op = {count->resource, count->op,
+    const struct mu_op op = {count->resource, count->op,
                                        count->interval_ms};
     const char *name = mu_failcount_name(&tool->arena, &op);
     int32_t number;
@@ -403,7 +403,7 @@ fail_count_set(struct mu_tool *tool, const struct fail_count *count,
 static int
 fail_count_show(struct mu_tool *tool, const struct fail_count *count)
 {
-    const struct mu_failcount_op op = {count->resource,
+    const struct mu_op op = {count->resource,
                                        count->has_op ? count->op : NULL,
                                        count->has_op ? count->interval_ms : -1};
     int64_t sum = 0;

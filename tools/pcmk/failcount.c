@@ -87,7 +87,7 @@ options_read(struct mu_tool *tool, int argc, char **argv,
 }
 
 static int64_t
-count_sum(json_t *attributes, const struct mu_failcount_op *op)
+count_sum(json_t *attributes, const struct mu_op *op)
 {
     const json_t *value;
     const char *name;
@@ -112,7 +112,7 @@ static void
 count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call,
             json_t *attributes, int64_t interval_ms)
 {
-    const struct mu_failcount_op op = {call->resource, call->operation,
+    const struct mu_op op = {call->resource, call->operation,
                                        interval_ms};
     const char *name =
         mu_text_make(&tool->arena, "fail-count-%s", call->resource);

@@ -102,8 +102,8 @@ operation_clean(struct mu_pcmk_look *look, const struct mu_tree_item *item,
                 uint32_t node, int64_t interval_ms)
 {
     const struct mu_status_node *one = &look->status->nodes[node];
-    const struct mu_failcount_op any = {item->resource, NULL, -1};
-    const struct mu_failcount_op meant = {item->resource, look->call->operation,
+    const struct mu_op any = {item->resource, NULL, -1};
+    const struct mu_op meant = {item->resource, look->call->operation,
                                           interval_ms};
     const char *other = NULL;
     bool has_failed = false;
