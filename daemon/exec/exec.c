@@ -301,7 +301,7 @@ op_new(struct mu_exec *exec, const struct mu_exec_request *effect)
     /* Without its answer the cluster would hang: rather start again. */
     mu_assert(op);
     op->exec = exec;
-    op->pidfd = -1;
+    mu_exec_op_init(op);
     op->asked = mu_clock_now();
     op->not_before = mu_instant_after(
         op->asked, effect->delay_ms > 0 ? effect->delay_ms : 0);
@@ -629,7 +629,6 @@ mu_exec_kill(struct mu_exec *exec, uint64_t exec_id)
         mu_exec_op_stop(op, MU_OP_END_CANCELLED);
         break;
     case MU_EXEC_OP_ENDING:
-    case MU_EXEC_OP_KILLING:
         op->is_preempted = false;
         break;
     case MU_EXEC_OP_REPORTING:
@@ -752,7 +751,7 @@ mu_exec_op_report(struct mu_exec_op *op)
 {
     struct mu_exec *exec = op->exec;
     struct mu_exec_queue *queue = op->queue;
-    const struct mu_exec_output *output = op->streams;
+    const struct mu_exec_output *output = op->process.streams;
     struct mu_instant now = mu_clock_now();
     bool has_run = op->started.ms != INT64_MAX;
     struct mu_exec_result result = {

@@ -275,7 +275,7 @@ mu_exec_fence_begin(struct mu_exec_op *op)
 static bool
 learn(struct mu_exec_op *op)
 {
-    const struct mu_exec_output *output = op->streams;
+    const struct mu_exec_output *output = op->process.streams;
     struct mu_ability ability = {0};
     struct mu_errbuf err;
 
@@ -301,7 +301,7 @@ learn(struct mu_exec_op *op)
 static bool
 list_judge(struct mu_exec_op *op)
 {
-    const struct mu_exec_output *output = op->streams;
+    const struct mu_exec_output *output = op->process.streams;
     struct mu_span answer = {output->data, output->size};
     bool is_cut = answer.size >= MU_OUTPUT_SIZE_MAX;
     int rc = -ENODATA;

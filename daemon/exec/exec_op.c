@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,20 +15,12 @@
 #include "daemon/exec/agent_ocf.h"
 #include "daemon/exec/agent_secret.h"
 #include "daemon/exec/agent_unit.h"
-#include "daemon/exec/exec_child.h"
 #include "daemon/exec/exec_private.h"
-#include "daemon/exec/exec_tree.h"
 #include "model/status.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
-enum {
-    GRACE_MS = 1000,    /* Between SIGTERM and SIGKILL. */
-    KILL_RETRY_MS = 20, /* Between two looks at dying processes. */
-    KILL_MS_MAX = 5000, /* Then a process is called unkillable. */
-};
-
-enum { STDOUT, STDERR, STREAMS_COUNT };
+enum { GRACE_MS = 1000 }; /* Between SIGTERM and SIGKILL. */
 
 static enum mu_agent_class class_resolve(const struct mu_exec_op *op);
 static void unit_start(struct mu_exec_op *op);
@@ -43,24 +34,25 @@ static int command_make(struct mu_exec_op *op,
                         struct mu_errbuf *err);
 static int command_start(struct mu_exec_op *op,
                          const struct mu_agent_command *command);
-static int op_watch(struct mu_exec_op *op, struct mu_exec_child *child);
 static void op_refuse(struct mu_exec_op *op, int error, const char *text);
-static void op_exited(struct mu_exec_op *op);
-static void exit_judge(struct mu_exec_op *op, const siginfo_t *info);
+static void op_exited(struct mu_exec_op *op, const struct mu_exec_exit *exit);
+static void exit_judge(struct mu_exec_op *op, const struct mu_exec_exit *exit);
 static bool op_retry(struct mu_exec_op *op);
-static void op_kill(struct mu_exec_op *op);
-static void op_killed(struct mu_exec_op *op, bool is_dead);
-static bool is_leader_dead(const struct mu_exec_op *op);
-static void leader_reap(struct mu_exec_op *op, siginfo_t *ret_info);
+static void op_killed(struct mu_exec_op *op, const struct mu_exec_exit *exit);
 static void leader_linger(struct mu_exec_op *op);
 static void reason_from_streams(struct mu_exec_op *op, int32_t rc);
-static struct mu_exec_tree tree_of(const struct mu_exec_op *op);
 static void device_register(struct mu_exec *exec, const char *id,
                             bool is_registered);
 static bool device_is_registered(const struct mu_exec *exec, const char *id);
-static void on_pidfd(void *user, int fd, int events);
+static void on_process_exit(void *user, const struct mu_exec_exit *exit);
 static void on_linger(void *user, int fd, int events);
 static void on_timer(void *user);
+
+void
+mu_exec_op_init(struct mu_exec_op *op)
+{
+    mu_exec_process_init(&op->process, op->exec->config.loop, on_process_exit, op);
+}
 
 void
 mu_exec_op_run(struct mu_exec_op *op)
@@ -102,22 +94,14 @@ mu_exec_op_run(struct mu_exec_op *op)
 void
 mu_exec_op_stop(struct mu_exec_op *op, enum mu_op_end end)
 {
-    struct mu_exec_tree tree;
-
     if (op->unit_op) {
         unit_cancel(op, end);
         return;
     }
-    /* It has not been waited for, so the process is there, dead or alive. */
-    if (!op->is_recovered &&
-        mu_exec_tree_start_ticks(op->record.pid, &op->record.start_ticks) < 0) {
-        op->record.start_ticks = 0;
-    }
-    tree = tree_of(op);
+    mu_loop_timer_disarm(&op->timer);
     op->state = MU_EXEC_OP_ENDING;
     mu_exec_op_result(op, end, 1);
-    mu_exec_tree_term(&tree);
-    mu_loop_timer_arm(&op->timer, mu_instant_after(mu_clock_now(), GRACE_MS));
+    mu_exec_process_kill(&op->process, GRACE_MS);
 }
 
 int
@@ -128,11 +112,10 @@ mu_exec_op_adopt(struct mu_exec_op *op)
     mu_loop_timer_init(&op->timer, op->exec->config.loop, on_timer, op);
     op->state = MU_EXEC_OP_RUNNING;
     op->started = mu_clock_now();
-    op->pidfd = mu_exec_child_pidfd(op->record.pid);
-    if (op->pidfd < 0) {
-        return op->pidfd;
-    }
-    rc = mu_loop_fd_add(op->exec->config.loop, op->pidfd, POLLIN, on_pidfd, op);
+    rc = mu_exec_process_adopt(&op->process,
+                               &(struct mu_exec_tree){.leader = op->record.pid,
+                                                      .start_ticks = op->record.start_ticks,
+                                                      .marker = op->record.marker});
     if (rc == 0) {
         mu_loop_timer_arm(&op->timer, op->record.deadline);
     }
@@ -142,20 +125,11 @@ mu_exec_op_adopt(struct mu_exec_op *op)
 void
 mu_exec_op_close(struct mu_exec_op *op)
 {
-    if (op->pidfd >= 0) {
-        mu_loop_fd_remove(op->exec->config.loop, op->pidfd);
-        (void)close(op->pidfd);
-        op->pidfd = -1;
-    }
+    mu_exec_process_done(&op->process);
     if (op->unit_op) {
         mu_agent_systemd_cancel(op->unit_op);
         op->unit_op = NULL;
     }
-    for (int i = 0; op->streams && i < STREAMS_COUNT; i++) {
-        mu_exec_output_done(&op->streams[i]);
-    }
-    free(op->streams);
-    op->streams = NULL;
 }
 
 void
@@ -318,45 +292,10 @@ command_start(struct mu_exec_op *op, const struct mu_agent_command *command)
                                                 exec->config.work_folder,
                                             .ops_folder = exec->ops_folder,
                                             .record = &op->record};
-    struct mu_exec_child child;
-    int rc = mu_exec_child_start(&plan, &child);
+    int rc = mu_exec_process_start(&op->process, &plan);
 
-    if (rc < 0) {
-        return rc;
-    }
-    rc = op_watch(op, &child);
-    if (rc < 0) {
-        mu_exec_record_remove(exec->ops_folder, op->record.marker);
-        return rc;
-    }
-    mu_loop_timer_arm(&op->timer, op->record.deadline);
-    return 0;
-}
-
-/* Takes over the child; on failure it is gone. */
-static int
-op_watch(struct mu_exec_op *op, struct mu_exec_child *child)
-{
-    struct mu_loop *loop = op->exec->config.loop;
-    const int fds[STREAMS_COUNT] = {child->stdout_fd, child->stderr_fd};
-    int rc = 0;
-
-    op->record.pid = child->pid;
-    op->streams = calloc(STREAMS_COUNT, sizeof(*op->streams));
-    mu_assert(op->streams);
-    for (int i = 0; i < STREAMS_COUNT; i++) {
-        int error = mu_exec_output_init(&op->streams[i], loop, fds[i]);
-
-        rc = rc < 0 ? rc : error;
-    }
     if (rc == 0) {
-        rc = mu_loop_fd_add(loop, child->pidfd, POLLIN, on_pidfd, op);
-    }
-    op->pidfd = child->pidfd;
-    if (rc < 0) {
-        (void)kill(-child->pid, SIGKILL);
-        (void)waitpid(child->pid, NULL, 0);
-        mu_exec_op_close(op);
+        mu_loop_timer_arm(&op->timer, op->record.deadline);
     }
     return rc;
 }
@@ -378,17 +317,15 @@ op_refuse(struct mu_exec_op *op, int error, const char *text)
 }
 
 static void
-on_pidfd(void *user, int fd, int events)
+on_process_exit(void *user, const struct mu_exec_exit *exit)
 {
     struct mu_exec_op *op = user;
 
-    (void)events;
-    mu_loop_fd_remove(op->exec->config.loop, fd); /* It stays readable. */
-    op->is_leader_gone = op->is_recovered;
-    if (op->state == MU_EXEC_OP_RUNNING) {
-        op_exited(op);
+    mu_loop_timer_disarm(&op->timer);
+    if (exit->is_killed) {
+        op_killed(op, exit);
     } else {
-        op_kill(op);
+        op_exited(op, exit);
     }
 }
 
@@ -397,10 +334,6 @@ on_timer(void *user)
 {
     struct mu_exec_op *op = user;
 
-    if (op->state != MU_EXEC_OP_RUNNING) {
-        op_kill(op);
-        return;
-    }
     mu_log_with(MU_TRACE_WARNING,
                 &(struct mu_log_fields){.resource = op->record.resource,
                                         .operation = op->record.op_name},
@@ -434,17 +367,10 @@ record_settle(const struct mu_exec_op *op)
 
 /* The agent has ended by itself. What it left running is a service. */
 static void
-op_exited(struct mu_exec_op *op)
+op_exited(struct mu_exec_op *op, const struct mu_exec_exit *exit)
 {
-    siginfo_t info = {.si_code = CLD_EXITED};
-
-    mu_loop_timer_disarm(&op->timer);
-    leader_reap(op, &info);
-    for (int i = 0; op->streams && i < STREAMS_COUNT; i++) {
-        mu_exec_output_finish(&op->streams[i]);
-    }
-    reason_from_streams(op, info.si_code == CLD_EXITED ? info.si_status : -1);
-    exit_judge(op, &info);
+    reason_from_streams(op, exit->status);
+    exit_judge(op, exit);
     if (op_retry(op) || op_continue(op)) {
         return;
     }
@@ -458,13 +384,13 @@ op_exited(struct mu_exec_op *op)
 }
 
 static void
-exit_judge(struct mu_exec_op *op, const siginfo_t *info)
+exit_judge(struct mu_exec_op *op, const struct mu_exec_exit *exit)
 {
-    int32_t rc = info->si_status;
+    int32_t rc = exit->status;
 
-    if (info->si_code != CLD_EXITED) {
-        mu_exec_op_reason(op, "killed by signal %d (%s)", info->si_status,
-                          strsignal(info->si_status));
+    if (exit->signal != 0) {
+        mu_exec_op_reason(op, "killed by signal %d (%s)", exit->signal,
+                          strsignal(exit->signal));
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return;
     }
@@ -505,47 +431,17 @@ op_retry(struct mu_exec_op *op)
     return true;
 }
 
-/* Kills what is left; comes here again until nothing is. */
 static void
-op_kill(struct mu_exec_op *op)
+op_killed(struct mu_exec_op *op, const struct mu_exec_exit *exit)
 {
-    struct mu_exec_tree tree = tree_of(op);
-    struct mu_instant now = mu_clock_now();
-    bool is_dead;
-    int left;
-
-    if (op->state != MU_EXEC_OP_KILLING) {
-        op->state = MU_EXEC_OP_KILLING;
-        op->kill_end = mu_instant_after(now, KILL_MS_MAX);
-    }
-    left = mu_exec_tree_kill(&tree);
-    is_dead = left == 0 && is_leader_dead(op);
-    if (is_dead || mu_instant_is_due(op->kill_end, now)) {
-        op_killed(op, is_dead);
-        return;
-    }
-    mu_loop_timer_arm(&op->timer, mu_instant_after(now, KILL_RETRY_MS));
-}
-
-static void
-op_killed(struct mu_exec_op *op, bool is_dead)
-{
-    siginfo_t info;
-
-    mu_loop_timer_disarm(&op->timer);
-    for (int i = 0; op->streams && i < STREAMS_COUNT; i++) {
-        mu_exec_output_finish(&op->streams[i]);
-    }
     reason_from_streams(op, -1);
-    if (is_leader_dead(op)) {
-        leader_reap(op, &info);
-    } else {
+    if (exit->is_leader_alive) {
         leader_linger(op);
     }
     if (op->end == MU_OP_END_TIMEOUT) {
         timeout_explain(op);
     }
-    if (!is_dead) {
+    if (exit->has_survivors) {
         mu_exec_op_reason(op, "could not be killed: a process hangs in the "
                               "kernel");
         mu_log(MU_TRACE_ERROR, "%s: %s %s", op->record.resource,
@@ -556,7 +452,7 @@ op_killed(struct mu_exec_op *op, bool is_dead)
         mu_exec_op_requeue(op);
         return;
     }
-    if (is_dead && op->end == MU_OP_END_TIMEOUT && op_continue(op)) {
+    if (!exit->has_survivors && op->end == MU_OP_END_TIMEOUT && op_continue(op)) {
         return;
     }
     mu_exec_op_report(op);
@@ -575,27 +471,8 @@ timeout_explain(struct mu_exec_op *op)
     }
     mu_exec_op_reason(op, "not done within %" PRId64 "%s%s%s",
                       is_whole ? timeout_ms / 1000 : timeout_ms,
-                      is_whole ? "s" : "ms", op->streams ? ", killed" : "",
+                      is_whole ? "s" : "ms", op->process.streams ? ", killed" : "",
                       said);
-}
-
-static bool
-is_leader_dead(const struct mu_exec_op *op)
-{
-    struct pollfd poll_fd = {.fd = op->pidfd, .events = POLLIN};
-
-    return poll(&poll_fd, 1, 0) == 1;
-}
-
-static void
-leader_reap(struct mu_exec_op *op, siginfo_t *ret_info)
-{
-    if (!op->is_recovered) {
-        int rc = waitid(P_PID, (id_t)op->record.pid, ret_info, WEXITED);
-
-        /* Nobody else waits for our children. */
-        mu_assert(rc == 0);
-    }
 }
 
 /* Leaves a process that cannot be killed to be reaped when it ends. */
@@ -609,11 +486,9 @@ leader_linger(struct mu_exec_op *op)
     }
     linger = calloc(1, sizeof(*linger));
     mu_assert(linger);
-    mu_loop_fd_remove(op->exec->config.loop, op->pidfd);
     linger->exec = op->exec;
-    linger->pid = op->record.pid;
-    linger->pidfd = op->pidfd;
-    op->pidfd = -1;
+    linger->pid = op->process.tree.leader;
+    linger->pidfd = mu_exec_process_take_pidfd(&op->process);
     linger->next = op->exec->lingers;
     op->exec->lingers = linger;
     if (mu_loop_fd_add(op->exec->config.loop, linger->pidfd, POLLIN, on_linger,
@@ -664,10 +539,10 @@ reason_from_streams(struct mu_exec_op *op, int32_t rc)
 {
     const struct mu_exec_output *output;
 
-    if (!op->streams) {
+    if (!op->process.streams) {
         return;
     }
-    output = &op->streams[STDERR];
+    output = &op->process.streams[MU_EXEC_STDERR];
     if (output->reason[0] != '\0') {
         reason_take(op, output->reason);
     } else if (op->effect.agent_class != MU_AGENT_OCF ||
@@ -675,15 +550,6 @@ reason_from_streams(struct mu_exec_op *op, int32_t rc)
                 rc != MU_RC_PROMOTED)) {
         reason_take(op, output->tail);
     }
-}
-
-static struct mu_exec_tree
-tree_of(const struct mu_exec_op *op)
-{
-    return (struct mu_exec_tree){.leader = op->record.pid,
-                                 .start_ticks = op->record.start_ticks,
-                                 .marker = op->record.marker,
-                                 .is_leader_gone = op->is_leader_gone};
 }
 
 static void

@@ -13,7 +13,7 @@
 #include "daemon/exec/agent.h"
 #include "daemon/exec/agent_systemd.h"
 #include "daemon/exec/exec.h"
-#include "daemon/exec/exec_output.h"
+#include "daemon/exec/exec_process.h"
 #include "daemon/exec/exec_record.h"
 #include "model/ability.h"
 #include "model/reload.h"
@@ -22,8 +22,7 @@ enum mu_exec_op_state {
     MU_EXEC_OP_QUEUED,    /* Others of its resource come first. */
     MU_EXEC_OP_DELAYED,   /* Its turn, but not before its time. */
     MU_EXEC_OP_RUNNING,   /* The agent runs. */
-    MU_EXEC_OP_ENDING,    /* It was asked to end: SIGTERM. */
-    MU_EXEC_OP_KILLING,   /* It is being killed. */
+    MU_EXEC_OP_ENDING,    /* It is being terminated or killed. */
     MU_EXEC_OP_REPORTING, /* It has ended; the answer is due. */
 };
 
@@ -39,17 +38,13 @@ struct mu_exec_op {
     bool is_recovered;            /* Of a predecessor: not our child, and
                                      nobody waits for its answer. */
     bool is_preempted;            /* Ends to make room; runs again later. */
-    bool is_leader_gone;          /* Not our child and ended: its pid may
-                                     belong to somebody else by now. */
-    int pidfd;                    /* Negative: none. */
+    struct mu_exec_process process; /* The agent, unless it is a unit. */
     struct mu_agent_systemd_op *unit_op; /* Of a unit, while it runs; else
                                             null: it has no process. */
-    struct mu_exec_output *streams; /* Standard output and error, or null. */
-    struct mu_loop_timer timer;     /* Delay, deadline, grace or next kill. */
+    struct mu_loop_timer timer;     /* Delay or deadline. */
     struct mu_instant asked;
     struct mu_instant not_before;
     struct mu_instant started;  /* NEVER until it runs. */
-    struct mu_instant kill_end; /* When we give up killing. */
     int64_t started_wall_ms;
     int32_t tries_left; /* How often the agent may still be run. */
     bool is_own;        /* Not asked for by the core: not reported to it, */
@@ -103,6 +98,9 @@ struct mu_exec {
     struct mu_exec_record *moved; /* Live moves that a predecessor began. */
     uint32_t moved_count;
 };
+
+/* Prepares the process of a new operation; 'exec' must be set. */
+void mu_exec_op_init(struct mu_exec_op *op);
 
 /* Begins an operation whose turn has come. */
 void mu_exec_op_run(struct mu_exec_op *op);

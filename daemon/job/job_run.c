@@ -3,20 +3,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/arena.h"
-#include "daemon/exec/exec_child.h"
-#include "daemon/exec/exec_tree.h"
+#include "daemon/exec/exec_process.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -27,7 +22,6 @@ enum {
     STARTS_COUNT_MAX = 3,
     KILL_PAUSE_MS = 100,
     TIDY_MS = 10 * 60 * 1000,
-    TIDY_LOOK_MS = 1000,
     TIDY_TAKEN_COUNT = 500, /* After so many ends it is time, too. */
 };
 
@@ -36,8 +30,7 @@ struct run {
     struct mu_job_runner *runner;
     uint64_t number;
     struct mu_loop_timer timer; /* To look at it. */
-    int pidfd;                  /* Of its parent, watched; -1: none. */
-    pid_t child;                /* The same if we have started it; else 0. */
+    struct mu_exec_process parent; /* muster-job, started or adopted. */
     int starts_count;
     bool is_stopping;
     bool is_told; /* Its end was said. */
@@ -50,11 +43,9 @@ struct mu_job_runner {
     char *program;                   /* Owned. */
     struct run *runs;
     struct mu_loop_timer tidy_timer;
-    pid_t tidy_pid; /* 0: none. */
+    struct mu_exec_process tidy; /* muster-job --tidy */
     unsigned taken_count;
 };
-
-static void on_parent_end(void *user, int fd, int events);
 
 /* ---- Its folder ---------------------------------------------------------------------- */
 
@@ -177,24 +168,21 @@ tell_result(struct run *run)
     return true;
 }
 
-/* Waits for the end of process 'pid', its parent. False when that is gone. */
 static bool
-parent_watch(struct run *run, pid_t pid)
+is_supervised(const struct run *run)
 {
-    run->pidfd = mu_exec_child_pidfd(pid);
-    if (run->pidfd < 0) {
-        return false;
+    return run->parent.state != MU_EXEC_PROCESS_IDLE;
+}
+
+/* Supervises a parent that a previous daemon has started. */
+static void
+parent_adopt(struct run *run, pid_t pid)
+{
+    if (mu_exec_process_adopt(&run->parent, &(struct mu_exec_tree){.leader = pid}) < 0) {
+        look_in(run, KILL_PAUSE_MS);
+    } else if (run->is_stopping) {
+        mu_exec_process_signal(&run->parent, SIGTERM);
     }
-    if (mu_loop_fd_add(run->runner->config.loop, run->pidfd, POLLIN, on_parent_end, run) <
-        0) {
-        (void)close(run->pidfd);
-        run->pidfd = -1;
-        return false;
-    }
-    if (run->is_stopping) {
-        (void)syscall(SYS_pidfd_send_signal, run->pidfd, SIGTERM, NULL, 0);
-    }
-    return true;
 }
 
 /* Starts its parent. 0 or negative errno. */
@@ -202,39 +190,15 @@ static int
 parent_start(struct run *run)
 {
     char folder[PATH_SIZE];
-    char program[] = "muster-job";
-    char *argv[] = {program, folder, NULL};
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t none;
-    sigset_t all;
-    int rc;
 
     (void)path_of(run->runner, run->number, "", folder);
     folder[strlen(folder) - 1] = '\0';
-    (void)sigemptyset(&none);
-    (void)sigfillset(&all);
-    (void)posix_spawn_file_actions_init(&files);
-    (void)posix_spawnattr_init(&attributes);
-    for (int fd = 0; fd < 3; fd++) {
-        (void)posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
-    }
-    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID |
-                                                    POSIX_SPAWN_SETSIGMASK |
-                                                    POSIX_SPAWN_SETSIGDEF);
-    (void)posix_spawnattr_setsigmask(&attributes, &none);
-    (void)posix_spawnattr_setsigdefault(&attributes, &all);
-    rc = -posix_spawn(&run->child, run->runner->config.program, &files, &attributes, argv,
-                      environ);
-    (void)posix_spawn_file_actions_destroy(&files);
-    (void)posix_spawnattr_destroy(&attributes);
     run->starts_count++;
-    if (rc < 0) {
-        run->child = 0;
-    } else if (!parent_watch(run, run->child)) {
-        look_in(run, KILL_PAUSE_MS);
-    }
-    return rc;
+    return mu_exec_process_spawn(
+        &run->parent,
+        &(struct mu_spawn){.path = run->runner->config.program,
+                           .argv = (const char *[]){"muster-job", folder, NULL},
+                           .options = {.resets_signals = true, MU_SPAWN_DETACHED}});
 }
 
 /* It was never begun: begins it, or says why not. */
@@ -265,19 +229,15 @@ on_look(void *user)
 {
     struct run *run = user;
     char marker[MU_JOB_RUN_MARKER_SIZE];
-    pid_t parent = run->pidfd < 0 ? parent_find(run) : 0;
+    pid_t parent;
 
-    if (run->pidfd >= 0) {
+    if (is_supervised(run)) {
         return;
     }
+    parent = parent_find(run);
     if (parent > 0) {
-        if (!parent_watch(run, parent)) {
-            look_in(run, KILL_PAUSE_MS);
-        }
+        parent_adopt(run, parent);
         return;
-    }
-    if (run->child > 0 && waitpid(run->child, NULL, WNOHANG) == run->child) {
-        run->child = 0;
     }
     if (tell_result(run)) {
         return;
@@ -297,24 +257,14 @@ on_look(void *user)
                                       .text = "the process that watches it was killed"});
 }
 
+/* The result is in the run's directory, where the next daemon would find it, too. */
 static void
-parent_forget(struct run *run)
-{
-    if (run->pidfd >= 0) {
-        mu_loop_fd_remove(run->runner->config.loop, run->pidfd);
-        (void)close(run->pidfd);
-        run->pidfd = -1;
-    }
-}
-
-static void
-on_parent_end(void *user, int fd, int events)
+on_parent_exit(void *user, const struct mu_exec_exit *exit)
 {
     struct run *run = user;
 
-    (void)fd;
-    (void)events;
-    parent_forget(run);
+    (void)exit;
+    mu_exec_process_done(&run->parent);
     on_look(run);
 }
 
@@ -337,8 +287,8 @@ run_add(struct mu_job_runner *runner, uint64_t number)
     struct run *run = calloc(1, sizeof(*run));
 
     if (run) {
-        *run = (struct run){
-            .next = runner->runs, .runner = runner, .number = number, .pidfd = -1};
+        *run = (struct run){.next = runner->runs, .runner = runner, .number = number};
+        mu_exec_process_init(&run->parent, runner->config.loop, on_parent_exit, run);
         mu_loop_timer_init(&run->timer, runner->config.loop, on_look, run);
         runner->runs = run;
     }
@@ -348,7 +298,7 @@ run_add(struct mu_job_runner *runner, uint64_t number)
 static void
 run_free(struct run *run)
 {
-    parent_forget(run);
+    mu_exec_process_done(&run->parent);
     mu_loop_timer_disarm(&run->timer);
     free(run);
 }
@@ -385,8 +335,8 @@ mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
     run = run ? run : run_add(runner, number);
     if (run && !run->is_stopping) {
         run->is_stopping = true;
-        if (run->pidfd >= 0) {
-            (void)syscall(SYS_pidfd_send_signal, run->pidfd, SIGTERM, NULL, 0);
+        if (is_supervised(run)) {
+            mu_exec_process_signal(&run->parent, SIGTERM);
         } else {
             look_in(run, 0);
         }
@@ -404,31 +354,33 @@ mu_job_run_leave(struct mu_job_runner *runner, const char *resource)
 }
 
 static void
+tidy_schedule(struct mu_job_runner *runner)
+{
+    mu_loop_timer_arm(&runner->tidy_timer, mu_instant_after(mu_clock_now(), TIDY_MS));
+}
+
+static void
+on_tidy_exit(void *user, const struct mu_exec_exit *exit)
+{
+    struct mu_job_runner *runner = user;
+
+    (void)exit;
+    mu_exec_process_done(&runner->tidy);
+    tidy_schedule(runner);
+}
+
+static void
 on_tidy(void *user)
 {
     struct mu_job_runner *runner = user;
-    char program[] = "muster-job";
-    char option[] = "--tidy";
-    char *argv[] = {program, option, NULL, NULL};
-    char folder[PATH_SIZE];
-    int64_t delay_ms = TIDY_LOOK_MS;
+    const struct mu_spawn spawn = {
+        .path = runner->config.program,
+        .argv = (const char *[]){"muster-job", "--tidy", runner->config.folder, NULL}};
 
-    if (runner->tidy_pid > 0) {
-        if (waitpid(runner->tidy_pid, NULL, WNOHANG) != 0) {
-            runner->tidy_pid = 0;
-            delay_ms = TIDY_MS;
-        }
-    } else {
-        (void)mu_text_format(folder, sizeof(folder), "%s", runner->config.folder);
-        argv[2] = folder;
-        runner->taken_count = 0;
-        if (posix_spawn(&runner->tidy_pid, runner->config.program, NULL, NULL, argv,
-                        environ) != 0) {
-            runner->tidy_pid = 0;
-            delay_ms = TIDY_MS;
-        }
+    runner->taken_count = 0;
+    if (mu_exec_process_spawn(&runner->tidy, &spawn) < 0) {
+        tidy_schedule(runner);
     }
-    mu_loop_timer_arm(&runner->tidy_timer, mu_instant_after(mu_clock_now(), delay_ms));
 }
 
 void
@@ -446,7 +398,8 @@ mu_job_run_taken(struct mu_job_runner *runner, uint64_t number)
             break;
         }
     }
-    if (++runner->taken_count == TIDY_TAKEN_COUNT && runner->tidy_pid == 0) {
+    if (++runner->taken_count == TIDY_TAKEN_COUNT &&
+        runner->tidy.state == MU_EXEC_PROCESS_IDLE) {
         mu_loop_timer_arm(&runner->tidy_timer, mu_clock_now());
     }
 }
@@ -486,6 +439,7 @@ mu_job_runner_new(const struct mu_job_run_config *config, struct mu_job_runner *
     }
     runner->config = *config;
     mu_loop_timer_init(&runner->tidy_timer, config->loop, on_tidy, runner);
+    mu_exec_process_init(&runner->tidy, config->loop, on_tidy_exit, runner);
     runner->folder = strdup(config->folder);
     runner->program = strdup(config->program ? config->program : MU_JOB_PROGRAM);
     runner->config.folder = runner->folder;
@@ -501,7 +455,7 @@ mu_job_runner_new(const struct mu_job_run_config *config, struct mu_job_runner *
         mu_job_runner_free(runner);
         return rc;
     }
-    mu_loop_timer_arm(&runner->tidy_timer, mu_instant_after(mu_clock_now(), TIDY_MS));
+    tidy_schedule(runner);
     *ret_runner = runner;
     return 0;
 }
@@ -519,6 +473,7 @@ mu_job_runner_free(struct mu_job_runner *runner)
         run_free(run);
     }
     mu_loop_timer_disarm(&runner->tidy_timer);
+    mu_exec_process_done(&runner->tidy);
     free(runner->folder);
     free(runner->program);
     free(runner);

@@ -4,27 +4,19 @@
 #include "daemon/services/alerts_private.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent.h"
-#include "daemon/exec/exec_output.h"
-#include "daemon/exec/exec_tree.h"
+#include "daemon/exec/exec_process.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
 enum {
     RUNNING_MAX = 64,    /* At a time; more wait for their turn. */
     OF_ALERT_MAX = 16,   /* Of one alert: if it hangs, others go on. */
-    KILL_RETRY_MS = 50,  /* Between looks at what does not want to die. */
-    KILL_MS_MAX = 5000,  /* Then it is left to the kernel. */
-    STREAMS_COUNT = 2,
 };
 
 /* One program that runs. */
@@ -36,13 +28,9 @@ struct mu_alerts_process {
     uint64_t test;                /* 0: a real event. */
     char *recipient;              /* On the heap, like 'path'. */
     char *path;
-    int pidfd;
-    bool is_recovered; /* Not our child. */
-    bool is_late;
     struct mu_instant begun;
-    struct mu_instant kill_end;
-    struct mu_loop_timer timer;
-    struct mu_exec_output streams[STREAMS_COUNT]; /* Unless recovered. */
+    struct mu_loop_timer timer; /* The deadline. */
+    struct mu_exec_process agent;
 };
 
 /* ---- The end of a program --------------------------------------------------- */
@@ -95,13 +83,7 @@ process_free(struct mu_alerts_process *process)
 
     alerts->processes_count--;
     mu_loop_timer_disarm(&process->timer);
-    if (process->pidfd >= 0) {
-        mu_loop_fd_remove(alerts->config.loop, process->pidfd);
-        (void)close(process->pidfd);
-    }
-    for (int i = 0; !process->is_recovered && i < STREAMS_COUNT; i++) {
-        mu_exec_output_done(&process->streams[i]);
-    }
+    mu_exec_process_done(&process->agent);
     free(process->recipient);
     free(process->path);
     free(process);
@@ -127,89 +109,35 @@ process_end(struct mu_alerts_process *process, const char *fault)
     process_free(process);
 }
 
-static bool
-process_is_dead(const struct mu_alerts_process *process)
-{
-    struct pollfd poll_fd = {.fd = process->pidfd, .events = POLLIN};
-
-    return poll(&poll_fd, 1, 0) == 1;
-}
-
-/* How the program of a child has ended; null when well. */
-static const char *
-fault_make(struct mu_alerts_process *process, const siginfo_t *info,
-           char text[MU_REASON_SIZE_MAX + 64])
-{
-    const char *said = process->streams[1].tail;
-
-    if (info->si_code == CLD_EXITED && info->si_status == 0) {
-        return NULL;
-    }
-    mu_text_format(text, MU_REASON_SIZE_MAX + 64, "%s %d%s%s",
-                   info->si_code == CLD_EXITED ? "exit code"
-                                               : "ended by signal",
-                   info->si_status, *said ? ": " : "", said);
-    return text;
-}
-
-static void
-process_reap(struct mu_alerts_process *process)
-{
-    siginfo_t info = {.si_code = CLD_EXITED};
-    char text[MU_REASON_SIZE_MAX + 64];
-    const char *fault = NULL;
-
-    if (!process->is_recovered) {
-        (void)waitid(P_PID, (id_t)process->record.pid, &info, WEXITED);
-        for (int i = 0; i < STREAMS_COUNT; i++) {
-            mu_exec_output_finish(&process->streams[i]);
-        }
-        fault = fault_make(process, &info, text);
-    }
-    process_end(process, process->is_late ? "not done in time, killed" : fault);
-}
-
-static void
-process_kill(struct mu_alerts_process *process)
-{
-    const struct mu_exec_tree tree = {.leader = process->record.pid,
-                                      .start_ticks = process->record.start_ticks,
-                                      .marker = process->record.marker};
-    struct mu_instant now = mu_clock_now();
-
-    if (!process->is_late) {
-        process->is_late = true;
-        process->kill_end = mu_instant_after(now, KILL_MS_MAX);
-    }
-    if (mu_exec_tree_kill(&tree) == 0 && process_is_dead(process)) {
-        process_reap(process);
-    } else if (mu_instant_is_due(process->kill_end, now)) {
-        process_end(process, "not done in time, and could not be killed: a "
-                             "process hangs in the kernel");
-    } else {
-        mu_loop_timer_arm(&process->timer,
-                          mu_instant_after(now, KILL_RETRY_MS));
-    }
-}
-
 static void
 on_timer(void *user)
 {
-    process_kill(user);
+    struct mu_alerts_process *process = user;
+
+    mu_exec_process_kill(&process->agent, 0);
 }
 
 static void
-on_pidfd(void *user, int fd, int events)
+on_agent_exit(void *user, const struct mu_exec_exit *exit)
 {
     struct mu_alerts_process *process = user;
+    char text[MU_REASON_SIZE_MAX + 64];
+    const char *fault = NULL;
 
-    (void)events;
-    if (process->is_late) {
-        mu_loop_fd_remove(process->alerts->config.loop, fd);
-        process_kill(process); /* Others of its tree may still be there. */
-    } else {
-        process_reap(process);
+    if (exit->has_survivors) {
+        fault = "not done in time, and could not be killed: a process hangs in the kernel";
+    } else if (exit->is_killed) {
+        fault = "not done in time, killed";
+    } else if (exit->status != 0) {
+        const char *errors = process->agent.streams[MU_EXEC_STDERR].tail;
+
+        mu_text_format(text, sizeof(text), "%s %d%s%s",
+                       exit->signal ? "ended by signal" : "exit code",
+                       exit->signal ? exit->signal : exit->status, *errors ? ": " : "",
+                       errors);
+        fault = text;
     }
+    process_end(process, fault);
 }
 
 /* ---- Its beginning ----------------------------------------------------------- */
@@ -222,7 +150,7 @@ process_new(struct mu_alerts *alerts, const struct mu_alert_run *run)
     mu_assert(process);
     process->alerts = alerts;
     process->number = run->number;
-    process->pidfd = -1;
+    mu_exec_process_init(&process->agent, alerts->config.loop, on_agent_exit, process);
     process->begun = mu_clock_now();
     process->recipient = strdup(run->recipient);
     process->path = strdup(run->path);
@@ -270,28 +198,6 @@ command_make(struct mu_alerts *alerts, const struct mu_alert_run *run,
     ret_command->argv[0] = ret_command->path;
 }
 
-static int
-process_watch(struct mu_alerts_process *process, const struct mu_exec_child *child)
-{
-    struct mu_loop *loop = process->alerts->config.loop;
-    const int fds[STREAMS_COUNT] = {child->stdout_fd, child->stderr_fd};
-    int rc = 0;
-
-    process->record.pid = child->pid;
-    process->pidfd = child->pidfd;
-    rc = mu_exec_tree_start_ticks(child->pid, &process->record.start_ticks);
-    for (int i = 0; i < STREAMS_COUNT; i++) {
-        int error = mu_exec_output_init(&process->streams[i], loop, fds[i]);
-
-        rc = rc < 0 ? rc : error;
-    }
-    if (rc == 0) {
-        rc = mu_loop_fd_add(loop, process->pidfd, POLLIN, on_pidfd, process);
-    }
-    mu_loop_timer_arm(&process->timer, process->record.deadline);
-    return rc;
-}
-
 static void
 run_start(struct mu_alerts *alerts, const struct mu_alert_run *run)
 {
@@ -304,26 +210,19 @@ run_start(struct mu_alerts *alerts, const struct mu_alert_run *run)
         .record = &process->record,
         .user = alerts->has_user ? &alerts->user : NULL,
         .is_sigpipe_ignored = true};
-    struct mu_exec_child child;
     int rc;
 
     mu_arena_reset(&alerts->scratch);
     command_make(alerts, run, process->record.marker, &command);
-    rc = mu_exec_child_start(&plan, &child);
+    rc = mu_exec_process_start(&process->agent, &plan);
     if (rc < 0) {
         char text[128];
 
         mu_text_format(text, sizeof(text), "cannot be run: %s", strerror(-rc));
-        process->is_recovered = true; /* It has no streams. */
         process_end(process, text);
         return;
     }
-    rc = process_watch(process, &child);
-    if (rc < 0) {
-        /* It runs, and its deadline will look at it. */
-        mu_log(MU_TRACE_WARNING, "alert %s: %s", process->record.resource,
-               strerror(-rc));
-    }
+    mu_loop_timer_arm(&process->timer, process->record.deadline);
 }
 
 /* Whether a run has not begun and its alert may have one more. */
@@ -367,20 +266,11 @@ run_recover(struct mu_alerts *alerts, const struct mu_alert_run *run,
             const struct mu_exec_record *record)
 {
     struct mu_alerts_process *process = process_new(alerts, run);
-    int rc = -ESRCH;
+    struct mu_exec_tree tree = {.leader = record->pid, .marker = process->record.marker};
 
-    process->is_recovered = true;
-    process->record.pid = record->pid;
     process->record.deadline = record->deadline;
-    if (mu_exec_tree_is_leader(record->pid, record->marker,
-                               &process->record.start_ticks)) {
-        rc = mu_exec_child_pidfd(record->pid);
-    }
-    if (rc >= 0) {
-        process->pidfd = rc;
-        rc = mu_loop_fd_add(alerts->config.loop, rc, POLLIN, on_pidfd, process);
-    }
-    if (rc < 0) {
+    if (!mu_exec_tree_is_leader(tree.leader, tree.marker, &tree.start_ticks) ||
+        mu_exec_process_adopt(&process->agent, &tree) < 0) {
         process_end(process, NULL);
         return;
     }
