@@ -448,12 +448,12 @@ open_exec(struct mu_driver *driver, struct mu_errbuf *err)
         .changed = on_resource_changed,
         .user = driver,
         .run_folder = settings->run_folder,
-        .ocf_root = or_null(settings->ocf_root),
-        .lsb_folder = or_null(settings->lsb_folder),
-        .fence_folder = or_null(settings->fence_folder),
-        .helpers_folder = or_null(settings->helpers_folder),
-        .is_debug = settings->log_level == MU_TRACE_DEBUG,
-        .has_watchdog = driver->watchdog.timeout_ms > 0,
+        .host.ocf_root = or_null(settings->ocf_root),
+        .host.lsb_folder = or_null(settings->lsb_folder),
+        .host.fence_folder = or_null(settings->fence_folder),
+        .host.helpers_folder = or_null(settings->helpers_folder),
+        .host.is_debug = settings->log_level == MU_TRACE_DEBUG,
+        .host.has_watchdog = driver->watchdog.timeout_ms > 0,
     };
     int count;
     int error = mu_exec_new(&config, &driver->exec, err);

@@ -71,9 +71,8 @@ asked_print(const char *option)
 int
 main(int argc, char **argv)
 {
-    static const struct mu_exec_config config = {.fence_folder = "/bin",
+    static const struct mu_agent_host host = {.fence_folder = "/bin",
                                                  .helpers_folder = "/bin",
-                                                 .rsctmp_folder = "/tmp",
                                                  .log_file = "none"};
     struct mu_pair params[32];
     struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
@@ -82,7 +81,7 @@ main(int argc, char **argv)
                                     .target = "node1",
                                     .params = params};
     struct mu_agent_context context = {
-        .config = &config, .effect = &effect, .marker = "m"};
+        .host = &host, .request = &effect, .marker = "m"};
     struct mu_call_wish wish = {.type = "true", .params = params};
     const struct mu_ability ability = {0}; /* It takes whatever it is told. */
     struct mu_call calls[MU_CALLS_MAX];

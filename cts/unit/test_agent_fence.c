@@ -35,10 +35,8 @@ teardown(void)
 static const char *
 input_of(const char *op_name, const struct mu_pair *params, uint32_t count)
 {
-    const struct mu_exec_config config = {.fence_folder = stage.folder,
-                                          .helpers_folder = stage.folder,
-                                          .log_file = "none",
-                                          .rsctmp_folder = stage.folder};
+    const struct mu_agent_host host = {
+        .fence_folder = stage.folder, .helpers_folder = stage.folder, .log_file = "none"};
     const struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
                                           .type = "fence_x",
                                           .op.resource = "device",
@@ -48,7 +46,7 @@ input_of(const char *op_name, const struct mu_pair *params, uint32_t count)
                                           .target = "node1",
                                           .target_port = "outlet 3"};
     const struct mu_agent_context context = {
-        .arena = &arena, .config = &config, .effect = &effect, .marker = "m"};
+        .arena = &arena, .host = &host, .request = &effect, .marker = "m"};
     const struct mu_call call = {
         .purpose = MU_CALL_ACT, .name = op_name, .action = op_name};
     struct mu_agent_command command;
@@ -172,7 +170,7 @@ START_TEST(real_agent_switches_a_file)
                                              .function = on_result,
                                              .run_folder = stage.folder,
                                              .work_folder = stage.folder,
-                                             .log_file = "none",
+                                             .host.log_file = "none",
                                              .rsctmp_folder = stage.folder},
                     &executor, NULL),
         0);

@@ -10,7 +10,7 @@
 
 #include "base/limits.h"
 #include "cts/unit/stage.h"
-#include "daemon/exec/agent_ocf.h"
+#include "sys/agent.h"
 #include "daemon/exec/exec.h"
 
 enum { OUTPUT_SIZE = 16384 };
@@ -61,12 +61,12 @@ make_executor(const char *ocf_root)
         mu_exec_new(&(struct mu_exec_config){.loop = stage.loop,
                                              .function = on_result,
                                              .run_folder = stage.folder,
-                                             .ocf_root = ocf_root,
-                                             .helpers_folder = stage.folder,
+                                             .host.ocf_root = ocf_root,
+                                             .host.helpers_folder = stage.folder,
                                              .rsctmp_folder = stage.folder,
-                                             .secrets_folder = stage.folder,
+                                             .host.secrets_folder = stage.folder,
                                              .work_folder = stage.folder,
-                                             .log_file = log_file},
+                                             .host.log_file = log_file},
                     &executor, NULL),
         0);
 }

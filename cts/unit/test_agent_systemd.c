@@ -438,7 +438,7 @@ setup(void)
                                              .function = on_result,
                                              .changed = on_changed,
                                              .run_folder = stage.folder,
-                                             .log_file = "none",
+                                             .host.log_file = "none",
                                              .rsctmp_folder = stage.folder,
                                              .work_folder = stage.folder,
                                              .bus_address = address,

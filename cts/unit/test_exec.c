@@ -102,10 +102,10 @@ make_config(void)
     return (struct mu_exec_config){.loop = stage.loop,
                                    .function = on_result,
                                    .run_folder = stage.folder,
-                                   .ocf_root = stage.folder,
-                                   .lsb_folder = stage.folder,
-                                   .fence_folder = stage.folder,
-                                   .log_file = "none",
+                                   .host.ocf_root = stage.folder,
+                                   .host.lsb_folder = stage.folder,
+                                   .host.fence_folder = stage.folder,
+                                   .host.log_file = "none",
                                    .rsctmp_folder = stage.folder,
                                    .work_folder = stage.folder};
 }
@@ -1186,12 +1186,12 @@ START_TEST(helpers_are_looked_for_where_they_are_installed)
         mu_exec_new(&(struct mu_exec_config){.loop = stage.loop,
                                              .function = on_result,
                                              .run_folder = stage.folder,
-                                             .log_file = "none",
+                                             .host.log_file = "none",
                                              .rsctmp_folder = stage.folder,
                                              .work_folder = stage.folder},
                     &installed, NULL),
         0);
-    ck_assert_str_eq(mu_exec_get_config(installed)->helpers_folder,
+    ck_assert_str_eq(mu_exec_get_config(installed)->host.helpers_folder,
                      HELPERS_INSTALLED);
     mu_exec_free(installed);
 }

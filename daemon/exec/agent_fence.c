@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/limits.h"
 #include "base/text.h"
@@ -12,15 +13,15 @@
 enum { TRIES_DEFAULT = 2, TRIES_MAX = 100 };
 
 enum mu_agent_fence_kind
-mu_agent_fence_kind(const struct mu_exec_request *effect)
+mu_agent_fence_kind(const struct mu_exec_request *request)
 {
-    if (strcmp(effect->op.name, "start") == 0) {
+    if (strcmp(request->op.name, "start") == 0) {
         return MU_AGENT_FENCE_START;
     }
-    if (strcmp(effect->op.name, "stop") == 0) {
+    if (strcmp(request->op.name, "stop") == 0) {
         return MU_AGENT_FENCE_STOP;
     }
-    if (strcmp(effect->op.name, "monitor") == 0 && effect->op.interval_ms == 0) {
+    if (strcmp(request->op.name, "monitor") == 0 && request->op.interval_ms == 0) {
         return MU_AGENT_FENCE_PROBE;
     }
     return MU_AGENT_FENCE_RUN;
@@ -39,7 +40,7 @@ command_make(const struct mu_agent_context *context, const char *option,
     if (rc < 0) {
         return rc;
     }
-    mu_agent_env_init(&env, context, "pacemaker-fenced");
+    mu_agent_env_init(&env, context, environ, "pacemaker-fenced");
     argv = mu_arena_new(context->arena, char *, 4);
     argv[0] = path;
     if (option) {
@@ -88,17 +89,17 @@ is_dynamic(const char *value)
  * not know it ignores. A port written into the configuration wins: the device
  * then serves one node only. */
 static void
-port_add(struct mu_text_buffer *input, const struct mu_exec_request *effect,
+port_add(struct mu_text_buffer *input, const struct mu_exec_request *request,
          const char *port)
 {
     static const char *const names[] = {"plug", "port"};
-    const char *argument = mu_agent_param(effect, "pcmk_host_argument");
+    const char *argument = mu_agent_param(request, "pcmk_host_argument");
 
-    if (!mu_agent_param(effect, "nodename")) {
-        line_add(input, "nodename", effect->target);
+    if (!mu_agent_param(request, "nodename")) {
+        line_add(input, "nodename", request->target);
     }
     if (argument) {
-        const char *value = mu_agent_param(effect, argument);
+        const char *value = mu_agent_param(request, argument);
 
         if (strcmp(argument, "none") != 0 && (!value || is_dynamic(value))) {
             line_add(input, argument, port);
@@ -106,7 +107,7 @@ port_add(struct mu_text_buffer *input, const struct mu_exec_request *effect,
         return;
     }
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *value = mu_agent_param(effect, names[i]);
+        const char *value = mu_agent_param(request, names[i]);
 
         if (value && !is_dynamic(value)) {
             return;
@@ -123,13 +124,13 @@ mu_agent_fence_command(const struct mu_agent_context *context,
                        struct mu_agent_command *ret_command,
                        struct mu_errbuf *err)
 {
-    const struct mu_exec_request *effect = context->effect;
+    const struct mu_exec_request *request = context->request;
     struct mu_text_buffer input;
 
     mu_text_buffer_init(&input, context->arena);
     line_add(&input, "action", call->action);
-    for (uint32_t i = 0; i < effect->params_count; i++) {
-        const struct mu_pair *pair = &effect->params[i];
+    for (uint32_t i = 0; i < request->params_count; i++) {
+        const struct mu_pair *pair = &request->params[i];
 
         /* What begins with pcmk_ is for us, the rest for the agent. */
         if (pair->value && strncmp(pair->name, "pcmk_", 5) != 0 &&
@@ -139,8 +140,8 @@ mu_agent_fence_command(const struct mu_agent_context *context,
             line_add(&input, pair->name, pair->value);
         }
     }
-    if (call->purpose != MU_CALL_LIST && effect->target) {
-        port_add(&input, effect, port ? port : effect->target);
+    if (call->purpose != MU_CALL_LIST && request->target) {
+        port_add(&input, request, port ? port : request->target);
     }
     return command_make(
         context, NULL,
@@ -150,7 +151,7 @@ mu_agent_fence_command(const struct mu_agent_context *context,
 
 /* Returns the device's pcmk_<action>_<what>, or null. */
 static const char *
-setting(const struct mu_exec_request *effect, const char *action,
+setting(const struct mu_exec_request *request, const char *action,
         const char *what)
 {
     char name[MU_NAME_SIZE_MAX];
@@ -158,13 +159,13 @@ setting(const struct mu_exec_request *effect, const char *action,
     if (!mu_text_format(name, sizeof(name), "pcmk_%s_%s", action, what)) {
         return NULL;
     }
-    return mu_agent_param(effect, name);
+    return mu_agent_param(request, name);
 }
 
 int32_t
-mu_agent_fence_tries(const struct mu_exec_request *effect, const char *name)
+mu_agent_fence_tries(const struct mu_exec_request *request, const char *name)
 {
-    const char *text = setting(effect, name, "retries");
+    const char *text = setting(request, name, "retries");
     int64_t tries = TRIES_DEFAULT;
 
     if (text && mu_text_parse_int64(text, &tries) < 0) {
@@ -175,9 +176,9 @@ mu_agent_fence_tries(const struct mu_exec_request *effect, const char *name)
 }
 
 int64_t
-mu_agent_fence_timeout_ms(const struct mu_exec_request *effect, const char *name)
+mu_agent_fence_timeout_ms(const struct mu_exec_request *request, const char *name)
 {
-    const char *text = setting(effect, name, "timeout");
+    const char *text = setting(request, name, "timeout");
     int64_t timeout_ms = 0;
 
     return text && mu_text_parse_duration(text, &timeout_ms) == 0 &&
@@ -187,9 +188,9 @@ mu_agent_fence_timeout_ms(const struct mu_exec_request *effect, const char *name
 }
 
 uint32_t
-mu_agent_fence_limit(const struct mu_exec_request *effect)
+mu_agent_fence_limit(const struct mu_exec_request *request)
 {
-    return mu_device_limit(mu_agent_param(effect, "pcmk_action_limit"));
+    return mu_device_limit(mu_agent_param(request, "pcmk_action_limit"));
 }
 
 int32_t
@@ -204,9 +205,9 @@ mu_agent_fence_rc(const struct mu_call *call, int32_t rc)
 }
 
 bool
-mu_agent_fence_is_power(const struct mu_exec_request *effect)
+mu_agent_fence_is_power(const struct mu_exec_request *request)
 {
-    return strcmp(effect->op.name, "reboot") == 0 ||
-           strcmp(effect->op.name, "off") == 0 ||
-           strcmp(effect->op.name, "on") == 0;
+    return strcmp(request->op.name, "reboot") == 0 ||
+           strcmp(request->op.name, "off") == 0 ||
+           strcmp(request->op.name, "on") == 0;
 }

@@ -29,16 +29,16 @@ config_copy(struct mu_exec_config *copy, const struct mu_exec_config *config)
         const char *otherwise;
     } strings[] = {
         {&copy->run_folder, config->run_folder, "/run/muster"},
-        {&copy->node_name, config->node_name, ""},
-        {&copy->ocf_root, config->ocf_root, "/usr/lib/ocf"},
-        {&copy->lsb_folder, config->lsb_folder, "/etc/init.d"},
-        {&copy->fence_folder, config->fence_folder, "/usr/sbin"},
-        {&copy->helpers_folder, config->helpers_folder, MU_HELPERS_FOLDER},
+        {&copy->host.node_name, config->host.node_name, ""},
+        {&copy->host.ocf_root, config->host.ocf_root, "/usr/lib/ocf"},
+        {&copy->host.lsb_folder, config->host.lsb_folder, "/etc/init.d"},
+        {&copy->host.fence_folder, config->host.fence_folder, "/usr/sbin"},
+        {&copy->host.helpers_folder, config->host.helpers_folder, MU_HELPERS_FOLDER},
         {&copy->rsctmp_folder, config->rsctmp_folder, "/run/resource-agents"},
         {&copy->work_folder, config->work_folder,
          "/var/lib/pacemaker/cores"},
-        {&copy->log_file, config->log_file, "/var/log/pacemaker/pacemaker.log"},
-        {&copy->secrets_folder, config->secrets_folder,
+        {&copy->host.log_file, config->host.log_file, "/var/log/pacemaker/pacemaker.log"},
+        {&copy->host.secrets_folder, config->host.secrets_folder,
          "/var/lib/pacemaker/lrm/secrets"},
         {&copy->bus_address, config->bus_address, ""},
         {&copy->drop_in_folder, config->drop_in_folder, "/run/systemd/system"},
@@ -63,7 +63,7 @@ config_copy(struct mu_exec_config *copy, const struct mu_exec_config *config)
 static void
 helpers_validate(struct mu_exec *exec)
 {
-    const char *folder = exec->config.helpers_folder;
+    const char *folder = exec->config.host.helpers_folder;
 
     if (access(mu_text_make(&exec->arena, "%s/crm_attribute", folder), X_OK) <
         0) {
@@ -109,9 +109,9 @@ folders_make(struct mu_exec *exec, struct mu_errbuf *err)
     if (!mu_agent_places_work(exec->config.work_folder)) {
         rc = config_set(&exec->config.work_folder, "/");
     }
-    if (rc == 0 && strcmp(exec->config.log_file, "none") != 0 &&
-        !mu_agent_places_log(exec->config.log_file)) {
-        rc = config_set(&exec->config.log_file, "none");
+    if (rc == 0 && strcmp(exec->config.host.log_file, "none") != 0 &&
+        !mu_agent_places_log(exec->config.host.log_file)) {
+        rc = config_set(&exec->config.host.log_file, "none");
     }
     return rc;
 }
@@ -160,9 +160,9 @@ mu_exec_node_set(struct mu_exec *exec, const char *name, uint32_t node_id)
     char *copy = strdup(name);
 
     mu_assert(copy);
-    free((void *)(uintptr_t)exec->config.node_name);
-    exec->config.node_name = copy;
-    exec->config.node_id = node_id;
+    free((void *)(uintptr_t)exec->config.host.node_name);
+    exec->config.host.node_name = copy;
+    exec->config.host.node_id = node_id;
 }
 
 const struct mu_exec_config *
@@ -251,39 +251,39 @@ pairs_pack(struct mu_pair *copies, char **at, const struct mu_pair *pairs,
     }
 }
 
-/* Copies the whole effect into one piece of memory. */
+/* Copies the whole request into one piece of memory. */
 static void
-effect_copy(struct mu_exec_op *op, const struct mu_exec_request *effect)
+request_copy(struct mu_exec_op *op, const struct mu_exec_request *request)
 {
-    struct mu_exec_request *copy = &op->effect;
+    struct mu_exec_request *copy = &op->request;
     struct mu_pair *params;
     struct mu_pair *meta;
-    size_t size = pairs_size(effect->params, effect->params_count) +
-                  pairs_size(effect->meta, effect->meta_count) +
-                  text_size(effect->provider) + text_size(effect->type) +
-                  text_size(effect->op.resource) + text_size(effect->op.name) +
-                  text_size(effect->target) + text_size(effect->target_port);
+    size_t size = pairs_size(request->params, request->params_count) +
+                  pairs_size(request->meta, request->meta_count) +
+                  text_size(request->provider) + text_size(request->type) +
+                  text_size(request->op.resource) + text_size(request->op.name) +
+                  text_size(request->target) + text_size(request->target_port);
     char *at;
 
-    mu_assert(effect->op.resource);
-    mu_assert(effect->op.name);
+    mu_assert(request->op.resource);
+    mu_assert(request->op.name);
     params = malloc(size);
     mu_assert(params);
     op->memory = params;
-    meta = params + effect->params_count;
-    at = (char *)(meta + effect->meta_count);
+    meta = params + request->params_count;
+    at = (char *)(meta + request->meta_count);
 
-    *copy = *effect;
+    *copy = *request;
     copy->params = params;
     copy->meta = meta;
-    pairs_pack(params, &at, effect->params, effect->params_count);
-    pairs_pack(meta, &at, effect->meta, effect->meta_count);
-    copy->provider = text_pack(&at, effect->provider);
-    copy->type = text_pack(&at, effect->type);
-    copy->op.resource = text_pack(&at, effect->op.resource);
-    copy->op.name = text_pack(&at, effect->op.name);
-    copy->target = text_pack(&at, effect->target);
-    copy->target_port = text_pack(&at, effect->target_port);
+    pairs_pack(params, &at, request->params, request->params_count);
+    pairs_pack(meta, &at, request->meta, request->meta_count);
+    copy->provider = text_pack(&at, request->provider);
+    copy->type = text_pack(&at, request->type);
+    copy->op.resource = text_pack(&at, request->op.resource);
+    copy->op.name = text_pack(&at, request->op.name);
+    copy->target = text_pack(&at, request->target);
+    copy->target_port = text_pack(&at, request->target_port);
     mu_assert(at == (char *)op->memory + size);
 }
 
@@ -294,7 +294,7 @@ on_delay_over(void *user)
 }
 
 static struct mu_exec_op *
-op_new(struct mu_exec *exec, const struct mu_exec_request *effect)
+op_new(struct mu_exec *exec, const struct mu_exec_request *request)
 {
     struct mu_exec_op *op = calloc(1, sizeof(*op));
 
@@ -304,11 +304,11 @@ op_new(struct mu_exec *exec, const struct mu_exec_request *effect)
     mu_exec_op_init(op);
     op->asked = mu_clock_now();
     op->not_before = mu_instant_after(
-        op->asked, effect->delay_ms > 0 ? effect->delay_ms : 0);
+        op->asked, request->delay_ms > 0 ? request->delay_ms : 0);
     op->started = MU_INSTANT_NEVER;
     op->started_wall_ms = mu_clock_wall_ms();
     op->tries_left = 1;
-    effect_copy(op, effect);
+    request_copy(op, request);
     mu_loop_timer_init(&op->timer, exec->config.loop, on_delay_over, op);
     exec->ops_count++;
     return op;
@@ -340,8 +340,8 @@ queue_append(struct mu_exec_op *op)
     char name[MU_NAME_SIZE_MAX + 16]; /* No id has a slash. */
     struct mu_exec_queue *queue;
 
-    (void)mu_text_format(name, sizeof(name), "%s%s", op->effect.op.resource,
-                         op->effect.is_beside ? "/beside" : "");
+    (void)mu_text_format(name, sizeof(name), "%s%s", op->request.op.resource,
+                         op->request.is_beside ? "/beside" : "");
     queue = queue_get(op->exec, name);
     op->queue = queue;
     if (queue->tail) {
@@ -422,7 +422,7 @@ queue_settle(struct mu_exec *exec, struct mu_exec_queue *queue)
 static bool
 recover_one(struct mu_exec *exec, const struct mu_exec_record *record)
 {
-    struct mu_exec_request effect = {.op.resource = record->resource,
+    struct mu_exec_request request = {.op.resource = record->resource,
                                     .op.name = record->op_name};
     struct mu_exec_record found = *record;
     struct mu_exec_op *op;
@@ -431,7 +431,7 @@ recover_one(struct mu_exec *exec, const struct mu_exec_record *record)
     if (!mu_exec_tree_is_leader(found.pid, found.marker, &found.start_ticks)) {
         return false;
     }
-    op = op_new(exec, &effect);
+    op = op_new(exec, &request);
     op->is_recovered = true;
     op->record = found;
     queue_append(op);
@@ -473,8 +473,8 @@ mu_exec_recover(struct mu_exec *exec)
 static bool
 op_is_power(const struct mu_exec_op *op)
 {
-    return op->effect.agent_class == MU_AGENT_FENCE &&
-           mu_agent_fence_is_power(&op->effect);
+    return op->request.agent_class == MU_AGENT_FENCE &&
+           mu_agent_fence_is_power(&op->request);
 }
 
 static uint32_t
@@ -493,8 +493,8 @@ queue_count_power(const struct mu_exec_queue *queue)
 static struct mu_exec_queue *
 queue_choose(const struct mu_exec_op *op)
 {
-    const char *resource = op->effect.op.resource;
-    uint32_t limit = op_is_power(op) ? mu_agent_fence_limit(&op->effect) : 1;
+    const char *resource = op->request.op.resource;
+    uint32_t limit = op_is_power(op) ? mu_agent_fence_limit(&op->request) : 1;
     struct mu_exec_queue *best = queue_get(op->exec, resource);
 
     for (uint32_t i = 2; i <= limit && queue_count_power(best) > 0; i++) {
@@ -545,7 +545,7 @@ static void
 op_preempt(struct mu_exec_op *op)
 {
     if (op->state == MU_EXEC_OP_RUNNING &&
-        (op->is_recovered || !mu_agent_fence_is_power(&op->effect))) {
+        (op->is_recovered || !mu_agent_fence_is_power(&op->request))) {
         op->is_preempted = !op->is_recovered;
         mu_exec_op_stop(op, MU_OP_END_CANCELLED);
     }
@@ -564,30 +564,30 @@ op_enqueue(struct mu_exec_op *op)
 }
 
 void
-mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *effect)
+mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *request)
 {
-    struct mu_exec_op *op = op_new(exec, effect);
+    struct mu_exec_op *op = op_new(exec, request);
 
-    if (strcmp(effect->op.name, "monitor") != 0) {
-        moved_forget(exec, effect->op.resource);
+    if (strcmp(request->op.name, "monitor") != 0) {
+        moved_forget(exec, request->op.resource);
     }
     op_enqueue(op);
 }
 
 void
-mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *effect)
+mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *request)
 {
-    struct mu_exec_op *op = op_new(exec, effect);
+    struct mu_exec_op *op = op_new(exec, request);
 
     op->is_own = true;
     op_enqueue(op);
 }
 
 void
-mu_exec_ask(struct mu_exec *exec, const struct mu_exec_request *effect,
+mu_exec_ask(struct mu_exec *exec, const struct mu_exec_request *request,
             mu_exec_function *function, void *user)
 {
-    struct mu_exec_op *op = op_new(exec, effect);
+    struct mu_exec_op *op = op_new(exec, request);
 
     op->is_own = true;
     op->answer = function;
@@ -601,7 +601,7 @@ op_find(struct mu_exec *exec, uint64_t exec_id)
     for (struct mu_exec_queue *queue = exec->queues; queue;
          queue = queue->next) {
         for (struct mu_exec_op *op = queue->head; op; op = op->next) {
-            if (op->effect.exec_id == exec_id && !op->is_recovered &&
+            if (op->request.exec_id == exec_id && !op->is_recovered &&
                 !op->is_own) {
                 return op;
             }
@@ -668,10 +668,10 @@ static void
 config_done(struct mu_exec_config *config)
 {
     const char *const strings[] = {
-        config->run_folder,     config->node_name,      config->ocf_root,
-        config->lsb_folder,     config->fence_folder,   config->helpers_folder,
-        config->rsctmp_folder,  config->work_folder,    config->bus_address,
-        config->drop_in_folder, config->secrets_folder, config->log_file,
+        config->run_folder,      config->host.node_name,      config->host.ocf_root,
+        config->host.lsb_folder, config->host.fence_folder,   config->host.helpers_folder,
+        config->rsctmp_folder,   config->work_folder,         config->bus_address,
+        config->drop_in_folder,  config->host.secrets_folder, config->host.log_file,
     };
 
     for (size_t i = 0; i < sizeof(strings) / sizeof(strings[0]); i++) {
@@ -735,14 +735,14 @@ mu_exec_op_result(struct mu_exec_op *op, enum mu_op_end end, int32_t rc)
 static void
 own_tell(const struct mu_exec_op *op)
 {
-    if (op->effect.target && (op->end != MU_OP_END_EXITED || op->rc != 0)) {
+    if (op->request.target && (op->end != MU_OP_END_EXITED || op->rc != 0)) {
         mu_log_with(MU_TRACE_WARNING,
-                    &(struct mu_log_fields){.resource = op->effect.op.resource,
-                                            .node = op->effect.target,
-                                            .operation = op->effect.op.name},
+                    &(struct mu_log_fields){.resource = op->request.op.resource,
+                                            .node = op->request.target,
+                                            .operation = op->request.op.name},
                     "%s was switched off and stays so: %s cannot switch it on: "
                     "%s",
-                    op->effect.target, op->effect.op.resource, op->reason);
+                    op->request.target, op->request.op.resource, op->reason);
     }
 }
 
@@ -755,7 +755,7 @@ mu_exec_op_report(struct mu_exec_op *op)
     struct mu_instant now = mu_clock_now();
     bool has_run = op->started.ms != INT64_MAX;
     struct mu_exec_result result = {
-        .exec_id = op->effect.exec_id,
+        .exec_id = op->request.exec_id,
         .end = op->end,
         .rc = op->rc,
         .exec_ms = has_run ? now.ms - op->started.ms : 0,

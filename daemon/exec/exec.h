@@ -23,6 +23,7 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
+#include "model/agent_env.h"
 #include "model/exec_request.h"
 #include "sys/loop.h"
 
@@ -42,20 +43,11 @@ struct mu_exec_config {
     mu_exec_changed_function *changed; /* Null: do not tell. */
     void *user;
     const char *run_folder;     /* /run/muster; must exist. */
-    const char *ocf_root;       /* /usr/lib/ocf */
-    const char *lsb_folder;     /* /etc/init.d */
-    const char *fence_folder;   /* /usr/sbin */
-    const char *helpers_folder; /* Where they are installed. */
+    struct mu_agent_host host;  /* See also mu_exec_node_set(). */
     const char *rsctmp_folder;  /* /run/resource-agents; made if missing. */
     const char *work_folder;    /* Where they start: /var/lib/pacemaker/cores */
-    const char *log_file;       /* /var/log/pacemaker/pacemaker.log, or null */
-    const char *secrets_folder; /* /var/lib/pacemaker/lrm/secrets */
     const char *bus_address;    /* Of systemd: the system bus. */
     const char *drop_in_folder; /* /run/systemd/system */
-    const char *node_name;      /* Ours, for agents; mu_exec_node_set(). */
-    uint32_t node_id;
-    bool is_debug;     /* Agents see HA_debug=1 (else 0). */
-    bool has_watchdog; /* Agents see PCMK_watchdog=true. */
 };
 
 /* Returns a new executor in '*ret_exec'; 'config' and its strings are copied.
@@ -84,11 +76,11 @@ const char *mu_exec_get_moved(const struct mu_exec *exec, uint32_t index);
 
 /* Runs an operation; everything is copied. What cannot even be started is
  * reported like any other end. */
-void mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *effect);
+void mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *request);
 
 /* The same for somebody who waits for the answer alone: 'function' gets it, unless
  * the exec is freed first. */
-void mu_exec_ask(struct mu_exec *exec, const struct mu_exec_request *effect,
+void mu_exec_ask(struct mu_exec *exec, const struct mu_exec_request *request,
                  mu_exec_function *function, void *user);
 
 /* Ends a queued or running operation: it is reported as CANCELLED once its

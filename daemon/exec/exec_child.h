@@ -13,7 +13,7 @@
 #include <sys/types.h>
 
 #include "base/attr.h"
-#include "daemon/exec/agent.h"
+#include "sys/agent.h"
 #include "daemon/exec/exec_record.h"
 
 struct mu_exec_child {

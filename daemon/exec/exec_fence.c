@@ -48,7 +48,7 @@ agent_changed(struct mu_exec *exec, const char *type)
     struct stat status;
     char *path;
 
-    if (mu_agent_locate(&exec->arena, &exec->config, &name, &path, &err) == 0 &&
+    if (mu_agent_locate(&exec->arena, &exec->config.host, &name, &path, &err) == 0 &&
         stat(path, &status) == 0) {
         changed = status.st_mtim;
     }
@@ -120,8 +120,8 @@ list_keep(struct mu_exec_op *op, struct mu_span answer)
     struct mu_exec_list *list = calloc(1, sizeof(*list));
 
     mu_assert(list);
-    list_forget(op->exec, op->effect.op.resource);
-    list->resource = strdup(op->effect.op.resource);
+    list_forget(op->exec, op->request.op.resource);
+    list->resource = strdup(op->request.op.resource);
     list->data = malloc(answer.size + 1);
     mu_assert(list->resource && list->data);
     if (answer.size > 0) {
@@ -151,9 +151,9 @@ mu_exec_fence_forget(struct mu_exec *exec, const char *resource)
 static const char *
 wanted_of(const struct mu_exec_op *op)
 {
-    const char *port = op->effect.target_port;
+    const char *port = op->request.target_port;
 
-    return port ? port : op->effect.target ? op->effect.target : "";
+    return port ? port : op->request.target ? op->request.target : "";
 }
 
 /* Answers from the list that was asked for last, if that was just now. */
@@ -162,7 +162,7 @@ list_recall(struct mu_exec_op *op)
 {
     for (const struct mu_exec_list *list = op->exec->lists; list;
          list = list->next) {
-        if (strcmp(list->resource, op->effect.op.resource) == 0 &&
+        if (strcmp(list->resource, op->request.op.resource) == 0 &&
             !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX),
                                mu_clock_now())) {
             return mu_ability_find_plug(
@@ -182,18 +182,18 @@ call_prepare(struct mu_exec_op *op)
     int64_t limit_ms = 0;
 
     if (op->is_learning) {
-        limit_ms = op->effect.timeout_ms / 3;
+        limit_ms = op->request.timeout_ms / 3;
         limit_ms = limit_ms < LEARN_MS_MAX ? limit_ms : LEARN_MS_MAX;
         op->tries_left = 1;
     } else {
-        op->tries_left = mu_agent_fence_tries(&op->effect, call->name);
-        limit_ms = mu_agent_fence_timeout_ms(&op->effect, call->name);
+        op->tries_left = mu_agent_fence_tries(&op->request, call->name);
+        limit_ms = mu_agent_fence_timeout_ms(&op->request, call->name);
         if (limit_ms <= 0 && call->purpose != MU_CALL_ACT) {
-            limit_ms = op->effect.timeout_ms / 3;
+            limit_ms = op->request.timeout_ms / 3;
         }
     }
     if (limit_ms > 0 && !op->is_learning && strcmp(call->name, "off") == 0 &&
-        strcmp(op->effect.op.name, "reboot") == 0) {
+        strcmp(op->request.op.name, "reboot") == 0) {
         /* The time was meant for a reboot, which this agent cannot do. */
         op->deadline = mu_instant_after(mu_clock_now(), limit_ms);
     }
@@ -209,27 +209,27 @@ call_prepare(struct mu_exec_op *op)
 static bool
 is_misplaced(const struct mu_exec_op *op, const struct mu_ability *ability)
 {
-    return ability->is_on_target && !op->effect.is_return &&
-           strcmp(op->effect.op.name, "on") == 0 && op->effect.target &&
-           mu_text_casecmp(op->effect.target, op->exec->config.node_name) != 0;
+    return ability->is_on_target && !op->request.is_return &&
+           strcmp(op->request.op.name, "on") == 0 && op->request.target &&
+           mu_text_casecmp(op->request.target, op->exec->config.host.node_name) != 0;
 }
 
 static bool
 calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
 {
-    const struct mu_call_wish wish = {.op_name = op->effect.op.name,
-                                      .is_return = op->effect.is_return,
-                                      .type = op->effect.type,
-                                      .params = op->effect.params,
-                                      .params_count = op->effect.params_count};
+    const struct mu_call_wish wish = {.op_name = op->request.op.name,
+                                      .is_return = op->request.is_return,
+                                      .type = op->request.type,
+                                      .params = op->request.params,
+                                      .params_count = op->request.params_count};
     struct mu_errbuf err;
 
     if (is_misplaced(op, ability)) {
         mu_exec_op_reason(op,
                           "%s lets in only the node that runs it: remove the "
                           "location constraint that keeps %s off %s",
-                          op->effect.type, op->effect.op.resource,
-                          op->effect.target);
+                          op->request.type, op->request.op.resource,
+                          op->request.target);
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return false;
     }
@@ -256,14 +256,14 @@ bool
 mu_exec_fence_begin(struct mu_exec_op *op)
 {
     static const struct mu_ability unknown;
-    bool is_metadata = strcmp(op->effect.op.name, "metadata") == 0;
-    const struct mu_exec_agent *agent = agent_find(op->exec, op->effect.type);
+    bool is_metadata = strcmp(op->request.op.name, "metadata") == 0;
+    const struct mu_exec_agent *agent = agent_find(op->exec, op->request.type);
 
     op->deadline = op->record.deadline;
     op->plug[0] = '\0';
     if (is_metadata ||
-        (!agent && (mu_agent_fence_is_power(&op->effect) ||
-                    strcmp(op->effect.op.name, "check") == 0))) {
+        (!agent && (mu_agent_fence_is_power(&op->request) ||
+                    strcmp(op->request.op.name, "check") == 0))) {
         op->is_learning = true;
         call_prepare(op);
         return true;
@@ -283,13 +283,13 @@ learn(struct mu_exec_op *op)
     if (op->end == MU_OP_END_EXITED && op->rc == 0 && output &&
         mu_ability_read((struct mu_span){output->data, output->size}, &ability,
                         &err) == 0) {
-        (void)agent_keep(op->exec, op->effect.type, &ability);
+        (void)agent_keep(op->exec, op->request.type, &ability);
     } else {
         mu_log(MU_TRACE_WARNING,
                "%s does not say what it can do: it is taken to reboot",
-               op->effect.type);
+               op->request.type);
     }
-    if (strcmp(op->effect.op.name, "metadata") == 0) {
+    if (strcmp(op->request.op.name, "metadata") == 0) {
         return false;
     }
     op->reason[0] = '\0';
@@ -325,15 +325,15 @@ list_judge(struct mu_exec_op *op)
             op,
             "%s has several plugs called %s: name them all in its "
             "pcmk_host_map",
-            op->effect.op.resource, wanted_of(op));
+            op->request.op.resource, wanted_of(op));
     } else if (rc == -ENOENT) {
         mu_exec_op_reason(op,
                           "%s does not know %s: its list has no such name; "
                           "pcmk_host_map says what a device calls a node",
-                          op->effect.op.resource, wanted_of(op));
+                          op->request.op.resource, wanted_of(op));
     } else if (op->reason[0] == '\0') {
         mu_exec_op_reason(op, "%s does not say which nodes it knows",
-                          op->effect.op.resource);
+                          op->request.op.resource);
     }
     if (op->end == MU_OP_END_EXITED) {
         mu_exec_op_result(op, MU_OP_END_EXITED, 1);
@@ -345,16 +345,16 @@ list_judge(struct mu_exec_op *op)
 static void
 return_start(struct mu_exec_op *op)
 {
-    struct mu_exec_request effect = op->effect;
-    int64_t own_ms = mu_agent_fence_timeout_ms(&op->effect, "on");
+    struct mu_exec_request request = op->request;
+    int64_t own_ms = mu_agent_fence_timeout_ms(&op->request, "on");
 
-    effect.exec_id = 0;
-    effect.op.name = "on";
-    effect.is_return = true;
-    effect.delay_ms = 0;
-    effect.target_port = op->plug[0] != '\0' ? op->plug : effect.target_port;
-    effect.timeout_ms = own_ms > 0 ? own_ms : effect.timeout_ms;
-    mu_exec_start_own(op->exec, &effect);
+    request.exec_id = 0;
+    request.op.name = "on";
+    request.is_return = true;
+    request.delay_ms = 0;
+    request.target_port = op->plug[0] != '\0' ? op->plug : request.target_port;
+    request.timeout_ms = own_ms > 0 ? own_ms : request.timeout_ms;
+    mu_exec_start_own(op->exec, &request);
 }
 
 bool
@@ -400,7 +400,7 @@ mu_exec_fence_command(const struct mu_exec_op *op,
                ? mu_agent_fence_metadata(context, ret_command, err)
                : mu_agent_fence_command(
                      context, &op->calls[op->call],
-                     op->plug[0] != '\0' ? op->plug : op->effect.target_port,
+                     op->plug[0] != '\0' ? op->plug : op->request.target_port,
                      ret_command, err);
 }
 
@@ -415,14 +415,14 @@ mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc)
 void
 mu_exec_fence_learn(struct mu_exec_op *op)
 {
-    const struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
-                                          .type = op->effect.type,
-                                          .op.resource = op->effect.type,
+    const struct mu_exec_request request = {.agent_class = MU_AGENT_FENCE,
+                                          .type = op->request.type,
+                                          .op.resource = op->request.type,
                                           .op.name = "metadata",
                                           .timeout_ms =
                                               INT64_C(3) * LEARN_MS_MAX};
 
-    if (!agent_find(op->exec, op->effect.type)) {
-        mu_exec_start_own(op->exec, &effect);
+    if (!agent_find(op->exec, op->request.type)) {
+        mu_exec_start_own(op->exec, &request);
     }
 }

@@ -33,21 +33,21 @@ struct mu_exec_ocf {
 /* Tells whether the result of the operation is compared with parameters of
  * later, or the operation itself depends on what the agent can do. */
 static bool
-is_concerned(const struct mu_exec_request *effect)
+is_concerned(const struct mu_exec_request *request)
 {
-    return effect->agent_class == MU_AGENT_OCF && effect->provider &&
-           effect->type && effect->op.interval_ms == 0 &&
-           mu_names_is_among(effect->op.name, "monitor start promote "
+    return request->agent_class == MU_AGENT_OCF && request->provider &&
+           request->type && request->op.interval_ms == 0 &&
+           mu_names_is_among(request->op.name, "monitor start promote "
                                               "migrate_from reload-agent");
 }
 
 static bool
-is_of(const struct mu_exec_ocf *agent, const struct mu_exec_request *effect)
+is_of(const struct mu_exec_ocf *agent, const struct mu_exec_request *request)
 {
     char name[2 * MU_NAME_SIZE_MAX];
 
-    return mu_text_format(name, sizeof(name), "ocf:%s:%s", effect->provider,
-                          effect->type) &&
+    return mu_text_format(name, sizeof(name), "ocf:%s:%s", request->provider,
+                          request->type) &&
            strcmp(agent->name, name) == 0;
 }
 
@@ -56,7 +56,7 @@ agent_find(const struct mu_exec_op *op)
 {
     struct mu_exec_ocf *agent = op->exec->ocf_agents;
 
-    while (agent && !is_of(agent, &op->effect)) {
+    while (agent && !is_of(agent, &op->request)) {
         agent = agent->next;
     }
     return agent;
@@ -85,7 +85,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
         struct mu_exec_op *op = queue->head;
 
         if (op && op->is_waiting && op->state == MU_EXEC_OP_DELAYED &&
-            is_of(agent, &op->effect)) {
+            is_of(agent, &op->request)) {
             op->is_waiting = false;
             mu_exec_op_run(op);
         }
@@ -95,9 +95,9 @@ on_metadata(void *user, const struct mu_exec_result *result)
 static void
 agent_ask(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 {
-    const struct mu_exec_request effect = {.agent_class = MU_AGENT_OCF,
-                                          .provider = op->effect.provider,
-                                          .type = op->effect.type,
+    const struct mu_exec_request request = {.agent_class = MU_AGENT_OCF,
+                                          .provider = op->request.provider,
+                                          .type = op->request.type,
                                           .op.resource = agent->name,
                                           .op.name = "meta-data",
                                           .timeout_ms = ASK_MS_MAX};
@@ -105,21 +105,21 @@ agent_ask(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
     mu_arena_reset(&agent->arena);
     agent->reload = (struct mu_reload){0};
     agent->is_asked = true;
-    mu_exec_ask(op->exec, &effect, on_metadata, agent);
+    mu_exec_ask(op->exec, &request, on_metadata, agent);
 }
 
 bool
 mu_exec_ocf_begin(struct mu_exec_op *op)
 {
-    struct mu_agent_name name = {MU_AGENT_OCF, op->effect.provider,
-                                 op->effect.type};
+    struct mu_agent_name name = {MU_AGENT_OCF, op->request.provider,
+                                 op->request.type};
     struct mu_exec_ocf *agent;
     struct mu_errbuf err;
     struct stat status;
     char *path;
 
-    if (!is_concerned(&op->effect) ||
-        mu_agent_locate(&op->exec->arena, &op->exec->config, &name, &path,
+    if (!is_concerned(&op->request) ||
+        mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path,
                         &err) < 0 ||
         stat(path, &status) < 0) {
         return true;
@@ -151,19 +151,19 @@ const char *
 mu_exec_ocf_action(const struct mu_exec_op *op)
 {
     const struct mu_exec_ocf *agent =
-        is_concerned(&op->effect) ? agent_find(op) : NULL;
+        is_concerned(&op->request) ? agent_find(op) : NULL;
 
     return agent && agent->reload.action &&
-                   strcmp(op->effect.op.name, "reload-agent") == 0
+                   strcmp(op->request.op.name, "reload-agent") == 0
                ? agent->reload.action
-               : op->effect.op.name;
+               : op->request.op.name;
 }
 
 void
 mu_exec_ocf_tell(const struct mu_exec_op *op, struct mu_exec_result *result)
 {
     const struct mu_exec_ocf *agent =
-        is_concerned(&op->effect) ? agent_find(op) : NULL;
+        is_concerned(&op->request) ? agent_find(op) : NULL;
 
     if (agent && !agent->is_asked) {
         result->restart_params = agent->reload.restart_params;

@@ -12,8 +12,8 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
-#include "daemon/exec/agent_ocf.h"
-#include "daemon/exec/agent_secret.h"
+#include "sys/agent.h"
+#include "sys/agent_secret.h"
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/exec_private.h"
 #include "model/status.h"
@@ -67,22 +67,22 @@ mu_exec_op_run(struct mu_exec_op *op)
     op->started = mu_clock_now();
     op->started_wall_ms = mu_clock_wall_ms();
     op->record.deadline =
-        op->effect.timeout_ms > 0
-            ? mu_instant_after(op->started, op->effect.timeout_ms)
+        op->request.timeout_ms > 0
+            ? mu_instant_after(op->started, op->request.timeout_ms)
             : MU_INSTANT_NEVER;
     mu_loop_timer_init(&op->timer, exec->config.loop, on_timer, op);
     (void)mu_text_format(op->record.marker, sizeof(op->record.marker),
                          "%s.%" PRIu64, exec->marker_prefix, ++counter);
     (void)mu_text_format(op->record.resource, sizeof(op->record.resource), "%s",
-                         op->effect.op.resource);
+                         op->request.op.resource);
     (void)mu_text_format(op->record.op_name, sizeof(op->record.op_name), "%s",
-                         op->effect.op.name);
-    op->effect.agent_class = class_resolve(op);
-    if (op->effect.agent_class == MU_AGENT_SYSTEMD) {
+                         op->request.op.name);
+    op->request.agent_class = class_resolve(op);
+    if (op->request.agent_class == MU_AGENT_SYSTEMD) {
         unit_start(op);
         return;
     }
-    if (op->effect.agent_class == MU_AGENT_FENCE) {
+    if (op->request.agent_class == MU_AGENT_FENCE) {
         if (fence_answer(op) || !mu_exec_fence_begin(op)) {
             mu_exec_op_report_later(op);
             return;
@@ -149,18 +149,18 @@ mu_exec_op_reason(struct mu_exec_op *op, const char *format, ...)
 static enum mu_agent_class
 class_resolve(const struct mu_exec_op *op)
 {
-    const struct mu_exec_request *effect = &op->effect;
+    const struct mu_exec_request *request = &op->request;
     const struct mu_agent_name script = {.agent_class = MU_AGENT_LSB,
-                                         .type = effect->type};
+                                         .type = request->type};
     struct mu_errbuf err;
     char *path;
 
-    if (effect->agent_class != MU_AGENT_SERVICE) {
-        return effect->agent_class;
+    if (request->agent_class != MU_AGENT_SERVICE) {
+        return request->agent_class;
     }
-    return mu_agent_unit_exists(effect->type) ||
+    return mu_agent_unit_exists(request->type) ||
                    (mu_agent_unit_is_systemd_here() &&
-                    mu_agent_locate(&op->exec->arena, &op->exec->config,
+                    mu_agent_locate(&op->exec->arena, &op->exec->config.host,
                                     &script, &path, &err) < 0)
                ? MU_AGENT_SYSTEMD
                : MU_AGENT_LSB;
@@ -173,9 +173,9 @@ unit_start(struct mu_exec_op *op)
     op->state = MU_EXEC_OP_RUNNING;
     op->unit_op = mu_agent_systemd_start(
         op->exec->systemd,
-        &(struct mu_agent_systemd_request){.unit = op->effect.type,
-                                           .op_name = op->effect.op.name,
-                                           .resource = op->effect.op.resource,
+        &(struct mu_agent_systemd_request){.unit = op->request.type,
+                                           .op_name = op->request.op.name,
+                                           .resource = op->request.op.resource,
                                            .function = on_unit,
                                            .user = op});
     mu_loop_timer_arm(&op->timer, op->record.deadline);
@@ -215,19 +215,19 @@ fence_answer(struct mu_exec_op *op)
 {
     struct mu_exec *exec = op->exec;
 
-    switch (mu_agent_fence_kind(&op->effect)) {
+    switch (mu_agent_fence_kind(&op->request)) {
     case MU_AGENT_FENCE_RUN:
     case MU_AGENT_FENCE_START:
         return false;
     case MU_AGENT_FENCE_STOP:
-        mu_exec_fence_forget(exec, op->effect.op.resource);
-        device_register(exec, op->effect.op.resource, false);
+        mu_exec_fence_forget(exec, op->request.op.resource);
+        device_register(exec, op->request.op.resource, false);
         mu_exec_op_result(op, MU_OP_END_EXITED, 0);
         return true;
     case MU_AGENT_FENCE_PROBE:
         mu_exec_fence_learn(op);
         mu_exec_op_result(op, MU_OP_END_EXITED,
-                          device_is_registered(exec, op->effect.op.resource) ? 0
+                          device_is_registered(exec, op->request.op.resource) ? 0
                                                                           : 7);
         return true;
     }
@@ -262,12 +262,12 @@ command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
              struct mu_errbuf *err)
 {
     struct mu_agent_context context = {.arena = &op->exec->arena,
-                                       .config = &op->exec->config,
-                                       .effect = &op->effect,
+                                       .host = &op->exec->config.host,
+                                       .request = &op->request,
                                        .action = mu_exec_ocf_action(op),
                                        .marker = op->record.marker};
 
-    switch (op->effect.agent_class) {
+    switch (op->request.agent_class) {
     case MU_AGENT_OCF:
         return mu_agent_ocf_command(&context, ret_command, err);
     case MU_AGENT_LSB:
@@ -346,7 +346,7 @@ on_timer(void *user)
 static bool
 op_continue(struct mu_exec_op *op)
 {
-    if (op->effect.agent_class != MU_AGENT_FENCE || op->is_recovered ||
+    if (op->request.agent_class != MU_AGENT_FENCE || op->is_recovered ||
         !mu_exec_fence_advance(op)) {
         return false;
     }
@@ -374,9 +374,9 @@ op_exited(struct mu_exec_op *op, const struct mu_exec_exit *exit)
     if (op_retry(op) || op_continue(op)) {
         return;
     }
-    if (op->effect.agent_class == MU_AGENT_FENCE && !op->is_recovered &&
-        mu_agent_fence_kind(&op->effect) == MU_AGENT_FENCE_START) {
-        device_register(op->exec, op->effect.op.resource,
+    if (op->request.agent_class == MU_AGENT_FENCE && !op->is_recovered &&
+        mu_agent_fence_kind(&op->request) == MU_AGENT_FENCE_START) {
+        device_register(op->exec, op->request.op.resource,
                         op->end == MU_OP_END_EXITED && op->rc == 0);
     }
     record_settle(op);
@@ -394,10 +394,10 @@ exit_judge(struct mu_exec_op *op, const struct mu_exec_exit *exit)
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return;
     }
-    switch (op->effect.agent_class) {
+    switch (op->request.agent_class) {
     case MU_AGENT_LSB:
     case MU_AGENT_SERVICE:
-        rc = mu_agent_lsb_rc(op->effect.op.name, rc);
+        rc = mu_agent_lsb_rc(op->request.op.name, rc);
         break;
     case MU_AGENT_FENCE:
         rc = mu_exec_fence_rc(op, rc);
@@ -420,11 +420,11 @@ op_retry(struct mu_exec_op *op)
         return false;
     }
     mu_log_with(MU_TRACE_INFO,
-                &(struct mu_log_fields){.resource = op->effect.op.resource,
-                                        .node = op->effect.target,
-                                        .operation = op->effect.op.name},
-                "%s: %s failed, trying again: %s", op->effect.op.resource,
-                op->effect.op.name, op->reason);
+                &(struct mu_log_fields){.resource = op->request.op.resource,
+                                        .node = op->request.target,
+                                        .operation = op->request.op.name},
+                "%s: %s failed, trying again: %s", op->request.op.resource,
+                op->request.op.name, op->reason);
     mu_exec_op_close(op);
     op->reason[0] = '\0';
     op_launch(op);
@@ -462,7 +462,7 @@ op_killed(struct mu_exec_op *op, const struct mu_exec_exit *exit)
 static void
 timeout_explain(struct mu_exec_op *op)
 {
-    int64_t timeout_ms = op->effect.timeout_ms;
+    int64_t timeout_ms = op->request.timeout_ms;
     bool is_whole = timeout_ms % 1000 == 0;
     char said[MU_REASON_SIZE_MAX + 2] = "";
 
@@ -521,8 +521,8 @@ static void
 reason_take(struct mu_exec_op *op, const char *said)
 {
     const struct mu_agent_context context = {.arena = &op->exec->arena,
-                                             .config = &op->exec->config,
-                                             .effect = &op->effect,
+                                             .host = &op->exec->config.host,
+                                             .request = &op->request,
                                              .marker = op->record.marker};
     char text[MU_REASON_SIZE_MAX];
 
@@ -545,7 +545,7 @@ reason_from_streams(struct mu_exec_op *op, int32_t rc)
     output = &op->process.streams[MU_EXEC_STDERR];
     if (output->reason[0] != '\0') {
         reason_take(op, output->reason);
-    } else if (op->effect.agent_class != MU_AGENT_OCF ||
+    } else if (op->request.agent_class != MU_AGENT_OCF ||
                (rc != MU_RC_OK && rc != MU_RC_NOT_RUNNING &&
                 rc != MU_RC_PROMOTED)) {
         reason_take(op, output->tail);

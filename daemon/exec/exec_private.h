@@ -10,7 +10,7 @@
 #include <sys/types.h>
 
 #include "base/arena.h"
-#include "daemon/exec/agent.h"
+#include "sys/agent.h"
 #include "daemon/exec/agent_systemd.h"
 #include "daemon/exec/exec.h"
 #include "daemon/exec/exec_process.h"
@@ -31,7 +31,7 @@ struct mu_exec_op {
     struct mu_exec_queue *queue;
     struct mu_exec_op *next;        /* In the queue. */
     struct mu_exec_op *report_next; /* In the list of answers due. */
-    struct mu_exec_request effect;   /* Points into 'memory'. */
+    struct mu_exec_request request;   /* Points into 'memory'. */
     void *memory;                   /* Owned. */
     enum mu_exec_op_state state;
     struct mu_exec_record record; /* Marker, pid, deadline. */
@@ -131,7 +131,7 @@ void mu_exec_op_report(struct mu_exec_op *op);
 void mu_exec_op_report_later(struct mu_exec_op *op);
 
 /* As mu_exec_start(), for ourselves: how it ends is logged, not reported. */
-void mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *effect);
+void mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *request);
 
 /* Returns whether an operation can begin at once. Else its OCF agent is being
  * asked about itself, and the operation is run after that. */

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/exec/agent.h"
+#include "model/agent_env.h"
 
 enum {
     STOP_ROUNDS_COUNT_MAX = 8,

@@ -27,7 +27,7 @@
 
 #include "base/arena.h"
 #include "base/text.h"
-#include "daemon/exec/agent.h"
+#include "model/agent_env.h"
 #include "daemon/exec/exec_tree.h"
 #include "daemon/job/job_run.h"
 #include "daemon/job/job_tidy.h"

@@ -6,10 +6,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "daemon/exec/agent.h"
+#include "sys/agent.h"
 #include "daemon/exec/exec_process.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -173,11 +174,11 @@ command_make(struct mu_alerts *alerts, const struct mu_alert_run *run,
              const char *marker, struct mu_agent_command *ret_command)
 {
     const struct mu_agent_context context = {.arena = &alerts->scratch,
-                                             .config = alerts->config.exec,
+                                             .host = &alerts->config.exec->host,
                                              .marker = marker};
     struct mu_agent_env env;
 
-    mu_agent_env_init(&env, &context, "alert");
+    mu_agent_env_init(&env, &context, environ, "alert");
     if (alerts->has_user) {
         mu_agent_env_put(&env, "HOME", alerts->home);
         mu_agent_env_put(&env, "USER", alerts->user_name);

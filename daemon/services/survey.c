@@ -24,7 +24,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "daemon/corosync/nodelist.h"
-#include "daemon/exec/agent.h"
+#include "sys/agent.h"
 #include "daemon/exec/agent_unit.h"
 #include "model/twin.h"
 
@@ -49,7 +49,7 @@ agent_is_missing(struct mu_arena *arena,
                access("/run/systemd/system", F_OK) == 0 &&
                !mu_agent_unit_exists(primitive->type);
     }
-    rc = mu_agent_locate(arena, context->exec, &name, &path, err);
+    rc = mu_agent_locate(arena, &context->exec->host, &name, &path, err);
     return rc < 0 && rc != -ENOTSUP && rc != -EINVAL;
 }
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/exec/agent_ocf.h"
+#include "sys/agent.h"
 #include "model/names.h"
 #include "model/peer_words.h"
 #include "tools/common/agents.h"
@@ -24,7 +24,7 @@ struct work {
     const char *resource; /* Null: the agent is named by options. */
     const char *node;     /* This one, or "". */
     const char *class_name;
-    struct mu_exec_request effect;
+    struct mu_exec_request request;
     struct mu_pcmk_pairs params;
     int rc;
     enum mu_op_status status;
@@ -33,21 +33,15 @@ struct work {
     char *errors;       /* Or null. */
 };
 
-static struct mu_exec_config
-config_make(const char *node)
+static struct mu_agent_host
+host_make(const char *node)
 {
-    return (struct mu_exec_config){.run_folder = "/run/muster",
-                                   .ocf_root = mu_agents_ocf_root(),
-                                   .lsb_folder = "/etc/init.d",
-                                   .fence_folder = "/usr/sbin",
-                                   .helpers_folder = MU_HELPERS_FOLDER,
-                                   .rsctmp_folder = "/run/resource-agents",
-                                   .work_folder = "/var/lib/muster",
-                                   .secrets_folder =
-                                       "/var/lib/pacemaker/lrm/secrets",
-                                   .bus_address = "",
-                                   .drop_in_folder = "",
-                                   .node_name = node};
+    return (struct mu_agent_host){.ocf_root = mu_agents_ocf_root(),
+                                  .lsb_folder = "/etc/init.d",
+                                  .fence_folder = "/usr/sbin",
+                                  .helpers_folder = MU_HELPERS_FOLDER,
+                                  .secrets_folder = "/var/lib/pacemaker/lrm/secrets",
+                                  .node_name = node};
 }
 
 /* The agent's commands must work on the file that this one works on. */
@@ -96,7 +90,7 @@ command_run(const struct mu_pcmk_look *look,
     size_t size = 0;
     int error = mu_capture_run(
         look->arena,
-        &(struct mu_capture){.timeout_ms = work->effect.timeout_ms,
+        &(struct mu_capture){.timeout_ms = work->request.timeout_ms,
                              .size_max = OUTPUT_SIZE_MAX,
                              .is_truncated = true,
                              .variables = variables_make(look, command->envp),
@@ -113,22 +107,22 @@ command_run(const struct mu_pcmk_look *look,
         work->reason = error == -ETIMEDOUT
                            ? "Process did not exit within specified timeout"
                            : strerror(-error);
-    } else if (work->effect.agent_class == MU_AGENT_LSB) {
-        work->rc = mu_agent_lsb_rc(work->effect.op.name, work->rc);
+    } else if (work->request.agent_class == MU_AGENT_LSB) {
+        work->rc = mu_agent_lsb_rc(work->request.op.name, work->rc);
     }
 }
 
 static void
 agent_run(const struct mu_pcmk_look *look, struct work *work)
 {
-    const struct mu_exec_config config = config_make(work->node);
+    const struct mu_agent_host host = host_make(work->node);
     const struct mu_agent_context context = {
         .arena = look->arena,
-        .config = &config,
-        .effect = &work->effect,
-        .action = work->effect.op.name,
+        .host = &host,
+        .request = &work->request,
+        .action = work->request.op.name,
         .marker = mu_text_make(look->arena, "by-hand-%d", (int)getpid())};
-    enum mu_agent_class class = work->effect.agent_class;
+    enum mu_agent_class class = work->request.agent_class;
     struct mu_agent_command command;
     struct mu_errbuf err = {.text = ""};
     int error;
@@ -193,8 +187,8 @@ result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
     mu_output_xml(mu_pcmk_xml_wrap(
         arena, 1, "resource-agent-action",
         (const char *[]){"action", work->name, "class", work->class_name,
-                         "type", work->effect.type, "rsc", work->resource,
-                         "provider", work->effect.provider, NULL},
+                         "type", work->request.type, "rsc", work->resource,
+                         "provider", work->request.provider, NULL},
         inner.data));
 }
 
@@ -204,11 +198,11 @@ result_print(const struct mu_pcmk_look *look, const struct work *work,
 {
     struct mu_arena *arena = look->arena;
     const char *id = work->resource;
-    const char *provider = work->effect.provider;
+    const char *provider = work->request.provider;
     const char *operation = mu_text_make(
         arena, "Operation %s%s%s (%s%s%s:%s)", work->name, id ? " for " : "",
         id ? id : "", work->class_name, provider ? ":" : "",
-        provider ? provider : "", work->effect.type);
+        provider ? provider : "", work->request.type);
     const char *reason =
         work->reason ? mu_text_make(arena, ": %s", work->reason) : "";
     struct mu_pcmk_list list = {.title = "overrides"};
@@ -276,10 +270,10 @@ agent_read(struct mu_pcmk_look *look, struct work *work)
     }
     work->class_name = call->class_name;
     work->params = call->options;
-    work->effect.provider = call->provider;
-    work->effect.type = call->type;
-    work->effect.op.resource = "test";
-    work->effect.timeout_ms = AGENT_MS;
+    work->request.provider = call->provider;
+    work->request.type = call->type;
+    work->request.op.resource = "test";
+    work->request.timeout_ms = AGENT_MS;
     return MU_PCMK_OK;
 }
 
@@ -297,7 +291,7 @@ primitive_find(const struct mu_pcmk_look *look, const struct work *work,
         mu_pcmk_look_is_on(top, item == top ? MU_CONFIG_NONE : here);
 
     if (is_active && !look->call->is_forced &&
-        mu_names_is_among(work->effect.op.name, "start promote demote")) {
+        mu_names_is_among(work->request.op.name, "start promote demote")) {
         mu_pcmk_result_complain(look->tool,
                                 "It is not safe to %s %s here: the cluster "
                                 "claims it is already active",
@@ -344,7 +338,7 @@ resource_read(struct mu_pcmk_look *look, struct work *work)
     context = mu_pcmk_look_context(look, item->index,
                                    mu_pcmk_look_find_node(look, work->node));
     one = &look->config->resources[item->index];
-    mu_params_resolve(look->arena, &context, work->effect.op.name, 0, &params);
+    mu_params_resolve(look->arena, &context, work->request.op.name, 0, &params);
     for (uint32_t i = 0; i < params.params_count; i++) {
         *mu_vec_add(look->arena, &work->params.all) = params.params[i];
     }
@@ -353,12 +347,12 @@ resource_read(struct mu_pcmk_look *look, struct work *work)
                          ? look->call->resource
                          : item->name;
     work->class_name = one->class_name;
-    work->effect.provider = one->provider;
-    work->effect.type = one->type;
-    work->effect.op.resource = item->resource;
-    work->effect.timeout_ms = params.timeout_ms;
-    work->effect.meta = params.meta;
-    work->effect.meta_count = params.meta_count;
+    work->request.provider = one->provider;
+    work->request.type = one->type;
+    work->request.op.resource = item->resource;
+    work->request.timeout_ms = params.timeout_ms;
+    work->request.meta = params.meta;
+    work->request.meta_count = params.meta_count;
     return MU_PCMK_OK;
 }
 
@@ -372,7 +366,7 @@ mu_pcmk_execute_run(struct mu_pcmk_look *look)
     const struct mu_pcmk_resource *call = look->call;
     struct work work = {.name = names[call->what - MU_PCMK_VALIDATE][0],
                         .node = "",
-                        .effect.op.name =
+                        .request.op.name =
                             names[call->what - MU_PCMK_VALIDATE][1]};
     struct mu_pcmk_pairs overrides = call->overrides;
     int code =
@@ -385,11 +379,11 @@ mu_pcmk_execute_run(struct mu_pcmk_look *look)
     for (size_t i = 0; i < overrides.all.count; i++) {
         mu_pcmk_pairs_put(look->arena, &work.params, overrides.all.items[i]);
     }
-    work.effect.agent_class = mu_names_agent_class(work.class_name);
-    work.effect.params = work.params.all.items;
-    work.effect.params_count = (uint32_t)work.params.all.count;
+    work.request.agent_class = mu_names_agent_class(work.class_name);
+    work.request.params = work.params.all.items;
+    work.request.params_count = (uint32_t)work.params.all.count;
     if (call->timeout_ms > 0) {
-        work.effect.timeout_ms = call->timeout_ms;
+        work.request.timeout_ms = call->timeout_ms;
     }
     agent_run(look, &work);
     (look->is_xml ? result_print_xml : result_print)(look, &work, &overrides);

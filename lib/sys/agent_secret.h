@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_DAEMON_EXEC_AGENT_SECRET_H
-#define MU_DAEMON_EXEC_AGENT_SECRET_H
+#ifndef MU_SYS_AGENT_SECRET_H
+#define MU_SYS_AGENT_SECRET_H
 
 /* Agent secret: what does a parameter say that the configuration keeps silent
  * about?
@@ -9,7 +9,7 @@
  * and "lrm://" into the configuration. Agents get the value. */
 
 #include "base/errbuf.h"
-#include "daemon/exec/agent.h"
+#include "model/agent_env.h"
 
 /* Puts the value of 'pair' for the resource of 'context' into '*ret_value': its
  * own, or that of the secret it stands for, on the context's arena. 0 or
@@ -23,4 +23,4 @@ MU_NODISCARD int mu_agent_secret_get(const struct mu_agent_context *context,
  * 'context' said and everybody may read. */
 void mu_agent_secret_hide(const struct mu_agent_context *context, char *text);
 
-#endif /* MU_DAEMON_EXEC_AGENT_SECRET_H */
+#endif /* MU_SYS_AGENT_SECRET_H */

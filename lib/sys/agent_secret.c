@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemon/exec/agent_secret.h"
+#include "sys/agent_secret.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,8 +49,8 @@ static char *
 secret_read(const struct mu_agent_context *context, const char *name,
             const char **ret_path)
 {
-    const char *resource = context->effect->op.resource;
-    const char *folder = context->config->secrets_folder;
+    const char *resource = context->request->op.resource;
+    const char *folder = context->host->secrets_folder;
     char *path =
         mu_text_make(context->arena, "%s/%s/%s", folder, resource, name);
     char *text = text_read(context->arena, path);
@@ -136,8 +136,8 @@ value_hide(const char *value, char *text)
 void
 mu_agent_secret_hide(const struct mu_agent_context *context, char *text)
 {
-    for (uint32_t i = 0; i < context->effect->params_count; i++) {
-        const struct mu_pair *pair = &context->effect->params[i];
+    for (uint32_t i = 0; i < context->request->params_count; i++) {
+        const struct mu_pair *pair = &context->request->params[i];
         const char *value = pair->value;
         struct mu_errbuf err;
 

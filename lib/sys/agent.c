@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sys/agent.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "sys/agent_secret.h"
+
+/* Tells whether a name from the configuration may become part of a path. */
+static int
+name_validate(const char *name, const char *what, struct mu_errbuf *err)
+{
+    if (!name || name[0] == '\0') {
+        mu_errbuf_set(err, "the agent has no %s", what);
+        return -EINVAL;
+    }
+    if (name[0] == '.' || strchr(name, '/')) {
+        mu_errbuf_set(err, "\"%s\" cannot be the %s of an agent", name, what);
+        return -EINVAL;
+    }
+    return 0;
+}
+
+int
+mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
+                const struct mu_agent_name *name, char **ret_path,
+                struct mu_errbuf *err)
+{
+    const char *folder = NULL;
+    char *path;
+    int rc = name_validate(name->type, "type", err);
+
+    switch (name->agent_class) {
+    case MU_AGENT_OCF:
+        rc = rc ? rc : name_validate(name->provider, "provider", err);
+        folder = mu_text_make(arena, "%s/resource.d/%s", host->ocf_root,
+                              name->provider ? name->provider : "");
+        break;
+    case MU_AGENT_LSB:
+        folder = host->lsb_folder;
+        break;
+    case MU_AGENT_FENCE:
+        folder = host->fence_folder;
+        break;
+    case MU_AGENT_SYSTEMD:
+    case MU_AGENT_SERVICE:
+    case MU_AGENT_OTHER:
+        mu_errbuf_set(err, "an agent of this class is no program");
+        return -ENOTSUP;
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    path = mu_text_make(arena, "%s/%s", folder, name->type);
+    rc = mu_agent_check_path(path, err);
+    if (rc == 0) {
+        *ret_path = path;
+    }
+    return rc;
+}
+
+int
+mu_agent_program(const struct mu_agent_context *context, char **ret_path,
+                 struct mu_errbuf *err)
+{
+    const struct mu_agent_name name = {context->request->agent_class,
+                                       context->request->provider,
+                                       context->request->type};
+
+    return mu_agent_locate(context->arena, context->host, &name, ret_path,
+                           err);
+}
+
+int
+mu_agent_check_path(const char *path, struct mu_errbuf *err)
+{
+    struct stat status;
+
+    if (stat(path, &status) < 0) {
+        int error = errno;
+
+        mu_errbuf_set(
+            err, error == ENOENT ? "%s does not exist" : "%s cannot be read",
+            path);
+        return -error;
+    }
+    if (!S_ISREG(status.st_mode)) {
+        mu_errbuf_set(err, "%s is not a file", path);
+        return -EACCES;
+    }
+    /* Root may run a file as soon as anybody may: ask for any x bit. */
+    if (access(path, X_OK) < 0) {
+        mu_errbuf_set(err, "%s is not executable", path);
+        return -EACCES;
+    }
+    return 0;
+}
+
+/* A secret that is lost must not keep a service from being found and
+ * stopped. */
+static bool
+needs_secrets(const struct mu_exec_request *request)
+{
+    bool is_probe =
+        request->op.interval_ms == 0 && strcmp(request->op.name, "monitor") == 0;
+
+    return !is_probe && strcmp(request->op.name, "stop") != 0 &&
+           strcmp(request->op.name, "demote") != 0;
+}
+
+static int
+params_set(struct mu_agent_env *env, const struct mu_agent_context *context,
+           struct mu_errbuf *err)
+{
+    const struct mu_exec_request *request = context->request;
+
+    for (uint32_t i = 0; i < request->params_count; i++) {
+        const struct mu_pair *pair = &request->params[i];
+        const char *value;
+        int rc;
+
+        if (!pair->value || pair->name[0] == '\0' || strchr(pair->name, '=')) {
+            continue;
+        }
+        rc = mu_agent_secret_get(context, pair, &value, err);
+        if (rc < 0 && needs_secrets(request)) {
+            return rc;
+        }
+        mu_agent_env_put_param(env, pair->name, value);
+    }
+    return 0;
+}
+
+int
+mu_agent_ocf_command(const struct mu_agent_context *context,
+                     struct mu_agent_command *ret_command,
+                     struct mu_errbuf *err)
+{
+    const struct mu_exec_request *request = context->request;
+    struct mu_arena *arena = context->arena;
+    struct mu_agent_env env;
+    char *path;
+    char **argv;
+    int rc = mu_agent_program(context, &path, err);
+
+    if (rc < 0) {
+        return rc;
+    }
+    mu_agent_env_init(&env, context, environ, "pacemaker-execd");
+    mu_agent_env_put_ocf(&env, context);
+    rc = params_set(&env, context, err);
+    if (rc < 0) {
+        return rc;
+    }
+    argv = mu_arena_new(arena, char *, 3);
+    argv[0] = path;
+    argv[1] = mu_text_make(arena, "%s",
+                           context->action ? context->action : request->op.name);
+    *ret_command = (struct mu_agent_command){
+        .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
+    return 0;
+}
+
+int
+mu_agent_lsb_command(const struct mu_agent_context *context,
+                     struct mu_agent_command *ret_command,
+                     struct mu_errbuf *err)
+{
+    const struct mu_exec_request *request = context->request;
+    struct mu_arena *arena = context->arena;
+    struct mu_agent_env env;
+    char *path;
+    char **argv;
+    int rc = mu_agent_program(context, &path, err);
+
+    if (rc < 0) {
+        return rc;
+    }
+    mu_agent_env_init(&env, context, environ, "pacemaker-execd");
+    argv = mu_arena_new(arena, char *, 3);
+    argv[0] = path;
+    argv[1] = mu_text_make(
+        arena, "%s",
+        strcmp(request->op.name, "monitor") == 0 ? "status" : request->op.name);
+    *ret_command = (struct mu_agent_command){
+        .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
+    return 0;
+}

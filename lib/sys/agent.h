@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SYS_AGENT_H
+#define MU_SYS_AGENT_H
+
+/* Agent: finds the program of an agent and builds the command for an operation: its
+ * path, arguments, environment and standard input. Nothing is run here. */
+
+#include "base/arena.h"
+#include "base/attr.h"
+#include "base/errbuf.h"
+#include "base/span.h"
+#include "model/agent_env.h"
+
+/* What the configuration calls an agent. */
+struct mu_agent_name {
+    enum mu_agent_class agent_class;
+    const char *provider; /* OCF only, else null. */
+    const char *type;
+};
+
+struct mu_agent_command {
+    char *path;           /* Of the program. */
+    char **argv;          /* Ends with null. */
+    char **envp;          /* Ends with null; sorted. */
+    struct mu_span input; /* What it reads; empty: /dev/null. */
+};
+
+/* Tells which program an agent is; '*ret_path' is on 'arena'. 0, -ENOTSUP for
+ * classes that are no programs, -EINVAL for a name that may not become part of
+ * a path, or negative errno when there is no such program; with a sentence. */
+MU_NODISCARD int mu_agent_locate(struct mu_arena *arena,
+                                 const struct mu_agent_host *host,
+                                 const struct mu_agent_name *name,
+                                 char **ret_path, struct mu_errbuf *err);
+
+/* Tells whether 'path' is a program that can be run here. 0, or negative errno with a
+ * sentence. */
+MU_NODISCARD int mu_agent_check_path(const char *path, struct mu_errbuf *err);
+
+/* The same for the operation in 'context'. */
+MU_NODISCARD int mu_agent_program(const struct mu_agent_context *context,
+                                  char **ret_path, struct mu_errbuf *err);
+
+/* Builds the command of an OCF agent on the context's arena. Returns 0, or a negative
+ * errno with a message if the agent cannot be run: -ENOENT, -EACCES, -EINVAL. */
+MU_NODISCARD int mu_agent_ocf_command(const struct mu_agent_context *context,
+                                      struct mu_agent_command *ret_command,
+                                      struct mu_errbuf *err);
+
+/* The same for a script in /etc/init.d. */
+MU_NODISCARD int mu_agent_lsb_command(const struct mu_agent_context *context,
+                                      struct mu_agent_command *ret_command,
+                                      struct mu_errbuf *err);
+
+#endif /* MU_SYS_AGENT_H */
