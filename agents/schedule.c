@@ -22,8 +22,8 @@
 
 #include "base/text.h"
 #include "client/connection.h"
-#include "daemon/job/job_run.h"
 #include "job/calendar.h"
+#include "job/run_files.h"
 #include "job/spec.h"
 #include "sys/clock.h"
 #include "sys/nss.h"

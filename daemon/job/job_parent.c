@@ -27,9 +27,9 @@
 
 #include "base/arena.h"
 #include "base/text.h"
+#include "job/run_files.h"
 #include "model/agent_env.h"
 #include "daemon/exec/exec_tree.h"
-#include "daemon/job/job_run.h"
 #include "daemon/job/job_tidy.h"
 #include "job/spec.h"
 

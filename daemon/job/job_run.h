@@ -16,32 +16,16 @@
  *
  * Invariant: a number is begun at most once; its end is said until it is taken. */
 
-#include <inttypes.h>
 #include <stdint.h>
 
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "base/text.h"
 #include "job/job.h"
+#include "job/run_files.h"
 #include "job/spec.h"
 #include "sys/loop.h"
 
-/* Files of a run. */
-#define MU_JOB_RUN_ORDER "order"
-#define MU_JOB_RUN_OUTPUT "output"
-#define MU_JOB_RUN_RESULT "result"
-
-/* Seen from a run: the schedule that is started here has locked the file of its name. */
-#define MU_JOB_RUN_SCHEDULES "../../schedules"
-
-enum { MU_JOB_RUN_MARKER_SIZE = 40, MU_JOB_RUN_PATH_SIZE = 512 };
-
-/* Names the marker that each process of a run carries; see exec_tree.h. */
-static inline void
-mu_job_run_marker(uint64_t number, char marker[MU_JOB_RUN_MARKER_SIZE])
-{
-    (void)mu_text_format(marker, MU_JOB_RUN_MARKER_SIZE, "job-%" PRIu64, number);
-}
+enum { MU_JOB_RUN_PATH_SIZE = 512 };
 
 struct mu_job_runner;
 

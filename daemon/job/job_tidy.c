@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "daemon/job/job_run.h"
+#include "job/run_files.h"
 
 enum {
     AGE_MAX_S = 7 * 86400,

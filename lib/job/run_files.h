@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_JOB_RUN_FILES_H
+#define MU_JOB_RUN_FILES_H
+
+/* Run files: names the files and the process marker of a job's run.
+ *
+ * The daemon, muster-job and the schedule agent communicate through them, also across
+ * an upgrade, so these names never change. See daemon/job/job_run.h for the protocol. */
+
+#include <inttypes.h>
+#include <stdint.h>
+
+#include "base/text.h"
+
+/* The files in the directory of a run. */
+#define MU_JOB_RUN_ORDER "order"
+#define MU_JOB_RUN_OUTPUT "output"
+#define MU_JOB_RUN_RESULT "result"
+
+/* Relative to a run: each schedule that is started here locks the file of its name. */
+#define MU_JOB_RUN_SCHEDULES "../../schedules"
+
+enum { MU_JOB_RUN_MARKER_SIZE = 40 };
+
+/* Writes the marker that each process of run 'number' has in its environment. */
+static inline void
+mu_job_run_marker(uint64_t number, char marker[MU_JOB_RUN_MARKER_SIZE])
+{
+    (void)mu_text_format(marker, MU_JOB_RUN_MARKER_SIZE, "job-%" PRIu64, number);
+}
+
+#endif /* MU_JOB_RUN_FILES_H */
