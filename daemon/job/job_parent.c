@@ -32,6 +32,9 @@
 #include "daemon/exec/exec_tree.h"
 #include "daemon/job/job_tidy.h"
 #include "job/spec.h"
+#include "sys/atomic_file.h"
+#include "sys/clock.h"
+#include "sys/spawn.h"
 
 enum {
     LOOKUP_S = 30, /* For the name service. */
@@ -72,15 +75,6 @@ struct run {
     int64_t next_ms; /* When the phase ends; INT64_MAX: by itself. */
     bool is_over;    /* The command has ended; others may be left. */
 };
-
-static int64_t
-now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_BOOTTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* ---- What is printed ------------------------------------------------------------------ */
 
@@ -290,7 +284,6 @@ command_become(struct run *run, int print_fd, int refuse_fd)
     sigset_t none;
     char **words = mu_arena_new(&run->arena, char *, spec->words_count + 1);
 
-    (void)setsid();
     setting_write("/proc/self/oom_score_adj", OOM_SCORE);
     (void)setpriority(PRIO_PROCESS, 0, NICENESS);
     user = user_become(&run->order, refuse_fd);
@@ -379,9 +372,9 @@ run_begin(struct run *run)
         fcntl(ends[0], F_SETFL, O_NONBLOCK) < 0) {
         return run_refuse(run, "no pipe: %s", strerror(errno));
     }
-    pid = fork();
+    pid = mu_spawn_fork(&(struct mu_spawn_worker){.options.group = MU_SPAWN_NEW_SESSION});
     if (pid < 0) {
-        return run_refuse(run, "no process: %s", strerror(errno));
+        return run_refuse(run, "no process: %s", strerror(-pid));
     }
     if (pid == 0) {
         command_become(run, ends[1], words[1]);
@@ -413,7 +406,7 @@ run_end(struct run *run)
     if (run->phase == PHASE_RUNNING) {
         mu_exec_tree_term_all(&run->tree);
         run->phase = PHASE_ENDING;
-        run->next_ms = now_ms() + run->order.patience_ms;
+        run->next_ms = mu_clock_now().ms + run->order.patience_ms;
     }
 }
 
@@ -447,7 +440,7 @@ run_reap(struct run *run)
 static void
 run_advance(struct run *run)
 {
-    if (now_ms() < run->next_ms) {
+    if (mu_clock_now().ms < run->next_ms) {
         return;
     }
     if (run->phase == PHASE_RUNNING) {
@@ -457,7 +450,7 @@ run_advance(struct run *run)
     }
     run->phase = PHASE_KILLING;
     (void)mu_exec_tree_kill(&run->tree);
-    run->next_ms = now_ms() + KILL_PAUSE_MS;
+    run->next_ms = mu_clock_now().ms + KILL_PAUSE_MS;
 }
 
 static void
@@ -474,7 +467,7 @@ run_wait(struct run *run, int signals)
         if (run->is_over) {
             run_end(run);
         }
-        left_ms = run->next_ms - now_ms();
+        left_ms = run->next_ms - mu_clock_now().ms;
         (void)poll(fds, 2, left_ms < 0           ? 0
                            : left_ms < INT32_MAX ? (int)left_ms
                                                  : INT32_MAX);
@@ -532,24 +525,21 @@ order_take(struct run *run)
 static int
 result_write(struct run *run)
 {
-    static const char draft[] = MU_JOB_RUN_RESULT ".new";
+    const struct mu_atomic_file file = {.directory_fd = AT_FDCWD,
+                                        .name = MU_JOB_RUN_RESULT,
+                                        .temporary_name = MU_JOB_RUN_RESULT ".new",
+                                        .mode = 0600};
     struct mu_writer writer;
     struct mu_archive archive = {.writer = &writer};
-    int fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    bool is_written;
 
-    if (fd < 0) {
-        return EXIT_FAILURE;
-    }
     mu_writer_init(&writer, &run->arena);
     if (!run->result.text) {
         run->result.text = "";
     }
     mu_job_result_visit(&archive, &run->result);
-    is_written = write(fd, writer.data, writer.size) == (ssize_t)writer.size;
-    (void)close(fd);
-    return is_written && rename(draft, MU_JOB_RUN_RESULT) == 0 ? EXIT_SUCCESS
-                                                               : EXIT_FAILURE;
+    return mu_atomic_file_replace(&file, (struct mu_span){writer.data, writer.size}) == 0
+               ? EXIT_SUCCESS
+               : EXIT_FAILURE;
 }
 
 int
@@ -581,7 +571,7 @@ main(int argc, char **argv)
     run.print.pipe = -1;
     if (run_begin(&run)) {
         if (run.order.limit_ms > 0) {
-            run.next_ms = now_ms() + run.order.limit_ms;
+            run.next_ms = mu_clock_now().ms + run.order.limit_ms;
         }
         run_wait(&run, fd);
         print_finish(&run.print);

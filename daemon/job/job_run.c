@@ -12,6 +12,7 @@
 
 #include "base/arena.h"
 #include "daemon/exec/exec_process.h"
+#include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -94,8 +95,7 @@ order_write(const struct mu_job_runner *runner, const struct mu_job_order *order
     struct mu_writer writer;
     struct mu_archive archive = {.writer = &writer};
     struct mu_job_order copy = *order;
-    int rc = 0;
-    int fd;
+    int rc;
 
     if (mkdir(path_of(runner, order->number, "", path), 0700) < 0 && errno != EEXIST) {
         return -errno;
@@ -104,19 +104,16 @@ order_write(const struct mu_job_runner *runner, const struct mu_job_order *order
         access(path_of(runner, order->number, MU_JOB_RUN_RESULT, draft), F_OK) == 0) {
         return 0;
     }
-    fd = open(path_of(runner, order->number, "draft", draft),
-              O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return -errno;
-    }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     mu_writer_init(&writer, &arena);
     mu_job_order_visit(&archive, &copy);
-    if (write(fd, writer.data, writer.size) != (ssize_t)writer.size ||
-        rename(draft, path) < 0) {
-        rc = errno ? -errno : -EIO;
-    }
-    (void)close(fd);
+    rc = mu_atomic_file_replace(
+        &(struct mu_atomic_file){
+            .directory_fd = AT_FDCWD,
+            .name = path,
+            .temporary_name = path_of(runner, order->number, "draft", draft),
+            .mode = 0600},
+        (struct mu_span){writer.data, writer.size});
     mu_arena_done(&arena);
     return rc;
 }

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "job/run_files.h"
+#include "sys/clock.h"
 
 enum {
     AGE_MAX_S = 7 * 86400,
@@ -77,7 +77,7 @@ old_read(int folder, const char *name, int64_t now_s, struct old *old)
 static bool
 olds_read(int folder, struct olds *olds)
 {
-    int64_t now_s = time(NULL);
+    int64_t now_s = mu_clock_wall_ms() / 1000;
     DIR *entries = fdopendir(dup(folder));
     struct dirent *entry;
 
@@ -129,7 +129,7 @@ mu_job_tidy(const char *path)
 {
     struct olds olds = {0};
     int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int64_t now_s = time(NULL);
+    int64_t now_s = mu_clock_wall_ms() / 1000;
 
     if (folder < 0) {
         (void)fprintf(stderr, "muster-job: %s: %s\n", path, strerror(errno));
