@@ -171,8 +171,6 @@ static int
 birth_give(struct birth *birth, struct mu_exec_child *ret_child)
 {
     const struct mu_exec_child_plan *plan = birth->plan;
-    const struct mu_spawn_user user = {.uid = plan->user ? plan->user->uid : 0,
-                                       .gid = plan->user ? plan->user->gid : 0};
     const struct mu_spawn spawn = {
         .path = plan->command->path,
         .argv = mu_spawn_argv(plan->command->argv),
@@ -186,7 +184,7 @@ birth_give(struct birth *birth, struct mu_exec_child *ret_child)
                     .context = birth,
                     .closes_fds = true, /* Libraries do not mark all their descriptors. */
                     .directory = plan->work_folder,
-                    .user = plan->user ? &user : NULL}};
+                    .user = plan->user}};
     int pidfd = -1;
     pid_t pid = mu_spawn_start(&spawn, &pidfd);
 
@@ -237,10 +235,4 @@ mu_exec_child_start(const struct mu_exec_child_plan *plan,
     }
     plumbing_close(&birth.plumbing);
     return rc;
-}
-
-int
-mu_exec_child_pidfd(pid_t pid)
-{
-    return mu_spawn_pidfd(pid);
 }

@@ -15,6 +15,7 @@
 #include "base/attr.h"
 #include "sys/agent.h"
 #include "daemon/exec/exec_record.h"
+#include "sys/spawn.h"
 
 struct mu_exec_child {
     pid_t pid;
@@ -23,19 +24,13 @@ struct mu_exec_child {
     int stderr_fd;
 };
 
-/* Who a program is to be instead of us. */
-struct mu_exec_child_user {
-    uid_t uid;
-    gid_t gid; /* Its only group. */
-};
-
 /* What to start. Borrowed for the call. */
 struct mu_exec_child_plan {
     const struct mu_agent_command *command;
     const char *work_folder;             /* Where it runs. */
     const char *ops_folder;              /* Where its record goes. */
     const struct mu_exec_record *record; /* Without a pid. */
-    const struct mu_exec_child_user *user; /* Null: the daemon's. */
+    const struct mu_spawn_user *user; /* Null: the daemon's. */
     bool is_sigpipe_ignored; /* It goes on when the daemon that listens to it
                                 has gone. */
 };
@@ -46,9 +41,5 @@ struct mu_exec_child_plan {
  * interpreter. */
 MU_NODISCARD int mu_exec_child_start(const struct mu_exec_child_plan *plan,
                                      struct mu_exec_child *ret_child);
-
-/* Returns a descriptor that is readable when process 'pid', child or not, has
- * ended. Negative errno on failure. */
-MU_NODISCARD int mu_exec_child_pidfd(pid_t pid);
 
 #endif /* MU_DAEMON_EXEC_EXEC_CHILD_H */

@@ -175,7 +175,7 @@ user_find(struct mu_alerts *alerts, const char *name)
 
     alerts->has_user = mu_passwd_find(name, &user);
     if (alerts->has_user) {
-        alerts->user = (struct mu_exec_child_user){user.uid, user.gid};
+        alerts->user = (struct mu_spawn_user){user.uid, user.gid};
         mu_text_format(alerts->home, sizeof(alerts->home), "%s", user.home);
         alerts->user_name = name;
     }

@@ -40,7 +40,7 @@ struct mu_alerts {
     struct mu_alerts_trial test; /* The newest; one at a time. */
     bool is_lost_told;
     bool has_user;
-    struct mu_exec_child_user user;
+    struct mu_spawn_user user;
     char home[MU_ALERTS_PATH_SIZE];
     const char *user_name;
     char folder[MU_ALERTS_PATH_SIZE];
