@@ -76,8 +76,8 @@ sed -n -e 's/^    {"\([a-z_ -]*\)",$/\1/p' -e 's/^    {"\([a-z_ -]*\)", .*/\1/p'
 demand "refused words" muster-crm.7 '^\.It Sy "?' '"?$'
 
 # Options: FLAG("--force", "-F", ... and VALUE(...), and those of the daemon.
-sed -n -e 's/^ *\(FLAG\|VALUE\)("-\(-[a-z-]*\)".*/\2/p' \
-    "$top/tools/muster/muster.c" >"$work/options"
+sed -n -e 's/^ *\(FLAG(\|VALUE(\|{\)"-\(-[a-z-]*\)".*/\2/p' \
+    "$top/tools/common/arguments.c" >"$work/options"
 demand options muster.8 '^\.It Fl (. , Fl )?' '( |$)'
 sed -n -e 's/^ *{"\([a-z-]*\)", \(no\|required\)_argument.*/-\1/p' \
     "$top/daemon/main.c" >"$work/options of the daemon"

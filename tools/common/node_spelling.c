@@ -7,11 +7,10 @@
 #include "base/text.h"
 #include "client/connection.h"
 #include "doc/doc.h"
+#include "tools/common/arguments.h"
 #include "tools/common/field.h"
 
 enum { TIMEOUT_MS = 2000 };
-
-#define NODE_OPTION "--node"
 
 /* Returns the daemon's result, or null. */
 static json_t *
@@ -100,30 +99,35 @@ spelling_find(const json_t *nodes, const char *name)
     return found;
 }
 
-/* Returns where a node's name may start in argument 'i', or null.
- * '*ret_may_be_id' tells whether a resource may stand there instead. */
-static const char *
-name_locate(const struct mu_tool_command *command, char **argv, int i,
-            bool *ret_may_be_id)
-{
-    const char *usage = command->usage ? command->usage : "";
+/* What is fetched at most once, and only if a name needs it. */
+struct lookup {
+    bool is_fetched;
+    json_t *nodes;
+    struct mu_doc *cib;
+};
 
-    *ret_may_be_id = false;
-    if (command->details && strstr(command->details, NODE_OPTION " NODE")) {
-        if (strncmp(argv[i], NODE_OPTION "=", sizeof(NODE_OPTION)) == 0) {
-            return argv[i] + sizeof(NODE_OPTION);
-        }
-        if (i > 0 && strcmp(argv[i - 1], NODE_OPTION) == 0) {
-            return argv[i];
-        }
+/* Returns the cluster's spelling of 'name', or null to leave it. 'may_be_id'
+ * tells whether a resource may stand there instead. */
+static char *
+correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
+        bool may_be_id)
+{
+    const char *spelling;
+
+    if (!lookup->is_fetched) {
+        lookup->is_fetched = true;
+        lookup->cib = tool->file ? cib_read(tool) : NULL;
+        lookup->nodes = tool->file ? nodes_of(lookup->cib) : ask("nodes");
     }
-    /* Names and values follow a leading NODE. */
-    if (argv[i][0] == '-' || command->has_own_words || !strstr(usage, "NODE") ||
-        (i > 0 && strncmp(usage, "NODE ", strlen("NODE ")) == 0)) {
+    spelling = spelling_find(lookup->nodes, name);
+    if (spelling && may_be_id && !lookup->cib) {
+        lookup->cib = cib_read(tool);
+    }
+    if (!spelling ||
+        (may_be_id && (!lookup->cib || mu_doc_find(mu_doc_root(lookup->cib), name)))) {
         return NULL;
     }
-    *ret_may_be_id = strstr(usage, "RESOURCE") != NULL;
-    return argv[i];
+    return mu_arena_strdup(&tool->arena, spelling);
 }
 
 void
@@ -131,34 +135,27 @@ mu_node_spelling_correct(struct mu_tool *tool,
                          const struct mu_tool_command *command, int argc,
                          char **argv)
 {
-    struct mu_doc *cib = NULL;
-    json_t *nodes = NULL;
+    const char *synopsis = command->synopsis;
+    bool has_nodes = !command->is_statement && strstr(synopsis, "NODE");
+    /* Names and values follow a leading NODE. */
+    bool is_first_only = strncmp(synopsis, "NODE ", strlen("NODE ")) == 0;
+    struct lookup lookup = {0};
 
-    for (int i = 0; i < argc - tool->rest_count; i++) {
-        bool may_be_id;
-        const char *name = name_locate(command, argv, i, &may_be_id);
-        const char *spelling;
+    for (size_t i = 0; i < tool->given.count; i++) {
+        struct mu_tool_given *given = &tool->given.items[i];
+        const char *spelling = given->option->kind == MU_ARGUMENT_NODE
+                                   ? correct(tool, &lookup, given->text, false)
+                                   : NULL;
 
-        if (!name) {
-            continue;
-        }
-        if (!nodes) {
-            cib = tool->file ? cib_read(tool) : NULL;
-            nodes = tool->file ? nodes_of(cib) : ask("nodes");
-        }
-        if (!nodes) {
-            break;
-        }
-        spelling = spelling_find(nodes, name);
-        if (spelling && may_be_id && !cib) {
-            cib = cib_read(tool);
-        }
-        if (spelling &&
-            (!may_be_id || (cib && !mu_doc_find(mu_doc_root(cib), name)))) {
-            argv[i] = mu_text_make(&tool->arena, "%.*s%s",
-                                   (int)(name - argv[i]), argv[i], spelling);
-        }
+        given->text = spelling ? spelling : given->text;
     }
-    json_decref(nodes);
-    mu_doc_free(cib);
+    for (int i = 0;
+         has_nodes && i < argc - tool->rest_count && (i == 0 || !is_first_only); i++) {
+        char *spelling =
+            correct(tool, &lookup, argv[i], strstr(synopsis, "RESOURCE") != NULL);
+
+        argv[i] = spelling ? spelling : argv[i];
+    }
+    json_decref(lookup.nodes);
+    mu_doc_free(lookup.cib);
 }

@@ -11,7 +11,7 @@
 
 #include "tools/common/tool.h"
 
-/* Corrects the arguments that are nodes according to the usage of 'command'. */
+/* Corrects the arguments and option values that 'command' declares as nodes. */
 void mu_node_spelling_correct(struct mu_tool *tool,
                               const struct mu_tool_command *command, int argc,
                               char **argv);

@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/errbuf.h"
+#include "base/vec.h"
 
 /* Exit codes of all commands; status uses them in its own way. */
 enum mu_tool_exit {
@@ -56,6 +57,7 @@ struct mu_tool {
     bool is_utc;         /* --utc: points in time instead of ages. */
     bool is_following;   /* --follow */
     bool has_help;       /* --help */
+    bool has_version;    /* --version */
     bool is_quiet;       /* -q: results only, no remarks. */
     bool is_peer;        /* A command of Pacemaker's, which programs call. */
     bool is_refused;     /* Set when the daemon refuses this user. */
@@ -66,22 +68,28 @@ struct mu_tool {
     bool is_color;
     bool is_unsorted;      /* Objects in the order of the configuration. */
     bool is_ascii;         /* Symbols of one byte only. */
+    MU_VEC(struct mu_tool_given) given; /* Options; see arguments.h. */
     struct mu_arena arena; /* For texts; released when the process ends. */
 };
 
-/* Runs a command. 'argv' holds the words after the command's name, ended by a
- * null pointer. Returns an exit code. */
+/* Runs a command. 'argv' holds the arguments after the command's name, without
+ * options, ended by a null pointer. Returns an exit code. */
 typedef int mu_tool_function(struct mu_tool *tool, int argc, char **argv);
 
 struct mu_tool_command {
     const char *name;    /* "status", "resource start", ... */
     const char *aliases; /* Other words for the last one, or null. */
     mu_tool_function *run;
-    const char *usage;   /* Words after the name. */
+    const char *synopsis; /* Its arguments; see command.def. */
     const char *summary; /* One line. */
     const char *details; /* Paragraphs and examples, or null. */
-    bool has_own_words;  /* 'argv' begins with the name's last word (in levels),
-                            and unknown options are passed on. */
+    const struct mu_tool_option *options; /* Or null. */
+    const char *const *hints; /* Pairs: an option of another tool, and ours. */
+    int first_value;     /* From this argument on (1 is the first), "-x" is a value
+                            and not an unknown option; 0: never. */
+    bool is_statement;   /* Of the crm language: 'argv' begins with its keyword. */
+    bool takes_command_line; /* Nothing after "--" is parsed. */
+    bool is_stream;      /* With --format json it prints a sequence of documents. */
     int words_min;       /* So many words must follow, */
     int words_max;       /* and so many may. */
     const char *needs;   /* What is said to others; null: that a word is none of
@@ -140,12 +148,6 @@ bool mu_tool_ask(const struct mu_tool *tool, const char *question);
 /* Returns the word of 'words' (ended by null) nearest to 'word', or null when
  * none is near. */
 const char *mu_tool_nearest(const char *word, const char *const *words);
-
-/* Takes the option 'name' out of 'argv': "--name", or with a value "--name V"
- * and "--name=V". Returns whether it was there; '*ret_value' (null: it has none)
- * is then its value, "" when it is missing. */
-bool mu_tool_take_option(int *argc, char **argv, const char *name,
-                         const char **ret_value);
 
 /* Reads a whole file, "-" for standard input, onto the tool's arena; it is
  * NUL-terminated. 0 or negative errno. */

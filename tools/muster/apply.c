@@ -7,6 +7,7 @@
 
 #include "base/vec.h"
 #include "sched/sched.h"
+#include "tools/common/arguments.h"
 #include "tools/common/audit_run.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
@@ -54,22 +55,12 @@ read_words(struct apply *apply, int argc, char **argv)
     char *text;
     int code;
 
-    for (int i = 0; i < argc; i++) {
-        if (strcmp(argv[i], "--if-revision") == 0 && i + 1 < argc) {
-            apply->revision = argv[++i];
-        } else if (strncmp(argv[i], "--if-revision=", 14) == 0) {
-            apply->revision = argv[i] + 14;
-        } else if (strcmp(argv[i], "--no-wait") == 0) {
-            apply->is_waiting = false;
-        } else if (!apply->path &&
-                   (argv[i][0] != '-' || strcmp(argv[i], "-") == 0)) {
-            apply->path = argv[i];
-        } else {
-            return mu_tool_usage(tool, "%s: is neither an option nor the one "
-                                       "file",
-                                 argv[i]);
-        }
+    if (argc > 1) {
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[1]);
     }
+    apply->path = argv[0];
+    apply->revision = mu_arguments_text(tool, "--if-revision");
+    apply->is_waiting = !mu_arguments_has(tool, "--no-wait");
     if (!apply->path) {
         return mu_tool_usage(tool, "which file? Name one, or - for standard "
                                    "input");
@@ -420,7 +411,7 @@ apply_cluster(struct apply *apply)
 int
 mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct apply apply = {.tool = tool, .is_waiting = true};
+    struct apply apply = {.tool = tool};
     int code = read_words(&apply, argc, argv);
 
     if (code) {

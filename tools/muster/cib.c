@@ -30,8 +30,7 @@ take_words(struct mu_tool *tool, int argc, char **argv, struct start *ret_start)
     for (int i = 0; i < argc; i++) {
         if (strcmp(argv[i], "withstatus") == 0) {
             ret_start->has_status = true;
-        } else if (strcmp(argv[i], "force") == 0 ||
-                   strcmp(argv[i], "--force") == 0) {
+        } else if (strcmp(argv[i], "force") == 0) {
             ret_start->is_forced = true;
         } else if (strcmp(argv[i], "empty") == 0) {
             ret_start->is_empty = true;

@@ -105,9 +105,7 @@ is_meant(const struct name *name, const char *word, enum way way)
 
     switch (way) {
     case WAY_NAME:
-        return strcmp(name->text, word) == 0 ||
-               (name->command->has_own_words &&
-                mu_text_casecmp(name->text, word) == 0);
+        return mu_text_casecmp(name->text, word) == 0;
     case WAY_ALIAS:
         return !name->is_level && has_alias(name->command->aliases, word);
     case WAY_BEGINNING:

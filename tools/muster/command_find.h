@@ -6,7 +6,7 @@
  *
  * A word is a name, another name, the beginning of one name only, or some
  * letters of one name only in their order, the first one first ("cfg" for
- * configure). Statements of the language may be written in any case. */
+ * configure). A whole name may be written in any case. */
 
 #include <stdbool.h>
 

@@ -1,24 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/muster/command_table.h"
 
-#include <limits.h>
-
+#include "tools/muster/command_row.h"
 #include "tools/muster/commands.h"
 
-/* For rows: how many words may follow. */
-#define NONE .words_max = 0
-#define ANY .words_max = MANY
-#define WORDS(least, most, text)                                               \
-    .words_min = (least), .words_max = (most), .needs = (text)
-#define MANY INT_MAX
-
-#define COMMAND(name, aliases, function, words, usage, summary, ...)           \
-    {name, aliases, function, usage, summary, __VA_ARGS__, words},
-#define ALSO(word, aliases, usage, summary, details)                           \
-    COMMAND("configure " word, aliases, mu_muster_configure_run, ANY, usage,   \
-            summary, details, .has_own_words = true)
-#define STATEMENT(word, usage, summary, details)                               \
-    ALSO(word, NULL, usage, summary, details)
+#define COMMAND(name, aliases, function, words, synopsis, summary, ...) \
+    {name, aliases, function, synopsis, summary, __VA_ARGS__, words},
+#define ALSO(word, aliases, synopsis, summary, ...) \
+    COMMAND("configure " word, aliases, mu_muster_configure_run, ANY, synopsis, \
+            summary, __VA_ARGS__, .is_statement = true)
+#define STATEMENT(word, ...) ALSO(word, NULL, __VA_ARGS__)
 
 const struct mu_tool_command mu_command_table_items[] = {
 #include "tools/muster/command.def"

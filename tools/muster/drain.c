@@ -6,6 +6,7 @@
 
 #include "base/time.h"
 #include "crm/edit.h"
+#include "tools/common/arguments.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
@@ -40,21 +41,17 @@ local_name(struct mu_tool *tool, const char **ret_node)
 
 /* The answer is about the node and not about the revision. */
 static int
-set_standby(struct mu_tool *tool, const char *node, const char *span)
+set_standby(struct mu_tool *tool, const char *node)
 {
-    char *words[4] = {mu_arena_strdup(&tool->arena, node), NULL, NULL, NULL};
+    char *words[] = {mu_arena_strdup(&tool->arena, node), NULL};
     struct mu_tool_voice voice = mu_tool_hush(tool);
     int code;
 
-    if (span) {
-        words[1] = mu_arena_strdup(&tool->arena, "--for");
-        words[2] = mu_arena_strdup(&tool->arena, span);
-    }
     if (tool->is_dry_run) {
         mu_tool_speak(tool, voice);
     }
     tool->datum = "on";
-    code = mu_muster_node_standby(tool, span ? 3 : 1, words);
+    code = mu_muster_node_standby(tool, 1, words); /* It reads --for. */
     mu_tool_speak(tool, voice);
     return code;
 }
@@ -194,34 +191,24 @@ int
 mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct drain drain = {0};
-    const char *deadline = NULL;
-    const char *span = NULL;
-    int64_t wait_ms = DEADLINE_MS;
+    int64_t wait_ms = mu_arguments_number(tool, "--deadline", DEADLINE_MS);
     int64_t began_ms = mu_tool_now_ms();
-    bool is_undo = mu_tool_take_option(&argc, argv, "--undo", NULL);
     json_t *before = NULL;
     json_t *after = NULL;
     bool is_done;
     int code;
 
-    (void)mu_tool_take_option(&argc, argv, "--for", &span);
-    if (mu_tool_take_option(&argc, argv, "--deadline", &deadline) &&
-        mu_text_parse_user_duration(deadline, &wait_ms)) {
-        return mu_tool_usage(tool, "--deadline %s: is no span of time such as "
-                                   "30 or 5min",
-                             deadline);
-    }
     if (argc > 1 || (argc == 1 && argv[0][0] == '-')) {
         return mu_tool_usage(tool, "name one node");
     }
-    if (is_undo) {
+    if (mu_arguments_has(tool, "--undo")) {
         tool->datum = "off";
         return mu_muster_node_standby(tool, argc, argv);
     }
     drain.node = argc == 1 ? argv[0] : NULL;
     code = drain.node ? MU_TOOL_OK : local_name(tool, &drain.node);
     if (code || tool->is_dry_run) {
-        return code ? code : set_standby(tool, drain.node, span);
+        return code ? code : set_standby(tool, drain.node);
     }
     code = mu_live_status(tool, &before);
     if (!code && !mu_live_node(before, drain.node)) {
@@ -232,7 +219,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     drain.before = before;
     if (!code) {
-        code = set_standby(tool, drain.node, span);
+        code = set_standby(tool, drain.node);
     }
     if (!code) {
         code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);

@@ -11,6 +11,7 @@
 #include "job/job.h"
 #include "sys/nss.h"
 #include "sys/zone.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -22,8 +23,6 @@
  * sense. */
 struct form {
     struct mu_tool *tool;
-    int argc;
-    char **argv; /* What is left of the options. */
     json_t *job;
     int code;
 };
@@ -34,17 +33,14 @@ put(struct form *form, const char *name, json_t *value)
     (void)json_object_set_new(form->job, name, value);
 }
 
-/* Returns the value of an option that may be given once, or null. */
+/* Returns the value of an option, or null. */
 static const char *
 take(struct form *form, const char *name)
 {
-    const char *value = NULL;
+    const char *value = mu_arguments_text(form->tool, name);
 
-    if (!mu_tool_take_option(&form->argc, form->argv, name, &value)) {
-        return NULL;
-    }
-    if (!value[0] && !form->code) {
-        form->code = mu_tool_usage(form->tool, "%s: needs a value", name);
+    if (value && !value[0] && !form->code) {
+        form->code = mu_tool_usage(form->tool, "option \"%s\" needs a value", name);
     }
     return value;
 }
@@ -62,17 +58,9 @@ take_text(struct form *form, const char *option, const char *name)
 static void
 take_number(struct form *form, const char *option, const char *name)
 {
-    const char *value = take(form, option);
-    int64_t number;
-
-    if (!value || form->code) {
-        return;
+    if (mu_arguments_has(form->tool, option)) {
+        put(form, name, json_integer(mu_arguments_number(form->tool, option, 0)));
     }
-    if (mu_text_parse_int64(value, &number) < 0) {
-        form->code = mu_tool_usage(form->tool, "%s %s: is no number", option, value);
-        return;
-    }
-    put(form, name, json_integer(number));
 }
 
 /* Reads "2h" from now, "2026-11-21T21:00:00Z", or when clocks here show "22:00",
@@ -149,7 +137,7 @@ take_moment(struct form *form, const char *option, const char *name)
 static void
 take_flag(struct form *form, const char *option, const char *name)
 {
-    if (mu_tool_take_option(&form->argc, form->argv, option, NULL)) {
+    if (mu_arguments_has(form->tool, option)) {
         put(form, name, json_true());
     }
 }
@@ -190,8 +178,9 @@ take_needs(struct form *form)
 {
     json_t *needs = json_object();
     const char *value = NULL;
+    size_t cursor = 0;
 
-    while (!form->code && (value = take(form, "--need"))) {
+    while (!form->code && (value = mu_arguments_next(form->tool, "--need", &cursor))) {
         const char *equals = strchr(value, '=');
         int64_t amount;
 
@@ -214,8 +203,9 @@ take_after(struct form *form)
 {
     json_t *after = json_array();
     const char *value = NULL;
+    size_t cursor = 0;
 
-    while (!form->code && (value = take(form, "--after"))) {
+    while (!form->code && (value = mu_arguments_next(form->tool, "--after", &cursor))) {
         uint64_t id;
 
         if (!mu_job_look_id(value, &id, NULL)) {
@@ -234,8 +224,9 @@ take_environment(struct form *form)
 {
     json_t *environment = json_object();
     const char *value = NULL;
+    size_t cursor = 0;
 
-    while (!form->code && (value = take(form, "--env"))) {
+    while (!form->code && (value = mu_arguments_next(form->tool, "--env", &cursor))) {
         const char *equals = strchr(value, '=');
         const char *name = equals ? mu_arena_strndup(&form->tool->arena, value,
                                                      (size_t)(equals - value))
@@ -275,12 +266,12 @@ static void
 take_limit(struct form *form)
 {
     const char *value = take(form, "--limit");
-    int64_t limit_ms;
+    int64_t limit_ms = mu_arguments_number(form->tool, "--limit", 0);
 
     if (!value || form->code) {
         return;
     }
-    if (mu_text_parse_user_duration(value, &limit_ms) < 0 || limit_ms < 1) {
+    if (limit_ms < 1) {
         form->code = mu_tool_usage(form->tool, "--limit %s: is no span of time such as "
                                                "90 or 2h",
                                    value);
@@ -289,45 +280,9 @@ take_limit(struct form *form)
     put(form, "limit_ms", json_integer(limit_ms));
 }
 
-/* What is left is no option; those of at, cron and Slurm are told their name here. */
-static int
-refuse_rest(const struct form *form)
-{
-    static const char *const others[][2] = {
-        {"--cpus", "--need cpu=N"},       {"--cpus-per-task", "--need cpu=N"},
-        {"--mem", "--need memory=MIB"},
-        {"--time", "--limit"},            {"-t", "--limit"},
-        {"--dependency", "--after JOB"},  {"-d", "--after JOB"},
-        {"--job-name", "--name"},         {"-J", "--name"},
-        {"--partition", "--queue"},       {"-p", "--queue"},
-        {"--nodelist", "--node"},         {"--chdir", "--folder"},
-        {"--begin", "--at"},              {"--deadline", "--begin-by"},
-        {"--export", "--env"},            {"--uid", "--user"},
-        {"-o", "--output"},               {"-a", "--array"},
-        {"--no-requeue", "--once"},       {"--wrap", "-- COMMAND"},
-    };
-    const char *word = form->argv[0];
-    size_t length = strcspn(word, "=");
-
-    if (word[0] != '-') {
-        return mu_tool_usage(form->tool, "%s: what is to run comes after --, as in: muster "
-                                         "job submit -- %s ...",
-                             word, word);
-    }
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        if (strlen(others[i][0]) == length && strncmp(word, others[i][0], length) == 0) {
-            return mu_tool_usage(form->tool, "%s: is called %s here", others[i][0],
-                                 others[i][1]);
-        }
-    }
-    return mu_tool_usage(form->tool, "%s: is no option; what is to run comes after --",
-                         word);
-}
-
 static void
 take_all(struct form *form)
 {
-    take_text(form, "-n", "name");
     take_text(form, "--name", "name");
     take_text(form, "--queue", "queue");
     take_text(form, "--node", "node");
@@ -346,9 +301,6 @@ take_all(struct form *form)
     take_environment(form);
     take_user(form);
     take_limit(form);
-    if (!form->code && form->argc > 0) {
-        form->code = refuse_rest(form);
-    }
 }
 
 /* Returns an exit code. */
@@ -368,21 +320,22 @@ submit(struct mu_tool *tool, json_t *request, uint64_t *ret_id)
 int
 mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
 {
-    int own_count = argc - 1 - tool->rest_count;
-    struct form form = {.tool = tool, .argc = own_count, .job = json_object()};
+    int own_count = argc - tool->rest_count;
+    struct form form = {.tool = tool, .job = json_object()};
     json_t *words = json_array();
     json_t *requests;
     uint64_t id = 0;
 
-    form.argv = mu_arena_new(&tool->arena, char *, (size_t)argc + 1);
-    for (int i = 0; i < own_count; i++) {
-        form.argv[i] = argv[1 + i]; /* Behind the name of the command. */
-    }
-    for (int i = 1 + own_count; i < argc; i++) {
+    for (int i = own_count; i < argc; i++) {
         (void)json_array_append_new(words, json_string(argv[i]));
     }
     put(&form, "command", words);
     take_all(&form);
+    if (!form.code && own_count > 0) {
+        form.code = mu_tool_usage(tool, "%s: what is to run comes after --, as in: muster "
+                                        "job submit -- %s ...",
+                                  argv[0], argv[0]);
+    }
     if (!form.code && tool->rest_count == 0) {
         form.code = mu_tool_usage(tool, "say after -- what is to run: muster job submit "
                                         "[OPTION...] -- COMMAND");

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "client/connection.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -234,7 +235,7 @@ mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
 int
 mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
 {
-    bool is_all = mu_tool_take_option(&argc, argv, "--all", NULL);
+    bool is_all = mu_arguments_has(tool, "--all");
     json_t *answer = NULL;
     const json_t *jobs;
     int code = refuse_file(tool);

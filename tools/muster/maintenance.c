@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "crm/edit.h"
 #include "model/override.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
@@ -226,10 +227,10 @@ int
 mu_muster_maintenance_start(struct mu_tool *tool, int argc, char **argv)
 {
     struct maintenance maintenance = {0};
-    const char *span = NULL;
+    const char *span = mu_arguments_text(tool, "--for");
     int code;
 
-    if (mu_tool_take_option(&argc, argv, "--for", &span)) {
+    if (span) {
         code = mu_timespec_after(tool, "--for", span, &maintenance.until);
         if (code) {
             return code;

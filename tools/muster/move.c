@@ -9,6 +9,7 @@
 
 #include "base/time.h"
 #include "crm/edit.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
@@ -61,12 +62,10 @@ read_end(struct mu_tool *tool, const char *span, bool is_staying,
 static int
 read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
 {
-    const char *span = NULL;
-    bool is_staying;
+    const char *span = mu_arguments_text(tool, "--for");
+    bool is_staying = mu_arguments_has(tool, "--stay");
     int code;
 
-    (void)mu_tool_take_option(&argc, argv, "--for", &span);
-    is_staying = mu_tool_take_option(&argc, argv, "--stay", NULL);
     if (argc > 1 && strcmp(argv[argc - 1], "force") == 0) {
         tool->is_forced = true;
         argc--;

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "crm/edit.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
@@ -138,12 +139,17 @@ static int
 node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
            size_t *ret_count)
 {
+    bool is_all = mu_arguments_has(tool, "--all");
+
     *ret_count = 0;
-    if (argc == 0) {
+    if (is_all && argc > 0) {
+        return mu_tool_usage(tool, "unexpected argument \"%s\" with --all", argv[0]);
+    }
+    if (!is_all && argc == 0) {
         *ret_count = 1;
         return local_name(tool, &ret_names[0]);
     }
-    if (argc == 1 && strcmp(argv[0], "--all") == 0) {
+    if (is_all) {
         struct mu_cib_edit edit;
         const struct mu_doc_element *one;
         int code = mu_cib_edit_open(tool, false, &edit);
@@ -290,12 +296,12 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
     bool was_transient = false;
     const char **names = mu_arena_new(&tool->arena, const char *, MU_NODES_COUNT_MAX);
     const char *until = NULL;
-    const char *span = NULL;
+    const char *span = is_on ? mu_arguments_text(tool, "--for") : NULL;
     struct node_change change;
     size_t count;
     int code;
 
-    if (mu_tool_take_option(&argc, argv, "--for", &span)) {
+    if (span) {
         code = mu_timespec_after(tool, "--for", span, &until);
         if (code) {
             return code;

@@ -10,6 +10,7 @@
 #include "model/option.h"
 #include "tools/common/agent_rules.h"
 #include "tools/common/agents.h"
+#include "tools/common/arguments.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -236,7 +237,7 @@ int
 mu_muster_objects_get_property(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_option *option = NULL;
-    bool is_set_only = argc > 0 && strcmp(argv[0], "-t") == 0;
+    bool is_set_only = mu_arguments_has(tool, "-t");
     struct mu_cib_edit edit;
     json_t *values;
     int code = mu_cib_edit_open(tool, false, &edit);
@@ -245,8 +246,6 @@ mu_muster_objects_get_property(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     values = json_object();
-    argc -= is_set_only ? 1 : 0;
-    argv += is_set_only ? 1 : 0;
     for (int i = 0; !code && i < argc; i++) {
         code = print_property(tool, edit.doc, argv[i], is_set_only, values);
     }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/time.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/output.h"
 #include "tools/common/table.h"
@@ -155,18 +156,14 @@ int
 mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
 {
     char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 2);
-    const char *when = NULL;
+    const char *when = mu_arguments_text(tool, "--time");
     struct mu_cib_edit edit;
     int count = 1; /* The first word is the file. */
     json_t *jobs;
     int code;
 
     for (int i = 0; i < argc; i++) {
-        if (strcmp(argv[i], "--time") == 0 && i + 1 < argc) {
-            when = argv[++i];
-        } else if (strncmp(argv[i], "--time=", 7) == 0) {
-            when = argv[i] + 7;
-        } else if (mu_muster_simulate_event_length(argc - i, argv + i) > 0) {
+        if (mu_muster_simulate_event_length(argc - i, argv + i) > 0) {
             int length = mu_muster_simulate_event_length(argc - i, argv + i);
 
             memcpy(words + count, argv + i, (size_t)length * sizeof(*words));

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "doc/doc.h"
 #include "tools/common/agents.h"
+#include "tools/common/arguments.h"
 #include "tools/common/capture.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
@@ -96,29 +97,20 @@ static mu_scrub_private is_private;
 static int
 read_words(struct report *report, int argc, char **argv)
 {
-    for (int i = 0; i < argc; i++) {
-        const char *next = i + 1 < argc ? argv[i + 1] : NULL;
-        int64_t span_ms;
+    const char *from = mu_arguments_text(report->tool, "--from");
+    int64_t span_ms;
 
-        if (strcmp(argv[i], "--from") == 0 && next) {
-            if (mu_text_parse_user_duration(next, &span_ms) == 0) {
-                report->from_ms = mu_tool_now_ms() - span_ms;
-            } else if (mu_time_parse(next, &report->from_ms)) {
-                return mu_tool_usage(report->tool,
-                                     "--from %s: is neither a span such as 2h "
-                                     "nor a time such as 2026-11-22T09:00:00Z",
-                                     next);
-            }
-            i++;
-        } else if ((strcmp(argv[i], "--output") == 0 ||
-                    strcmp(argv[i], "-o") == 0) &&
-                   next) {
-            report->output = next;
-            i++;
-        } else {
-            return mu_tool_usage(report->tool, "%s: is no word of this command",
-                                 argv[i]);
-        }
+    if (argc > 0) {
+        return mu_tool_usage(report->tool, "unexpected argument \"%s\"", argv[0]);
+    }
+    report->output = mu_arguments_text(report->tool, "--output");
+    if (from && mu_text_parse_user_duration(from, &span_ms) == 0) {
+        report->from_ms = mu_tool_now_ms() - span_ms;
+    } else if (from && mu_time_parse(from, &report->from_ms)) {
+        return mu_tool_usage(report->tool,
+                             "--from %s: is neither a span such as 2h "
+                             "nor a time such as 2026-11-22T09:00:00Z",
+                             from);
     }
     return MU_TOOL_OK;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "sys/spawn.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/output.h"
@@ -24,7 +25,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     const char *const systemctl[] = {"systemctl", verb, "musterd", NULL};
     int code = MU_TOOL_OK;
 
-    if (mu_tool_take_option(&argc, argv, "--all", NULL)) {
+    if (mu_arguments_has(tool, "--all")) {
         return mu_muster_setup_program(tool, argc, argv);
     }
     if (argc > 0) {

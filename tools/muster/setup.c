@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "sys/spawn.h"
+#include "tools/common/arguments.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
 
@@ -39,14 +40,22 @@ static int
 program_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *program = program_find(tool);
-    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 11);
+    char **words =
+        mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 11);
     int count = 0;
     int status;
 
     words[count++] = mu_arena_strdup(&tool->arena, "muster-setup");
     words[count++] = mu_arena_strdup(&tool->arena, tool->datum);
-    for (int i = 0; i < argc; i++) {
-        words[count++] = argv[i];
+    for (size_t i = 0; i < tool->given.count; i++) {
+        const struct mu_tool_given *given = &tool->given.items[i];
+
+        /* Common options follow from the tool, which also has those of a shell. */
+        if (!mu_arguments_find(mu_arguments_common, given->option->name)) {
+            words[count++] =
+                mu_text_make(&tool->arena, "%s%s%s", given->option->name,
+                             given->text ? "=" : "", given->text ? given->text : "");
+        }
     }
     if (tool->is_yes) {
         words[count++] = mu_arena_strdup(&tool->arena, "--yes");
@@ -70,6 +79,10 @@ program_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->timeout_ms >= 0) {
         words[count++] = mu_text_make(&tool->arena, "--timeout=%lldms",
                                       (long long)tool->timeout_ms);
+    }
+    words[count++] = mu_arena_strdup(&tool->arena, "--");
+    for (int i = 0; i < argc; i++) {
+        words[count++] = argv[i];
     }
     status = mu_spawn_foreground(
         &(struct mu_spawn){.path = program, .argv = mu_spawn_argv(words)});

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "sys/clock.h"
 #include "sys/spawn.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
@@ -431,11 +432,10 @@ int
 mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_setup_machine machine;
-    const char *span = NULL;
-    int64_t open_ms = 0;
+    const char *span = mu_arguments_text(tool, "--for");
+    int64_t open_ms = mu_arguments_number(tool, "--for", 0);
 
-    if (mu_tool_take_option(&argc, argv, "--for", &span) &&
-        (mu_text_parse_user_duration(span, &open_ms) || open_ms <= 0)) {
+    if (span && open_ms <= 0) {
         return mu_tool_usage(tool, "--for %s: is no span of time such as 10min",
                              span);
     }

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/common/arguments.h"
 #include "tools/common/output.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/machine.h"
@@ -645,7 +646,7 @@ run(struct adopt *adopt)
 int
 mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
 {
-    bool is_back = mu_tool_take_option(&argc, argv, "--back", NULL);
+    bool is_back = mu_arguments_has(tool, "--back");
     const struct side muster = {mu_setup_manager_get(tool, true),
                                 "muster cluster adopt",
                                 MU_HANDOVER_DIRECTORY "/cib.xml"};

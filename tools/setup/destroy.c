@@ -10,6 +10,7 @@
 #include "api/node_query.h"
 #include "base/text.h"
 #include "sys/pcmk_disk.h"
+#include "tools/common/arguments.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
@@ -278,9 +279,8 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
     struct destroy destroy = {0};
     int code;
 
-    destroy.is_all = mu_tool_take_option(&argc, argv, "--all", NULL);
-    destroy.is_after_all =
-        mu_tool_take_option(&argc, argv, "--after-all", NULL);
+    destroy.is_all = mu_arguments_has(tool, "--all");
+    destroy.is_after_all = mu_arguments_has(tool, "--after-all");
     if (argc > 0) {
         return mu_tool_usage(tool,
                              "unexpected argument \"%s\"; for another node, "

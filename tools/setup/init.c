@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "tools/common/arguments.h"
 #include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
@@ -299,10 +300,10 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     struct init init = {0};
     int code;
 
-    (void)mu_tool_take_option(&argc, argv, "--name", &init.name);
-    (void)mu_tool_take_option(&argc, argv, "--address", &init.address);
-    (void)mu_tool_take_option(&argc, argv, "--failover", &init.failover);
-    (void)mu_tool_take_option(&argc, argv, "--quorum-device", &init.device);
+    init.name = mu_arguments_text(tool, "--name");
+    init.address = mu_arguments_text(tool, "--address");
+    init.failover = mu_arguments_text(tool, "--failover");
+    init.device = mu_arguments_text(tool, "--quorum-device");
     if (argc > 0) {
         return mu_tool_usage(tool, "%s: is not expected", argv[0]);
     }

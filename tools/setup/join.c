@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "tools/common/arguments.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/setup/channel.h"
@@ -219,11 +220,10 @@ int
 mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct join join = {0};
-    const char *address = NULL;
+    const char *address = mu_arguments_text(tool, "--address");
     bool is_done = false;
     int code;
 
-    (void)mu_tool_take_option(&argc, argv, "--address", &address);
     if (argc != 2) {
         return mu_tool_usage(tool, "say the address and the code that a member "
                                    "has printed");

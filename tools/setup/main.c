@@ -5,58 +5,67 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/text.h"
 #include "tools/common/client.h"
+#include "tools/muster/command_row.h"
 #include "tools/setup/setup.h"
 
 #define ARENA_SIZE_MAX ((size_t)1024 << 20)
 
-static const struct {
+/* The rows of muster, for their options. */
+#define COMMAND(name, aliases, function, words, synopsis, summary, ...) \
+    {name, aliases, NULL, synopsis, summary, __VA_ARGS__, words},
+#define ALSO(...)
+#define STATEMENT(...)
+static const struct mu_tool_command rows[] = {
+#include "tools/muster/command.def"
+};
+
+static const struct command {
     const char *name;
-    const char *command;
     mu_tool_function *run;
     bool settles; /* The daemon runs afterwards, so --wait waits for it. */
 } commands[] = {
-    {"init", "cluster init", mu_setup_init_run, true},
-    {"join", "cluster join", mu_setup_join_run, true},
-    {"add", "cluster add", mu_setup_admit_run, true},
-    {"remove", "cluster remove", mu_setup_remove_run, true},
-    {"adopt", "cluster adopt", mu_setup_adopt_run, false},
-    {"destroy", "cluster destroy", mu_setup_destroy_run, false},
-    {"backup", "cluster backup", mu_setup_backup_run, true},
-    {"restore", "cluster restore", mu_setup_restore_run, true},
-    {"start", "cluster start", mu_setup_all_start, true},
-    {"stop", "cluster stop", mu_setup_all_stop, false},
+    {"cluster init", mu_setup_init_run, true},
+    {"cluster join", mu_setup_join_run, true},
+    {"cluster add", mu_setup_admit_run, true},
+    {"cluster remove", mu_setup_remove_run, true},
+    {"cluster adopt", mu_setup_adopt_run, false},
+    {"cluster destroy", mu_setup_destroy_run, false},
+    {"cluster backup", mu_setup_backup_run, true},
+    {"cluster restore", mu_setup_restore_run, true},
+    {"cluster start", mu_setup_all_start, true},
+    {"cluster stop", mu_setup_all_stop, false},
 };
+
+static int
+run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
+{
+    int code;
+
+    tool->command = command->name;
+    code = mu_arguments_parse_common(tool, &argc, argv);
+    for (size_t i = 0; !code && i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (strcmp(rows[i].name, command->name) == 0) {
+            code = mu_arguments_parse(tool, &rows[i], &argc, argv);
+        }
+    }
+    code = code ? code : command->run(tool, argc, argv);
+    return !code && command->settles ? mu_client_settle(tool) : code;
+}
 
 int
 main(int argc, char **argv)
 {
     struct mu_tool tool = {.program = "muster", .timeout_ms = -1};
-    const char *timeout = NULL;
     int code = MU_TOOL_USAGE;
 
     (void)signal(SIGPIPE, SIG_IGN);
     (void)umask(077);
     mu_arena_init(&tool.arena, ARENA_SIZE_MAX);
     mu_tool_look(&tool);
-    tool.is_yes = mu_tool_take_option(&argc, argv, "--yes", NULL);
-    tool.is_dry_run = mu_tool_take_option(&argc, argv, "--dry-run", NULL);
-    tool.is_forced = mu_tool_take_option(&argc, argv, "--force", NULL);
-    tool.is_quiet = mu_tool_take_option(&argc, argv, "--quiet", NULL);
-    tool.is_waiting = mu_tool_take_option(&argc, argv, "--wait", NULL);
-    (void)mu_tool_take_option(&argc, argv, "--message", &tool.message);
-    if (mu_tool_take_option(&argc, argv, "--timeout", &timeout) &&
-        mu_text_parse_user_duration(timeout, &tool.timeout_ms)) {
-        argc = 0;
-    }
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        if (argc > 1 && strcmp(commands[i].name, argv[1]) == 0) {
-            tool.command = commands[i].command;
-            code = commands[i].run(&tool, argc - 2, argv + 2);
-            if (!code && commands[i].settles) {
-                code = mu_client_settle(&tool);
-            }
+        if (argc > 1 && strcmp(commands[i].name + strlen("cluster "), argv[1]) == 0) {
+            code = run(&tool, &commands[i], argc - 2, argv + 2);
             mu_arena_done(&tool.arena);
             return fflush(stdout) && !code ? MU_TOOL_FAILED : code;
         }

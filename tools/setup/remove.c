@@ -6,6 +6,7 @@
 
 #include "api/node_query.h"
 #include "base/text.h"
+#include "tools/common/arguments.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
@@ -241,7 +242,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     json_t *status = NULL;
     int code;
 
-    removal.is_moving = mu_tool_take_option(&argc, argv, "--move", NULL);
+    removal.is_moving = mu_arguments_has(tool, "--move");
     if (argc != 1) {
         return mu_tool_usage(tool, "name the node that is to go");
     }

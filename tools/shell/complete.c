@@ -8,13 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "tools/common/arguments.h"
 #include "tools/common/cib_edit.h"
 #include "tools/muster/command_find.h"
 #include "tools/muster/command_table.h"
 #include "tools/muster/shadow.h"
 #include "tools/shell/session.h"
 
-enum { WAIT_MS = 500, KIND_SIZE = 64, OPTIONS_COUNT_MAX = 64 };
+enum { WAIT_MS = 500, KIND_SIZE = 64 };
 
 /* What the command would work on. */
 static void
@@ -75,53 +76,86 @@ complete_command(struct mu_complete *complete, const char *level)
 
 /* Copies the next token without its brackets. */
 static const char *
-next_token(const char *usage, char token[KIND_SIZE])
+next_token(const char *synopsis, char token[KIND_SIZE])
 {
     size_t count = 0;
 
-    usage += strspn(usage, " ");
-    for (; *usage && *usage != ' '; usage++) {
-        if (!strchr("[]()", *usage) && count + 1 < KIND_SIZE) {
-            token[count++] = *usage;
+    synopsis += strspn(synopsis, " ");
+    for (; *synopsis && *synopsis != ' '; synopsis++) {
+        if (!strchr("[]()", *synopsis) && count + 1 < KIND_SIZE) {
+            token[count++] = *synopsis;
         }
     }
     token[count] = '\0';
-    return usage + strspn(usage, " ");
+    return synopsis + strspn(synopsis, " ");
 }
 
-/* Offers the options that the help of 'command' lists, one a line, as in
- * "  -n, --name NAME   how it is called"; behind one with a value, what that can be. */
 static void
-offer_options(const struct mu_complete *complete, const struct mu_tool_command *command)
+offer_options(const struct mu_complete *complete, const struct mu_tool_option *options)
 {
-    const char *before = complete->count > 0 ? complete->words[complete->count - 1] : "";
-    const char *options[OPTIONS_COUNT_MAX];
-    size_t count = 0;
+    for (const struct mu_tool_option *one = options; one && one->name; one++) {
+        /* Help that takes several lines is too long for a note. */
+        const char *note = one->help && !strchr(one->help, '\n') ? one->help : NULL;
+        bool is_offered_as_common =
+            options != mu_arguments_common &&
+            (one->kind == MU_ARGUMENT_FORMAT ||
+             (one->kind == MU_ARGUMENT_COMMON &&
+              mu_arguments_find(mu_arguments_common, one->name)->help));
 
-    for (const char *line = command->details; line && *line;
-         line = strchr(line, '\n') ? strchr(line, '\n') + 1 : NULL) {
-        const char *name = strncmp(line, "  -", 3) == 0 ? strstr(line, "--") : NULL;
-        size_t length = name ? strcspn(name, " \n") : 0;
-        const char *option;
-
-        if (!name || count == OPTIONS_COUNT_MAX) {
-            continue;
+        if (one->help && !is_offered_as_common) {
+            mu_complete_offer(complete, one->name, note);
         }
-        option = mu_arena_strndup(&complete->tool->arena, name, length);
-        if (strcmp(option, before) == 0 && isupper((unsigned char)name[length + 1])) {
-            (void)mu_complete_offer_kind(
-                complete, mu_arena_strndup(&complete->tool->arena, name + length + 1,
-                                           strcspn(name + length + 1, " =[")));
-            return;
-        }
-        options[count++] = option;
-    }
-    for (size_t i = 0; i < count; i++) {
-        mu_complete_offer(complete, options[i], NULL);
     }
 }
 
-/* A token is "NODE...", "on|off", "NODE|--all", "type:T", or "NAME=VALUE". */
+/* 'command' may be null. */
+static void
+offer_value(const struct mu_complete *complete, const struct mu_tool_command *command,
+            const struct mu_tool_option *option)
+{
+    if (option->kind == MU_ARGUMENT_KEYWORD) {
+        mu_complete_offer_words(complete, option->value);
+    } else if (option->kind == MU_ARGUMENT_NODE) {
+        (void)mu_complete_offer_kind(complete, "NODE");
+    } else if (option->kind == MU_ARGUMENT_RESOURCE) {
+        (void)mu_complete_offer_kind(complete, "RESOURCE");
+    } else if (option->kind == MU_ARGUMENT_JOB) {
+        (void)mu_complete_offer_kind(complete, "JOB");
+    }
+    for (const struct mu_tool_option *one = command ? command->options : NULL;
+         one && one->name; one++) {
+        if (one->kind == MU_ARGUMENT_FORMAT && strcmp(one->name, option->name) == 0 &&
+            strcmp(one->value, "json") != 0) {
+            mu_complete_offer(complete, one->value, one->help);
+        }
+    }
+}
+
+/* Removes 'options' and their values from the words. Returns the option whose
+ * value is being completed, or null. */
+static const struct mu_tool_option *
+skip_options(struct mu_complete *complete, const struct mu_tool_option *options)
+{
+    const struct mu_tool_option *pending = NULL;
+    int count = 0;
+
+    for (int i = 0; i < complete->count; i++) {
+        char *word = complete->words[i];
+        const struct mu_tool_option *option = mu_arguments_find(options, word);
+
+        if (pending) {
+            pending = NULL;
+        } else if (!option) {
+            complete->words[count++] = word;
+        } else if (option->value && !strchr(word, '=')) {
+            pending = option;
+        }
+    }
+    complete->count = count;
+    return pending;
+}
+
+/* A token is "NODE...", "on|off", "type:T", or "NAME=VALUE". */
 static void
 offer_token(struct mu_complete *complete, const char *token)
 {
@@ -149,29 +183,29 @@ offer_token(struct mu_complete *complete, const char *token)
     }
 }
 
-/* Reads the usage: alternatives behind " | " share the first word of the first
+/* Follows the synopsis: alternatives behind " | " share the first word of the first
  * one, as in "RESOURCE set NAME VALUE | delete NAME". */
 static void
 complete_argument(struct mu_complete *complete,
                   const struct mu_tool_command *command)
 {
-    const char *usage = command->usage;
+    const char *synopsis = command->synopsis;
     char token[KIND_SIZE];
     int place = 0;
     bool is_first = true;
-    bool is_shared = isupper((unsigned char)*usage) != 0;
+    bool is_shared = isupper((unsigned char)*synopsis) != 0;
     bool has_matched = true;
     bool is_within = false; /* Behind the first word in brackets. */
     int within = 0;  /* Tokens of the brackets that we are in. */
     int skipped = 0; /* Tokens before those that may be left out. */
 
-    while (*usage) {
-        const char *begin = usage;
-        bool is_optional = is_within || *usage == '[';
+    while (*synopsis) {
+        const char *begin = synopsis;
+        bool is_optional = is_within || *synopsis == '[';
         bool is_repeated;
 
-        usage = next_token(usage, token);
-        is_within = is_optional && !memchr(begin, ']', (size_t)(usage - begin));
+        synopsis = next_token(synopsis, token);
+        is_within = is_optional && !memchr(begin, ']', (size_t)(synopsis - begin));
         if (strcmp(token, "|") == 0) {
             is_first = false;
             has_matched = true;
@@ -180,7 +214,7 @@ complete_argument(struct mu_complete *complete,
             continue;
         }
         is_repeated = strstr(token, "...") != NULL;
-        /* "[--for TIME|--stay]": behind a value may stand another option. */
+        /* "[node NODE|resource RESOURCE]": another alternative follows. */
         if (isupper((unsigned char)*token) && strchr(token, '|')) {
             skipped += within;
             within = 0;
@@ -188,9 +222,6 @@ complete_argument(struct mu_complete *complete,
         if (has_matched && complete->count >= place - skipped &&
             (complete->count <= place || is_repeated) &&
             (is_first || place > 0 || !is_shared)) {
-            if (strcmp(token, "OPTION...") == 0) {
-                offer_options(complete, command);
-            }
             if (strcmp(token, "NAME") == 0) {
                 mu_complete_names(complete, command->name);
             }
@@ -210,11 +241,42 @@ complete_argument(struct mu_complete *complete,
     }
 }
 
+/* Completes what follows the name of 'command'. 'pending' is a common option that
+ * lacks its value, or null. */
+static void
+complete_after(struct mu_complete *complete, const struct mu_tool_command *command,
+               const struct mu_tool_option *pending)
+{
+    for (int i = 0; command->takes_command_line && i < complete->count; i++) {
+        if (strcmp(complete->words[i], "--") == 0) {
+            return;
+        }
+    }
+    pending = pending ? pending : skip_options(complete, command->options);
+    if (pending) {
+        offer_value(complete, command, pending);
+        return;
+    }
+    if (command->is_statement) {
+        mu_complete_statement(complete, mu_command_find_word(command));
+    } else {
+        complete_argument(complete, command);
+    }
+    offer_options(complete, command->options);
+    if (*complete->start == '-') {
+        offer_options(complete, mu_arguments_common);
+    }
+}
+
 int
 mu_complete(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_complete complete = {.tool = tool,
+                                   .words = argv,
+                                   .count = argc - 1,
                                    .start = argc > 0 ? argv[argc - 1] : ""};
+    const struct mu_tool_option *pending =
+        skip_options(&complete, mu_arguments_common);
     const struct mu_tool_command *command = NULL;
     int silence = open("/dev/null", O_WRONLY | O_CLOEXEC);
     const char *level = NULL;
@@ -230,7 +292,7 @@ mu_complete(struct mu_tool *tool, int argc, char **argv)
     tool->timeout_ms = WAIT_MS;
     tool->is_quiet = true;
     choose_file(tool);
-    while (used < argc - 1 && !command) {
+    while (used < complete.count && !command) {
         struct mu_command_find find;
 
         if (!level && strcmp(argv[used], "help") == 0) {
@@ -247,20 +309,21 @@ mu_complete(struct mu_tool *tool, int argc, char **argv)
         used++;
     }
     complete.words = argv + used;
-    complete.count = argc - 1 - used;
+    complete.count -= used;
     if (!command) {
-        complete_command(&complete, level);
+        if (pending) {
+            offer_value(&complete, NULL, pending);
+        } else if (*complete.start == '-') {
+            offer_options(&complete, mu_arguments_common);
+        } else {
+            complete_command(&complete, level);
+        }
         return MU_TOOL_OK;
     }
     if (mu_cib_edit_open(tool, false, &edit) == MU_TOOL_OK) {
         complete.cib = edit.doc;
     }
-    if (strncmp(command->name, "configure ", 10) == 0 &&
-        command->has_own_words) {
-        mu_complete_statement(&complete, command->name + 10);
-    } else {
-        complete_argument(&complete, command);
-    }
+    complete_after(&complete, command, pending);
     if (complete.cib) {
         mu_cib_edit_close(&edit);
     }

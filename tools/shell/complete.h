@@ -4,7 +4,7 @@
 
 /* Complete: which words may come next on a command line?
  *
- * Commands come from the table, and their arguments from its line on usage:
+ * Commands and options come from the table, and arguments from its synopsis:
  * RESOURCE is the name of one, on|off are themselves. Statements of the
  * language have rules of their own. Names come from the configuration, agents
  * and their parameters from this machine. It is silent when it does not know,

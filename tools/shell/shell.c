@@ -362,12 +362,10 @@ run_script(struct shell *shell, const char *script)
         return mu_tool_fail_errbuf(tool, shell->name, &err);
     }
     if (result.count == 0) {
-        char *words[] = {mu_arena_strdup(&tool->arena, tool->program),
-                         mu_arena_strdup(&tool->arena, "help"), NULL};
-
-        (void)run_child(shell, &(struct words){.items = words, .count = 3},
-                        false);
-        return MU_TOOL_USAGE;
+        /* Within a session, a line without a command is a usage error. */
+        return run_command(shell, &tool->arena,
+                           shell->depth > 0 ? shell->levels[0] : NULL,
+                           &(struct mu_statement){0});
     }
     for (size_t i = 0; i < result.count && !shell->is_over; i++) {
         shell->number = result.statements[i].words[0].line;

@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The options that tools/muster/command.def declares: each is documented, completed
+and obeyed, and any other is refused."""
+
+import glob
+import json
+import os
+import re
+import socket
+import struct
+import sys
+import threading
+from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from on_file import DUMMY, OnFile, run_tests  # noqa: E402
+
+TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+HEADER = struct.Struct("<4sII")
+READ = r'(?:mu_arguments_(?:has|text|number|next)|take\w*)\([\w>.-]+, "(-[a-z-]+)"'
+
+# Valid arguments, where a command needs some.
+ARGUMENTS = {
+    "simulate": "--format json", "resource move": "web beta", "resource ban": "web beta",
+    "node drain": "alpha --dry-run", "job submit": "-- true", "configure show": "web",
+    "configure get_property": "no-quorum-policy"}
+# Sample values by placeholder; "2" for the others.
+VALUES = {"TIME": "2h", "T": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
+          "NAME[=VALUE]": "A=b", "USER": "root"}
+# The effect of these shows only in a cluster or on a machine: see cts/lab.
+LAB_ONLY = ("cluster ", "report ", "apply ", "node drain --deadline", "resource move --stay",
+            "status --format oneline")
+
+
+def source(path: str) -> str:
+    with open(os.path.join(TOP, path), encoding="utf-8") as file:
+        return file.read()
+
+
+def manual_entry(command: str) -> str:
+    """The entry of a command, with ".Fl -for" spelled as "--for"."""
+    page = f"man/muster-{command.split()[0]}.8" if " " in command else "man/muster.8"
+    entry = re.search(rf'^\.It Ic "?{command}"?(?: .*?)?\n.*?(?=^\.It Ic |^\.Sh |\Z)',
+                      source(page), re.M | re.S)
+    return entry[0].replace("Fl ", "-").replace("\\&", "") if entry else ""
+
+
+class Recorder:
+    """A daemon that records the first request of each client and hangs up."""
+
+    def __init__(self, path: str) -> None:
+        self.requests: list[bytes] = []
+        self.socket = socket.socket(socket.AF_UNIX)
+        self.socket.bind(path)
+        self.socket.listen()
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self) -> None:
+        while True:
+            try:
+                client, _ = self.socket.accept()
+            except OSError:
+                return
+            with client, client.makefile("rb") as stream:
+                header = stream.read(HEADER.size)
+                if len(header) == HEADER.size:
+                    self.requests.append(stream.read(HEADER.unpack(header)[2]))
+
+
+class Options(OnFile):
+    def setUp(self) -> None:
+        super().setUp()
+        self.environment["MUSTER_SOCKET"] = f"{self.folder}/socket"
+        table = json.loads(self.good("help", "--format", "json"))
+        self.commands = table["commands"]
+        self.common = table["options"]
+        common = {option["name"] for option in self.common} - {"--format"}
+        self.declared = [(command["name"], option) for command in self.commands
+                         for option in command["options"]]
+        self.own = [(name, option) for name, option in self.declared
+                    if option["name"] not in common and option["value"] != "json"]
+        self.assertGreater(len(self.own), 45)
+
+    def test_each_option_is_in_the_manual(self) -> None:
+        for command, option in self.own:
+            names = ([option["value"]] if option["name"] == "--format"
+                     else [option["name"], option["short"]])
+            for name in filter(None, names):
+                with self.subTest(command=command, option=name):
+                    self.assertRegex(manual_entry(command), rf"(?<![\w-]){name}(?![\w-])")
+
+    def test_each_option_is_in_help_and_completion(self) -> None:
+        for command, option in self.declared:
+            with self.subTest(command=command, option=option["name"]):
+                self.assertIn(option["help"].splitlines()[0],
+                              self.good("help", *command.split()))
+                before, wanted = ((["--format", ""], option["value"])
+                                  if option["name"] == "--format" else (["-"], option["name"]))
+                offered = self.good("--complete", *command.split(), *before).split()
+                self.assertEqual(offered.count(wanted), 1)
+        self.assertEqual(self.good("--complete", "-").split(),
+                         [option["name"] for option in self.common if option["help"]])
+
+    def test_completion_knows_values_and_skips_options(self) -> None:
+        for line, wanted in (("job submit --hold --node a", "alpha"),
+                             ("cluster init --failover f", "fast"),
+                             ("--format json node standby --for 2h b", "beta"),
+                             ("job submit -- ls --h", "")):
+            self.assertEqual(self.good("--complete", *line.split()).strip(), wanted)
+
+    def test_the_sources_read_exactly_the_declared_options(self) -> None:
+        rows = dict(re.findall(r'^COMMAND\("([^"]+)",[^,]*,\s*(\w+)',
+                               source("tools/muster/command.def"), re.M))
+        setup = dict(re.findall(r'\{"(cluster \w+)", (\w+)', source("tools/setup/main.c")))
+        texts = [source(path) for directory in ("muster", "setup")
+                 for path in glob.glob(f"{TOP}/tools/{directory}/*.c")]
+        for command, option in self.own:
+            functions = [rows[command], setup.get(command, rows[command])]
+            if command == "node drain":
+                functions.append(rows["node standby"])
+            text = "".join(text for text in texts
+                           if any(f"\n{function}(" in text for function in functions))
+            if option["name"] != "--format":
+                self.assertIn(option["name"], re.findall(READ, text), command)
+        self.assertEqual(set(re.findall(READ, "".join(texts))),
+                         {option["name"] for _, option in self.own} - {"--format"})
+
+    def outcome(self, command: str, words: list[str], recorder: Recorder) -> list[Any]:
+        """What a call does to a fresh file or, for jobs, asks of the daemon."""
+        before = self.content()
+        arguments = ARGUMENTS.get(command, "").split()
+        if command in ("node standby", "node online") and "--all" not in words:
+            arguments = ["alpha"]
+        recorder.requests.clear()
+        done = self.run_tool(*command.split(), *words, *arguments,
+                             CIB_file=None if command.startswith("job") else self.path)
+        self.assertNotIn("--help", done.stderr, "a usage error proves nothing")
+        after = re.sub(r'cib-last-written="[^"]*"', "", self.content())
+        self.write("cib.xml", before)
+        # Clocks differ from call to call; hours suffice to tell "2h" from a default.
+        return [done.returncode, list(recorder.requests),
+                re.sub(r":\d\d:\d\d(\.\d+)?", "", done.stdout + after)]
+
+    def test_each_option_changes_the_outcome(self) -> None:
+        recorder = Recorder(self.environment["MUSTER_SOCKET"])
+        self.addCleanup(recorder.socket.close)
+        self.good("configure", "property", "stonith-enabled=false")
+        self.good("configure", "primitive", "web", DUMMY)
+        for command, option in self.own:
+            words = [option["name"]]
+            if option["value"]:
+                words.append(option["value"] if option["name"] == "--format"
+                             else VALUES.get(option["value"], "2"))
+            if " ".join([command, *words]).startswith(LAB_ONLY):
+                continue
+            with self.subTest(command=command, option=option["name"]):
+                self.good("node", "standby" if command == "node online" else "online", "--all")
+                self.assertNotEqual(self.outcome(command, words, recorder),
+                                    self.outcome(command, [], recorder))
+
+    def test_every_command_refuses_an_unknown_option(self) -> None:
+        for name in ["", "resource"] + [command["name"] for command in self.commands]:
+            with self.subTest(command=name):
+                self.refused("--dry-run", *name.split(), "--bogus=1", code=2,
+                             holds='unknown option "--bogus"')
+        for line in ("node -x", "node -- --bogus", "location l web 100: --bogus"):
+            self.refused("configure", *line.split(), code=2, holds="unknown option")
+        self.refused("job", "submit", "--mem=5", "--", "true", code=2,
+                     holds="use --need memory=MIB")
+
+    def test_bad_values_are_usage_errors(self) -> None:
+        for line, message in (("node standby alpha --for", '"--for" needs a value'),
+                              ("job submit --name -- true", '"--name" needs a value'),
+                              ("node standby --all=no", "takes no value"),
+                              ("node drain --deadline soon", "expected a duration"),
+                              ("job submit --retries x -- true", "expected an integer"),
+                              ("why --format xml", "text or json")):
+            self.refused(*line.split(), code=2, holds=message)
+
+    def test_values_may_start_with_a_dash(self) -> None:
+        self.good("configure", "primitive", "web", DUMMY, "params", "fake=1")
+        for line, stored in (("configure location a web -inf: beta", "-INFINITY"),
+                             ("configure location b web rule 5: flags eq --a", "--a"),
+                             ("configure set web.fake --b", "--b"),
+                             ("resource param web set fake -c=5", "-c=5"),
+                             ("resource param web set fake -- --force", "--force"),
+                             ("node attribute alpha set flags -x", "-x")):
+            self.good(*line.split())
+            self.assertIn(f'="{stored}"', self.content())
+
+    def test_a_job_keeps_its_command_line(self) -> None:
+        recorder = Recorder(self.environment["MUSTER_SOCKET"])
+        self.addCleanup(recorder.socket.close)
+        line = ["ls", "--name", "x", "--force", "--", "-l"]
+        self.run_tool("job", "submit", "-n", "a", "--need=cpu=1", "--need", "gpu=2", "--",
+                      *line, CIB_file=None)
+        job = json.loads(recorder.requests[-1])["job"]
+        self.assertEqual((job["command"], job["name"], job["needs"]),
+                         (line, "a", {"cpu": 1, "gpu": 2}))
+
+    def test_version_and_a_missing_command_answer_in_json(self) -> None:
+        version = self.good("--version").split()[1]
+        for words in (["--format", "json", "--version"], ["--version", "--format=json"]):
+            self.assertEqual(json.loads(self.good(*words)), {"muster": version})
+        for level in ([], ["resource"]):
+            done = self.refused("--format", "json", *level, code=2)
+            self.assertIn("missing command", json.loads(done.stdout)["error"])
+
+
+if __name__ == "__main__":
+    run_tests()

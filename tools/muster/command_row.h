@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_COMMAND_ROW_H
+#define MU_TOOLS_MUSTER_COMMAND_ROW_H
+
+/* Command row: the macros that rows of command.def use, which explains them. Only for
+ * files that expand the rows into struct mu_tool_command. */
+
+#include <limits.h>
+
+#include "tools/common/arguments.h"
+
+#define NONE .words_max = 0
+#define ANY .words_max = MANY
+#define WORDS(least, most, text) .words_min = (least), .words_max = (most), .needs = (text)
+#define MANY INT_MAX
+
+#define OPTIONS(...) .options = (const struct mu_tool_option[]){__VA_ARGS__, {0}}
+#define FLAG(name, letter, help) {name, letter, MU_ARGUMENT_FLAG, NULL, help, 0}
+#define VALUE(name, letter, kind, value, help) \
+    {name, letter, MU_ARGUMENT_##kind, value, help, 0}
+#define COMMON(name, help) {name, NULL, MU_ARGUMENT_COMMON, NULL, help, 0}
+#define FORMAT(format, help) {"--format", NULL, MU_ARGUMENT_FORMAT, format, help, 0}
+#define HINTS(...) .hints = (const char *const[]){__VA_ARGS__, NULL}
+
+#endif /* MU_TOOLS_MUSTER_COMMAND_ROW_H */

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/muster/help.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "tools/common/arguments.h"
+#include "tools/common/output.h"
+#include "tools/muster/command_find.h"
+#include "tools/muster/command_table.h"
+
+enum {
+    USAGE_OPTIONS_MAX = 4, /* More are abbreviated in the usage line. */
+    LABEL_WIDTH = 20,
+};
+
+/* Returns the declaration that has the short name and the placeholder. */
+static const struct mu_tool_option *
+declaration(const struct mu_tool_option *option)
+{
+    return option->kind == MU_ARGUMENT_COMMON
+               ? mu_arguments_find(mu_arguments_common, option->name)
+               : option;
+}
+
+static bool
+is_own(const struct mu_tool_option *option)
+{
+    return option->kind != MU_ARGUMENT_COMMON && option->kind != MU_ARGUMENT_FORMAT;
+}
+
+/* Returns what follows the command's name in its usage line. */
+static const char *
+usage_text(struct mu_tool *tool, const struct mu_tool_command *command)
+{
+    struct mu_text_buffer text;
+    size_t count = 0;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_text_buffer_add(&text, "%s", command->synopsis);
+    for (const struct mu_tool_option *one = command->options; one && one->name; one++) {
+        if (is_own(one)) {
+            mu_text_buffer_add(&text, "%s[%s%s%s]", text.length > 0 ? " " : "", one->name,
+                               one->value ? " " : "", one->value ? one->value : "");
+            count++;
+        }
+    }
+    if (count > USAGE_OPTIONS_MAX) {
+        return mu_text_make(&tool->arena, "[OPTION...] %s", command->synopsis);
+    }
+    return text.data ? text.data : "";
+}
+
+/* Returns the help lines of 'options', which may be null. */
+static const char *
+options_text(struct mu_tool *tool, const struct mu_tool_option *options)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    for (const struct mu_tool_option *one = options; one && one->name; one++) {
+        const struct mu_tool_option *full = declaration(one);
+        const char *label = mu_text_make(
+            &tool->arena, "%s%s%s%s%s", full->letter ? full->letter : "",
+            full->letter ? ", " : "", full->name, full->value ? " " : "",
+            full->value ? full->value : "");
+
+        for (const char *line = one->help; line && *line; label = "") {
+            size_t length = strcspn(line, "\n");
+
+            mu_text_buffer_add(&text, "  %-*s  %.*s\n", LABEL_WIDTH, label, (int)length,
+                               line);
+            line += line[length] ? length + 1 : length;
+        }
+    }
+    return text.data ? text.data : "";
+}
+
+/* Returns what follows the summary, or null. */
+static const char *
+details_text(struct mu_tool *tool, const struct mu_tool_command *command)
+{
+    const char *options = options_text(tool, command->options);
+
+    if (!*options) {
+        return command->details;
+    }
+    return mu_text_make(&tool->arena, "%s%sOptions:\n%s",
+                        command->details ? command->details : "",
+                        command->details ? "\n" : "", options);
+}
+
+static json_t *
+options_json(const struct mu_tool_option *options)
+{
+    json_t *list = json_array();
+
+    for (const struct mu_tool_option *one = options; one && one->name; one++) {
+        const struct mu_tool_option *full = declaration(one);
+
+        (void)json_array_append_new(
+            list, json_pack("{s:s, s:s?, s:s?, s:s?}", "name", full->name, "short",
+                            full->letter, "value", full->value, "help", one->help));
+    }
+    return list;
+}
+
+static bool
+is_in_level(const struct mu_tool_command *command, const char *level)
+{
+    size_t length = strlen(level);
+
+    return strncmp(command->name, level, length) == 0 && command->name[length] == ' ';
+}
+
+static json_t *
+help_json(struct mu_tool *tool, const char *level, const struct mu_tool_command *command)
+{
+    json_t *commands = json_array();
+
+    for (size_t i = 0; i < mu_command_table_count; i++) {
+        const struct mu_tool_command *one = &mu_command_table_items[i];
+
+        if (command ? one == command : !level || is_in_level(one, level)) {
+            (void)json_array_append_new(
+                commands,
+                json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:o}", "name", one->name, "aliases",
+                          one->aliases, "usage", usage_text(tool, one), "summary",
+                          one->summary, "details", details_text(tool, one), "options",
+                          options_json(one->options)));
+        }
+    }
+    return json_pack("{s:o, s:o}", "commands", commands, "options",
+                     options_json(mu_arguments_common));
+}
+
+static void
+print_level(struct mu_tool *tool, const char *level)
+{
+    mu_output_format("usage: %s %s COMMAND ...\n\n", tool->program,
+                     level ? level : "[OPTION...]");
+    for (size_t i = 0; i < mu_command_table_count; i++) {
+        const struct mu_tool_command *one = &mu_command_table_items[i];
+
+        if (level ? is_in_level(one, level) : !strchr(one->name, ' ')) {
+            mu_output_format("  %-18s %s\n", mu_command_find_word(one), one->summary);
+        }
+    }
+    if (!level) {
+        mu_output_format("\nLevels, each with commands of its own; see: %s help LEVEL\n",
+                         tool->program);
+        for (size_t i = 0; i < mu_command_table_levels_count; i++) {
+            mu_output_format("  %-18s %s\n", mu_command_table_levels[i].name,
+                             mu_command_table_levels[i].summary);
+        }
+        mu_output_format("\nOptions of all commands:\n%s"
+                         "\nWithout a command, on a terminal, it is a shell.\n",
+                         options_text(tool, mu_arguments_common));
+    }
+    mu_output_format("\nMore on a command: %s help %s%sCOMMAND. See muster(8), and "
+                     "muster(7) for the words.\n",
+                     tool->program, level ? level : "", level ? " " : "");
+}
+
+static void
+print_command(struct mu_tool *tool, const struct mu_tool_command *command)
+{
+    const char *details = details_text(tool, command);
+
+    mu_output_format("usage: %s %s %s\n\n%s\n", tool->program, command->name,
+                     usage_text(tool, command), command->summary);
+    if (command->aliases) {
+        mu_output_format("Also called: %s\n", command->aliases);
+    }
+    if (details) {
+        mu_output_format("\n%s", details);
+    }
+}
+
+void
+mu_help_print(struct mu_tool *tool, const char *level, const struct mu_tool_command *command)
+{
+    if (tool->is_json) {
+        (void)mu_tool_answer(tool, help_json(tool, level, command));
+    } else if (command) {
+        print_command(tool, command);
+    } else {
+        print_level(tool, level);
+    }
+}
+
+int
+mu_help_missing_command(struct mu_tool *tool, const char *level)
+{
+    json_t *answer;
+
+    if (!tool->is_json) {
+        print_level(tool, level);
+        return MU_TOOL_USAGE;
+    }
+    answer = help_json(tool, level, NULL);
+    (void)json_object_set_new(
+        answer, "error",
+        json_string(mu_text_make(&tool->arena, "missing command; see: %s%s%s --help",
+                                 tool->program, level ? " " : "", level ? level : "")));
+    (void)mu_tool_answer(tool, answer);
+    return MU_TOOL_USAGE;
+}
