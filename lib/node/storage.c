@@ -535,7 +535,7 @@ proposal_jobs(struct mu_core *core)
     }
     bytes = mu_body_encode(&core->scratch, jobs_visit, &jobs);
     mu_assert(mu_body_decode(&core->scratch, bytes, jobs_visit, &copy));
-    mu_apply_jobs_replay(&copy, &core->scratch, &core->scratch, state->proposal.xml);
+    mu_apply_jobs_replay(&copy, &core->scratch, &core->scratch, state->proposal.job_batch);
     return copy;
 }
 
@@ -583,7 +583,8 @@ is_proposal(struct mu_core *core)
     }
     if (steps > 0) {
         is_same = proposal->is_jobs &&
-                  mu_span_is_equal(core->storage.record.steps.items[steps - 1].batch, proposal->xml);
+                  mu_span_is_equal(core->storage.record.steps.items[steps - 1].batch,
+                                   proposal->job_batch);
     } else {
         record = proposal_record(core, core->storage.record.place.epoch);
         is_same = mu_span_is_equal(core->storage.record.bytes,
@@ -729,9 +730,9 @@ step_persist(struct mu_core *core)
     core->storage.step = (struct mu_core_step){
         .place = {core->state.epoch, proposal->index, proposal->origin_incarnation,
                   proposal->request},
-        .batch = {mu_arena_copy(&core->storage.record_arena, proposal->xml.data,
-                                proposal->xml.size),
-                  proposal->xml.size}};
+        .batch = {mu_arena_copy(&core->storage.record_arena, proposal->job_batch.data,
+                                proposal->job_batch.size),
+                  proposal->job_batch.size}};
     effect->bytes = mu_body_encode(&core->scratch, step_visit, &core->storage.step);
 }
 

@@ -192,7 +192,7 @@ mu_apply_jobs_propose(struct mu_apply *apply)
     /* Whoever's message this follows from: no other proposal has both. */
     state->proposal.origin_incarnation = state->epoch;
     state->proposal.request = state->position;
-    state->proposal.xml = (struct mu_span){
+    state->proposal.job_batch = (struct mu_span){
         mu_arena_copy(state->arena, bytes.data, bytes.size), bytes.size};
     mu_apply_ask_members(state, false);
 }
@@ -253,7 +253,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     proposed_drop(state);
     state->jobs.decided++;
     state->config_view_epoch = state->epoch;
-    if (!mu_body_decode(apply->scratch, proposal->xml, batch_visit, &batch)) {
+    if (!mu_body_decode(apply->scratch, proposal->job_batch, batch_visit, &batch)) {
         return;
     }
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
@@ -279,7 +279,7 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
 
     proposed_drop(apply->state);
 
-    if (!mu_body_decode(apply->scratch, proposal->xml, batch_visit, &batch)) {
+    if (!mu_body_decode(apply->scratch, proposal->job_batch, batch_visit, &batch)) {
         return;
     }
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {

@@ -289,14 +289,17 @@ struct mu_state_proposal {
     bool is_refused;           /* Never to come into force; the client is told
                                   once a new epoch makes sure of that. */
     const char *refusal;       /* Why, of the first; empty when none. */
-    struct mu_span xml;
+    union { /* Selected by 'is_jobs'; one field on the wire. */
+        struct mu_span xml;       /* The configuration. */
+        struct mu_span job_batch; /* Encoded entries for the job table. */
+    };
     struct mu_span former; /* Leads from 'xml' back to the configuration. */
     struct mu_revision_author author;
     struct mu_span kept;   /* A revision that precedes 'xml' and never comes into force;
                               'former' then leads back from it. Empty: none. */
     bool was_interrupted;  /* A node that was asked has left the view since. */
-    bool is_jobs;          /* It is none: 'xml' is a batch of entries for the
-                              table of jobs; see apply_jobs.c. */
+    bool is_jobs;          /* Proposes 'job_batch', not a configuration; see
+                              apply_jobs.c. */
 };
 
 /* A step in the life of a job that waits for its turn to be stored. */
