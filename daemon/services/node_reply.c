@@ -14,7 +14,7 @@ struct call {
 static char *
 host_info_reply(const struct call *call)
 {
-    return mu_survey_make(&call->context->host);
+    return mu_host_info_make(&call->context->host);
 }
 
 static char *

@@ -14,14 +14,14 @@
 #include "daemon/job/job_transfer.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
-#include "daemon/services/survey.h"
+#include "daemon/services/host_info.h"
 #include "node/effect.h"
 
 /* What the handlers use; all borrowed. */
 struct mu_node_reply_context {
     const char *node; /* The name of this node. */
     const struct mu_state *state;
-    struct mu_survey_context host;
+    struct mu_host_info_context host;
     const struct mu_api *api;
     struct mu_job_link *jobs;
     struct mu_job_transfers *transfers;

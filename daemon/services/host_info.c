@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
-#include "daemon/services/survey.h"
+#include "daemon/services/host_info.h"
 
 #include <arpa/inet.h>
 #include <corosync/cmap.h>
@@ -34,7 +34,7 @@ enum { SERVICES_SIZE_MAX = 64 << 20 };
 /* Names that no agent can have were refused with the configuration. */
 static bool
 agent_is_missing(struct mu_arena *arena,
-                 const struct mu_survey_context *context,
+                 const struct mu_host_info_context *context,
                  const struct mu_config_resource *primitive,
                  struct mu_errbuf *err)
 {
@@ -55,7 +55,7 @@ agent_is_missing(struct mu_arena *arena,
 
 /* Agents of the configuration that cannot be run here. */
 static json_t *
-agents_build(const struct mu_survey_context *context)
+agents_build(const struct mu_host_info_context *context)
 {
     json_t *agents = json_array();
     struct mu_arena arena;
@@ -81,7 +81,7 @@ agents_build(const struct mu_survey_context *context)
 
 /* Programs of alerts that cannot be run here. */
 static json_t *
-alerts_build(const struct mu_survey_context *context)
+alerts_build(const struct mu_host_info_context *context)
 {
     json_t *alerts = json_array();
 
@@ -101,7 +101,7 @@ alerts_build(const struct mu_survey_context *context)
 }
 
 static json_t *
-disks_build(const struct mu_survey_context *context)
+disks_build(const struct mu_host_info_context *context)
 {
     const char *const folders[] = {context->state_folder,
                                    context->exec->run_folder, "/var/log"};
@@ -209,7 +209,7 @@ unit_add(json_t *units, const char *unit)
 
 /* Units that the cluster manages and systemd would start at boot as well. */
 static json_t *
-units_build(const struct mu_survey_context *context)
+units_build(const struct mu_host_info_context *context)
 {
     json_t *units = json_array();
 
@@ -476,7 +476,7 @@ ring_add(json_t *facts, uint32_t node_id)
 }
 
 char *
-mu_survey_make(const struct mu_survey_context *context)
+mu_host_info_make(const struct mu_host_info_context *context)
 {
     struct timex clock = {0};
     struct utsname system;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_DAEMON_SERVICES_SURVEY_H
-#define MU_DAEMON_SERVICES_SURVEY_H
+#ifndef MU_DAEMON_SERVICES_HOST_INFO_H
+#define MU_DAEMON_SERVICES_HOST_INFO_H
 
-/* Survey: how does this node find itself?
+/* Host info: collects the reply to the node query of that name.
  *
  * Looks at what a report on the whole cluster needs and only this machine can
  * tell: clock, versions, agents, disk space, addresses, links, units that
@@ -14,7 +14,7 @@
 #include "daemon/exec/exec.h"
 #include "model/config.h"
 
-struct mu_survey_context {
+struct mu_host_info_context {
     const struct mu_config *config;    /* Null before the node has one. */
     const struct mu_exec_config *exec; /* Where agents are. */
     const char *state_folder;
@@ -24,6 +24,6 @@ struct mu_survey_context {
 
 /* Returns the facts as JSON text on the heap, or null without memory. Its
  * shape is in muster(8), CHECK. */
-char *mu_survey_make(const struct mu_survey_context *context);
+char *mu_host_info_make(const struct mu_host_info_context *context);
 
-#endif /* MU_DAEMON_SERVICES_SURVEY_H */
+#endif /* MU_DAEMON_SERVICES_HOST_INFO_H */
