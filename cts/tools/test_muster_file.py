@@ -272,12 +272,14 @@ class FileTest(OnFile):
                   'crmd="offline" join="down" expected="member"/>'
                   '<flights><flight op_id="9" task="reboot" node="gamma"/>'
                   '</flights></status>')))
-        words = ("configure", "location", "l2", "web", "200:", "beta")
-        for words in (words, ("node", "standby", "alpha")):
+        move = ("configure", "location", "l2", "web", "200:", "beta")
+        # A voluntary move also waits for all probes; a forced one does not.
+        probes = r"probe power on alpha, probe power on beta \([^)]*\), "
+        for words, gate in ((move, probes), (("node", "standby", "alpha"), "")):
             shown = " ".join(self.good("--dry-run", *words).split())
             self.assertRegex(shown, r"gamma \(running\).* stop web on alpha "
-                             r"after fence gamma \(under way\) \(until then "
-                             r"it runs on\).* start web on beta", words)
+                             rf"after {gate}fence gamma \(under way\) "
+                             r"\(until then it runs on\).* start web on beta", words)
             self.assertIn("web: down for at most 5 s", shown, words)
 
     def test_without_a_daemon_it_says_so_and_exits_three(self):
