@@ -115,7 +115,7 @@ mu_agent_env_put(struct mu_agent_env *env, const char *name, const char *value)
     size_t value_size = strlen(value) + 1;
     char *variable = mu_arena_new(env->arena, char, name_size + 1 + value_size);
 
-    memcpy(variable, name, name_size);
+    memcpy(variable, name, name_size + 1);
     variable[name_size] = '=';
     memcpy(variable + name_size + 1, value, value_size);
     *mu_vec_add(env->arena, &env->variables) = variable;

@@ -56,10 +56,11 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
     }
     path = mu_text_make(arena, "%s/%s", folder, name->type);
     rc = mu_agent_check_path(path, err);
-    if (rc == 0) {
-        *ret_path = path;
+    if (rc < 0) {
+        return rc;
     }
-    return rc;
+    *ret_path = path;
+    return 0;
 }
 
 int
