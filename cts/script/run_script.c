@@ -11,6 +11,7 @@
  *                          a cluster of N machines without power; what runs there
  *                          may run on all of them; each has a watchdog
  *   boot NODE...|all       they get power
+ *   install NODE LEVEL     its next daemon announces that feature level; 0: the newest
  *   configure NODE FILE    a client of the node asks for a configuration
  *   set NODE cluster|RESOURCE NAME VALUE
  *                          it asks for the same one with an option more: a
@@ -540,6 +541,8 @@ act(struct script *script, char **words, unsigned count)
         set_agent(script, words, count);
     } else if (is_command(words, count, "cut", 2)) {
         mu_sim_node_power_off(sim, node_of(script, words[1]));
+    } else if (is_command(words, count, "install", 3)) {
+        sim->nodes[node_of(script, words[1])].feature_level = (uint32_t)strtoul(words[2], NULL, 10);
     } else if (is_command(words, count, "damage", 2)) {
         mu_sim_disk_damage(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "kill", 2)) {

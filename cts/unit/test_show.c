@@ -721,6 +721,18 @@ problem_field(const char *what, const char *field)
     return text;
 }
 
+START_TEST(a_node_that_refuses_an_old_cluster_gives_the_upgrade_path)
+{
+    sight.phase = MU_CORE_GATHERING;
+    sight.is_quorate = false;
+    sight.awaited = "node2";
+    sight.unsupported = "node3";
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "text"), "on node3 is older"));
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "through 0.2"));
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "maintenance mode"));
+}
+END_TEST
+
 START_TEST(a_forced_start_is_advised_only_if_it_can_work)
 {
     json_t *votes = json_pack("{s:[{s:i, s:b}, {s:i, s:b}]}", "nodes", "id", 1, "member", 1,
@@ -859,6 +871,7 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
+    tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
     tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);
     tcase_add_test(tcase, an_outdated_verdict_is_not_shown);

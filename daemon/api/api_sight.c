@@ -21,6 +21,7 @@ mu_api_sight_facts(struct mu_api *api)
     sight->is_deaf = host->is_deaf && host->is_deaf(host->context);
     sight->is_idle = core && mu_core_is_idle(core);
     sight->outdated_id = core ? mu_core_find_outdated(core) : 0;
+    sight->unsupported = core ? mu_core_list_unsupported(core, &api->scratch) : NULL;
     sight->awaited = core ? mu_core_list_awaited(core, &api->scratch) : NULL;
     sight->splits = core ? mu_core_get_splits(core) : NULL;
     sight->wall_ms = host->wall_ms(host->context);

@@ -310,6 +310,21 @@ mu_core_get_splits(const struct mu_core *core)
     return &core->force.splits;
 }
 
+const char *
+mu_core_list_unsupported(const struct mu_core *core, struct mu_arena *arena)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        if (mu_gather_is_blocked_by(core, core->nodelist[i].id)) {
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
+                               core->nodelist[i].name);
+        }
+    }
+    return text.data;
+}
+
 uint32_t
 mu_core_find_outdated(const struct mu_core *core)
 {

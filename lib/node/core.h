@@ -70,6 +70,9 @@ struct mu_core_splits {
     uint32_t count;
 };
 const struct mu_core_splits *mu_core_get_splits(const struct mu_core *core);
+/* The names of the nodes whose daemons are older than the oldest supported release and keep
+ * this node out of the cluster, separated by commas; or null. */
+const char *mu_core_list_unsupported(const struct mu_core *core, struct mu_arena *arena);
 /* Id of a node whose daemon runs, but is too old to join; 0: there is none. */
 uint32_t mu_core_find_outdated(const struct mu_core *core);
 /* True when nothing is in flight and the newest plan for the current state is

@@ -264,6 +264,7 @@ struct mu_core_membership {
     struct mu_group_member others[MU_MEMBERS_COUNT_MAX]; /* Have a view without
                                                           us. */
     uint32_t others_count;
+    bool is_refusing;         /* We stay out of a view; 'others' are its unsupported members. */
     struct mu_instant synced_due; /* When we say that we have the state; 0: said. */
     bool is_hot;              /* The state is what the group had agreed on. */
     bool was_away;            /* From the group, since the newest view of that state. */
@@ -482,6 +483,12 @@ bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_bod
 void mu_gather_learn_others(struct mu_core *core,
                             const struct mu_body_view *view);
 bool mu_gather_has_others(const struct mu_core *core);
+/* Whether a daemon of 'level' is too old to share a view with this one. */
+bool mu_gather_is_unsupported(const struct mu_core *core, uint32_t level);
+/* Whether such a daemon on that node keeps this one from joining or starting a cluster. */
+bool mu_gather_is_blocked_by(const struct mu_core *core, uint32_t node_id);
+/* Whether this daemon has no state, and leaves the cold start to unsupported daemons. */
+bool mu_gather_is_deferring(const struct mu_core *core);
 void mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid);
 /* The epoch of a quorate view of so many members that follows 'epoch'. */
 uint64_t mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,

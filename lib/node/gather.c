@@ -450,6 +450,53 @@ absent_awaited(const struct mu_core *core)
     return mu_instant_after(core->membership.ring_begun, may_live ? ABSENT_MS : 0);
 }
 
+/* The simulator plays an old release with this code, which must accept its own level. */
+bool
+mu_gather_is_unsupported(const struct mu_core *core, uint32_t level)
+{
+    return level < MU_FEATURE_LEVEL_MIN && level < core->feature_level;
+}
+
+/* Corosync's quorum counts the nodes of unsupported daemons: a minority that started
+ * without them would fence them all. */
+bool
+mu_gather_is_deferring(const struct mu_core *core)
+{
+    uint32_t supported = 1;
+    uint32_t unsupported = 0;
+
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->membership.hellos[i];
+
+        if (mu_gather_is_unsupported(core, hello->body.feature_level)) {
+            unsupported++;
+        } else if (hello->node_id != core->node_id) {
+            supported++;
+        }
+    }
+    return !core->membership.is_decided && !core->membership.is_hot && unsupported > 0 &&
+           2 * supported <= core->nodelist_count;
+}
+
+bool
+mu_gather_is_blocked_by(const struct mu_core *core, uint32_t node_id)
+{
+    const struct mu_core_membership *membership = &core->membership;
+
+    for (uint32_t i = 0; membership->is_refusing && i < membership->others_count; i++) {
+        if (membership->others[i].node_id == node_id) {
+            return mu_view_has_member(core, node_id, membership->others[i].pid);
+        }
+    }
+    for (uint32_t i = 0; i < membership->hellos_count; i++) {
+        if (membership->hellos[i].node_id == node_id) {
+            return mu_gather_is_unsupported(core, membership->hellos[i].body.feature_level) &&
+                   mu_gather_is_deferring(core);
+        }
+    }
+    return false;
+}
+
 /* Users see the stored configuration while this node waits; no decision rests on it. */
 static void
 stored_show(struct mu_core *core)
@@ -501,7 +548,10 @@ mu_gather_consider(struct mu_core *core)
         return;
     }
     core->membership.is_waiting_told = false;
-    if (choice.source->node_id == core->node_id) {
+    if (choice.source->node_id == core->node_id && mu_gather_is_deferring(core)) {
+        /* The others exclude this node for its silence, and choose again. */
+        core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+    } else if (choice.source->node_id == core->node_id) {
         /* Who was left out may be alive, and have a state; or a newer one than
          * ours, which had no quorum or was away. */
         if ((choice.is_cold || !core->state.is_quorate || core->membership.was_away) &&

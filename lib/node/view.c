@@ -114,6 +114,7 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     core->membership.has_quorum_news = core->membership.quorum_ring.node == core->membership.ring.node &&
                             core->membership.quorum_ring.seq == core->membership.ring.seq;
     core->membership.is_objecting = false;
+    core->membership.is_refusing = false;
     core->membership.is_hello_sent = false;
     core->membership.is_decided = false;
     core->membership.is_view_sent = false;
@@ -139,6 +140,12 @@ is_left_out(const struct mu_core *core)
 static void
 gather_again(struct mu_core *core)
 {
+    if (core->membership.is_refusing) {
+        /* A HELLO that was taken from the refused view says nothing about a disk. */
+        core->membership.hellos_count = 0;
+        core->membership.is_refusing = false;
+        core->is_changed = true;
+    }
     core->membership.is_decided = false;
     core->membership.is_hello_sent = false;
     core->membership.is_waiting_told = false;
@@ -233,6 +240,7 @@ mu_view_lost(struct mu_core *core)
     core->membership.has_ring = false;
     core->membership.is_in_group = false;
     core->membership.is_decided = false;
+    core->membership.is_refusing = false;
     core->membership.has_quorum_news = false;
     core->membership.hellos_count = 0;
     core->membership.members_count = 0;
@@ -351,6 +359,18 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
     }
 }
 
+static void
+unsupported_report(struct mu_core *core, uint32_t node_id, uint32_t level)
+{
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
+                  "the musterd of node id %u is older than release 0.2 (feature level %u) and "
+                  "cannot share a cluster with this version; upgrade all nodes to 0.2 first, or "
+                  "restart them all with this version in maintenance mode, which leaves the "
+                  "services untouched; see ROLLING UPGRADE in muster-setup(7)",
+                  node_id, level);
+    core->is_changed = true;
+}
+
 void
 mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
               uint64_t incarnation, struct mu_span body)
@@ -366,6 +386,9 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         return;
     }
     split_report(core, node_id, &decoded);
+    if (!hello && mu_gather_is_unsupported(core, decoded.feature_level)) {
+        unsupported_report(core, node_id, decoded.feature_level);
+    }
     /* A member can leave the group and be back before any view says so. Who was only
      * left out as silent, and has its state, has missed nothing. */
     is_outside = core->membership.is_decided &&
@@ -406,7 +429,7 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
         mu_view_is_excluded(core, exclude.node_id, exclude.pid)) {
         return;
     }
-    if (exclude.node_id == core->node_id) {
+    if (exclude.node_id == core->node_id && !mu_gather_is_deferring(core)) {
         core->membership.is_hello_sent = false; /* We are here, and say so. */
         core->membership.is_objecting = true;
     }
@@ -632,6 +655,66 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     mu_outbox_resend(core, true);
 }
 
+/* Stays out of a view with unsupported members, whose state this version cannot read, and
+ * returns whether it did. The daemon remains in the group and sends its HELLO in each ring:
+ * the members keep its node as pending, whereas they would fence a node whose daemon left. */
+static bool
+view_refuse(struct mu_core *core, const struct mu_body_view *view)
+{
+    struct mu_core_membership *membership = &core->membership;
+    bool was_refusing = membership->is_refusing;
+    bool is_joiner = false;
+    bool is_listed = view_is_ours(core, view, &is_joiner);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        const struct mu_body_view_member *member = &view->members[i];
+
+        if (mu_gather_is_unsupported(core, member->feature_level)) {
+            membership->others[count++] = (struct mu_group_member){member->node_id, member->pid};
+            if (!was_refusing) {
+                unsupported_report(core, member->node_id, member->feature_level);
+            }
+        }
+    }
+    membership->is_refusing = count > 0;
+    if (count == 0) {
+        return false;
+    }
+    if (is_listed && !is_joiner) {
+        /* Release 0.2 has admitted one. Only a joiner is given no operations. */
+        mu_view_rejoin(core, "an unsupported musterd was admitted to the cluster");
+        return true;
+    }
+    state_give_up(core);
+    core->phase = MU_CORE_GATHERING;
+    core->is_changed = true;
+    membership->others_count = count;
+    membership->is_decided = true;
+    membership->is_hello_sent &= is_listed;
+    membership->let_in_deadline = MU_INSTANT_NEVER; /* Until those members leave the group. */
+    return true;
+}
+
+static void
+admission_await(struct mu_core *core, const struct mu_body_view *view)
+{
+    core->membership.is_decided = true;
+    core->membership.is_hello_sent = false; /* Knock again. */
+    core->membership.let_in_deadline = mu_instant_after(core->now, LET_IN_MS);
+    mu_gather_learn_others(core, view);
+    /* What they have acknowledged since is not in our state: it must not
+     * count again when they are lost. */
+    if (core->phase != MU_CORE_GATHERING ||
+        (view->is_quorate && view->epoch > core->state.epoch)) {
+        state_give_up(core);
+        core->phase = MU_CORE_GATHERING;
+    }
+    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                  "the others have a view without this node; waiting to "
+                  "be let in");
+}
+
 void
 mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
 {
@@ -646,7 +729,9 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
     if (core->phase == MU_CORE_SYNCING &&
         view_is_ours(core, &view, &is_joiner) && is_joiner) {
         hellos_learn(core, &view);
-        door_add(core, &view, sequence);
+        if (!view_refuse(core, &view)) {
+            door_add(core, &view, sequence);
+        }
         return;
     }
     /* Of two that were announced at once the first counts: the second does
@@ -668,21 +753,11 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
     mu_outbox_reset(core);
     mu_coordination_reset(core);
     hellos_learn(core, &view);
+    if (view_refuse(core, &view)) {
+        return;
+    }
     if (!view_is_ours(core, &view, &is_joiner)) {
-        core->membership.is_decided = true;
-        core->membership.is_hello_sent = false; /* Knock again. */
-        core->membership.let_in_deadline = mu_instant_after(core->now, LET_IN_MS);
-        mu_gather_learn_others(core, &view);
-        /* What they have acknowledged since is not in our state: it must not
-         * count again when they are lost. */
-        if (core->phase != MU_CORE_GATHERING ||
-            (view.is_quorate && view.epoch > core->state.epoch)) {
-            state_give_up(core);
-            core->phase = MU_CORE_GATHERING;
-        }
-        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                      "the others have a view without this node; waiting to "
-                      "be let in");
+        admission_await(core, &view);
         return;
     }
     if (is_joiner) {
@@ -1134,7 +1209,7 @@ mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
             mu_state_epoch_generation(epoch)) {
         return false;
     }
-    return hello->body.feature_level >= MU_FEATURE_LEVEL_MIN;
+    return !mu_gather_is_unsupported(core, hello->body.feature_level);
 }
 
 /* Who is being shot right now must not come in: the shot would hit the new

@@ -114,6 +114,22 @@ add_waiting(struct report *report)
             .clear = daemonless ? "muster cluster start --all" : "muster cluster force-start"});
 }
 
+static void
+add_unsupported(struct report *report)
+{
+    add(report,
+        &(struct problem){
+            .what = "cluster",
+            .text = mu_text_make(report->arena,
+                                 "this node cannot join, and does not manage its services: "
+                                 "musterd on %s is older than release 0.2",
+                                 report->sight->unsupported),
+            .next = "install 0.2 here, restart musterd, and upgrade all nodes through 0.2; or "
+                    "restart all nodes with this version in maintenance mode, which leaves the "
+                    "services untouched; stopping musterd here can get this node fenced; see "
+                    "ROLLING UPGRADE in muster-setup(7)"});
+}
+
 /* A notice, because no command could clear a warning. */
 static void
 add_splits(struct report *report)
@@ -333,7 +349,7 @@ add_nodes(struct report *report)
         }
         if (node->id == report->sight->outdated_id) {
             problem.text = "cannot join: its musterd is too old for the state of this cluster";
-            problem.next = "upgrade Muster on that node";
+            problem.next = "upgrade Muster on that node; see ROLLING UPGRADE in muster-setup(7)";
         }
         add(report, &problem);
     }
@@ -936,8 +952,9 @@ mu_show_problems(const struct mu_sight *sight,
                             .arena = arena,
                             .problems = json_array()};
 
-    if (sight->awaited && !sight->trouble) {
-        add_waiting(&report); /* All else follows from that. */
+    if ((sight->unsupported || sight->awaited) && !sight->trouble) {
+        /* All else follows from that. */
+        (sight->unsupported ? add_unsupported : add_waiting)(&report);
         *ret_is_degraded = true;
         return report.problems;
     }

@@ -51,6 +51,7 @@ struct mu_sight {
     int64_t wall_ms;
     const char *trouble;      /* What the daemon cannot do, or null. */
     uint32_t outdated_id;     /* As mu_core_find_outdated() returns it. */
+    const char *unsupported;  /* As mu_core_list_unsupported() returns it. */
     const char *awaited;      /* As mu_core_list_awaited() returns it. */
     const struct mu_core_splits *splits; /* Or null. */
     const char *cluster_name; /* Corosync's, or null. */
