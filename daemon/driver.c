@@ -132,7 +132,7 @@ own_name(const struct mu_driver *driver)
 
 /* Who has asked for what, and why: the configuration keeps that itself. */
 static void
-request_log(const struct mu_event_request *request)
+request_log(const struct mu_request *request)
 {
     static const char *const words[] = {
         [MU_REQUEST_CLEANUP] = "cleanup",   [MU_REQUEST_ATTRIBUTE] = "attribute",
@@ -174,10 +174,10 @@ arm_by(struct mu_loop_timer *timer, struct mu_instant at)
 }
 
 static uint64_t
-api_submit(void *context, const struct mu_event_request *request)
+api_submit(void *context, const struct mu_request *request)
 {
     struct mu_driver *driver = context;
-    struct mu_event_request numbered = *request;
+    struct mu_request numbered = *request;
 
     numbered.request = driver->next_request;
     if (mu_request_queue_add(&driver->requests, &numbered) < 0) {
@@ -192,7 +192,7 @@ api_submit(void *context, const struct mu_event_request *request)
 static uint64_t
 node_query_send(struct mu_driver *driver, uint64_t client, const struct mu_node_query *query)
 {
-    struct mu_event_request request = {
+    struct mu_request request = {
         .type = MU_REQUEST_SURVEY, .client = client, .user = "musterd"};
     struct mu_arena arena;
     uint64_t number;
@@ -210,7 +210,7 @@ node_reply_send(void *user, const struct mu_effect_survey *query, const char *te
 {
     struct mu_driver *driver = user;
     char number[24];
-    const struct mu_event_request reply = {.type = MU_REQUEST_FACTS,
+    const struct mu_request reply = {.type = MU_REQUEST_FACTS,
                                            .user = "musterd",
                                            .node = query->node,
                                            .name = number,
@@ -248,7 +248,7 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_survey *query
 }
 
 static void
-trace_log(const struct mu_effect_trace *trace)
+trace_log(const struct mu_trace *trace)
 {
     const struct mu_log_fields fields = {
         .resource = trace->resource,
@@ -838,7 +838,7 @@ open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
 }
 
 static void
-transfer_query_send(void *user, const struct mu_event_request *request)
+transfer_query_send(void *user, const struct mu_request *request)
 {
     struct mu_driver *driver = user;
 
@@ -1149,7 +1149,7 @@ static void
 on_work(void *user)
 {
     struct mu_driver *driver = user;
-    const struct mu_event_request *request =
+    const struct mu_request *request =
         mu_request_queue_first(&driver->requests);
 
     if (!request) {

@@ -209,7 +209,7 @@ mu_sim_client_score(struct mu_sim *sim, uint32_t node, const char *resource,
 {
     struct mu_event *event =
         mu_arena_new(&sim->world.arena, struct mu_event, 1);
-    struct mu_event_request *request = &event->request;
+    struct mu_request *request = &event->request;
 
     event->type = MU_EVENT_REQUEST;
     request->type = MU_REQUEST_ATTRIBUTE;

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Fails when a file of lib/ includes what its layer may not know.
+# Fails when a file includes a header of a layer that it may not depend on.
 #
 # usage: includes.sh; srcdir as make sets it.
 
@@ -26,7 +26,9 @@ for layer in base doc wire model sched explain whatif job replica alert node sho
     whatif) known='base model sched explain whatif' ;;
     crm) known='base doc model crm' ;;
     job) known='base wire model job' ;;
-    replica | alert | node) known='base doc wire model sched job replica alert node' ;;
+    replica) known='base doc wire model sched job replica' ;;
+    alert) known='base doc wire model replica alert' ;;
+    node) known='base doc wire model sched job replica node' ;;
     show) known='base doc wire model sched explain whatif job replica alert node show' ;;
     api) known='base doc wire model job replica node show api' ;;
     esac
@@ -66,4 +68,17 @@ for layer in base doc wire model sched explain whatif job replica alert node sho
         done
     done
 done
+
+# Neither the system layers nor anything outside the daemon can depend on the daemon, and
+# the system layers and the executor do not know the cluster's protocol.
+forbid() {
+    pattern=$1
+    shift
+    if grep -rnE --include='*.[ch]' --include='*.def' "^# *include *\"($pattern)/" "$@" >&2; then
+        complain "$*: may not include from $pattern"
+    fi
+}
+forbid daemon lib tools agents
+forbid tools lib daemon agents
+forbid 'replica|node|show' lib/sys lib/client daemon/exec daemon/web
 exit $status

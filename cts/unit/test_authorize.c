@@ -51,7 +51,7 @@ static struct mu_arena state_arena;
 static struct mu_arena config_arena;
 static struct mu_state state;
 static struct mu_acl_view cache;
-static struct mu_event_request change;
+static struct mu_request change;
 static struct mu_errbuf err;
 
 static void
@@ -108,7 +108,7 @@ authorize(const struct mu_api_credentials *who, json_t *request)
     rc = rc < 0 ? rc : mu_authorize_request(&client, kind, request, &err);
     rc = rc < 0 ? rc : mu_request_kind_check(kind, request, &err);
     if (rc == 0 && kind->is_change && !kind->runs_alerts) {
-        change = (struct mu_event_request){0};
+        change = (struct mu_request){0};
         ck_assert_int_eq(mu_request_read(request, who->user, &change, &arena, &err), 0);
         rc = mu_authorize_change(&client, request, &change, &arena, &err);
     }

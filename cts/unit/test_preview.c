@@ -116,7 +116,7 @@ plan_of(const struct mu_state *state, uint32_t coordinator, int64_t wall_ms)
 /* Until the answer comes: it comes when the request is carried out, before anything
  * follows from it. */
 static void
-make_for_real(const struct mu_event_request *wanted)
+make_for_real(const struct mu_request *wanted)
 {
     struct mu_event event = {.type = MU_EVENT_REQUEST, .request = *wanted};
     const struct mu_sim_request *request = mu_sim_client_ask(sim, ASKED, &event);
@@ -165,7 +165,7 @@ struct outlook {
 
 /* What 'request' does to a picture of the cluster. */
 static struct outlook
-foretell(const struct mu_event_request *request, int64_t wall_ms, int error)
+foretell(const struct mu_request *request, int64_t wall_ms, int error)
 {
     struct picture *picture = picture_take();
     struct outlook outlook;
@@ -182,7 +182,7 @@ foretell(const struct mu_event_request *request, int64_t wall_ms, int error)
 /* Returns the plan that follows. 'error' is what the request is refused with, or
  * 0. */
 static const char *
-play(struct mu_event_request request, int error)
+play(struct mu_request request, int error)
 {
     int64_t wall_ms = mu_sim_node_wall_ms(sim, ASKED);
     struct mu_span before = bytes_of(state_now());
@@ -209,13 +209,13 @@ play(struct mu_event_request request, int error)
 
 START_TEST(failures_and_what_forgets_them)
 {
-    const struct mu_event_request fail = {
+    const struct mu_request fail = {
         .type = MU_REQUEST_FAIL, .resource = "web", .node = "n2"};
-    const struct mu_event_request cleanup = {.type = MU_REQUEST_CLEANUP,
+    const struct mu_request cleanup = {.type = MU_REQUEST_CLEANUP,
                                              .resource = "web"};
-    const struct mu_event_request refresh = {.type = MU_REQUEST_CLEANUP,
+    const struct mu_request refresh = {.type = MU_REQUEST_CLEANUP,
                                              .is_all = true};
-    const struct mu_event_request count = {
+    const struct mu_request count = {
         .type = MU_REQUEST_ATTRIBUTE,
         .node = "n2",
         .name = "fail-count-web#monitor_5000",
@@ -236,7 +236,7 @@ END_TEST
 START_TEST(attributes_and_tickets)
 {
     static const char *const verbs[] = {"grant", "standby", "activate", "revoke"};
-    struct mu_event_request request = {.type = MU_REQUEST_ATTRIBUTE,
+    struct mu_request request = {.type = MU_REQUEST_ATTRIBUTE,
                                        .node = "n2",
                                        .name = "standby",
                                        .value = "on"};
@@ -249,7 +249,7 @@ START_TEST(attributes_and_tickets)
     request.delay_ms = 5000;
     (void)play(request, 0);
     for (unsigned i = 0; i < 4; i++) {
-        request = (struct mu_event_request){
+        request = (struct mu_request){
             .type = MU_REQUEST_TICKET, .name = "geo", .value = verbs[i]};
         (void)play(request, 0);
     }
@@ -258,9 +258,9 @@ END_TEST
 
 START_TEST(fencing_and_its_confirmation)
 {
-    const struct mu_event_request fence = {.type = MU_REQUEST_FENCE,
+    const struct mu_request fence = {.type = MU_REQUEST_FENCE,
                                            .node = "n3"};
-    const struct mu_event_request confirm = {.type = MU_REQUEST_CONFIRM,
+    const struct mu_request confirm = {.type = MU_REQUEST_CONFIRM,
                                              .node = "n5"};
 
     sim->agents.has_op_failed[3] = true; /* A reason to be shot. */
@@ -273,11 +273,11 @@ END_TEST
 
 START_TEST(what_is_refused)
 {
-    const struct mu_event_request cleanup = {.type = MU_REQUEST_CLEANUP,
+    const struct mu_request cleanup = {.type = MU_REQUEST_CLEANUP,
                                              .resource = "nothing"};
-    const struct mu_event_request ticket = {
+    const struct mu_request ticket = {
         .type = MU_REQUEST_TICKET, .name = "geo", .value = "give"};
-    const struct mu_event_request fail = {
+    const struct mu_request fail = {
         .type = MU_REQUEST_FAIL, .resource = "nothing", .node = "n1"};
 
     (void)play(cleanup, -ENOENT);
@@ -336,7 +336,7 @@ START_TEST(score_that_goes_with_the_role)
 {
     static const char from[] = "name=\"notify\" value=\"true\"/>";
     static const char to[] = "name=\"clone-max\" value=\"2\"/>";
-    struct mu_event_request request = {
+    struct mu_request request = {
         .type = MU_REQUEST_CONFIG,
         .xml = replace(config_read("promoted.xml"), from, to)};
 
@@ -364,7 +364,7 @@ START_TEST(configurations)
 
     sim->options.is_cloned = true;
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        struct mu_event_request request = {.type = MU_REQUEST_CONFIG,
+        struct mu_request request = {.type = MU_REQUEST_CONFIG,
                                            .xml = config_read(names[i])};
         int64_t wall_ms = mu_sim_node_wall_ms(sim, ASKED);
         const char *foretold = foretell_configuration(request.xml, wall_ms);

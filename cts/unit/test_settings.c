@@ -139,14 +139,14 @@ START_TEST(queued_requests_own_all_they_point_to)
     struct mu_request_queue queue = {0};
     char user[] = "alice";
     char xml[] = "<configuration/>";
-    const struct mu_event_request request = {
+    const struct mu_request request = {
         .client = 7,
         .type = MU_REQUEST_CONFIG,
         .user = user,
         .xml = {(const unsigned char *)xml, strlen(xml)},
     };
-    const struct mu_event_request empty = {.client = 8};
-    const struct mu_event_request *first;
+    const struct mu_request empty = {.client = 8};
+    const struct mu_request *first;
 
     ck_assert_int_eq(mu_request_queue_add(&queue, &request), 0);
     ck_assert_int_eq(mu_request_queue_add(&queue, &empty), 0);
@@ -169,7 +169,7 @@ END_TEST
 START_TEST(queue_of_requests_has_an_end)
 {
     struct mu_request_queue queue = {.size = MU_REQUEST_QUEUE_SIZE_MAX - 3};
-    struct mu_event_request request = {.user = "ab"};
+    struct mu_request request = {.user = "ab"};
 
     ck_assert_int_eq(mu_request_queue_add(&queue, &request), 0);
     ck_assert_int_eq(mu_request_queue_add(&queue, &request), -E2BIG);

@@ -64,7 +64,7 @@ mu_api_free(struct mu_api *api)
 static void
 answer_wish(struct mu_api *api, const struct mu_api_call *call)
 {
-    struct mu_event_request wish = {.client = call->client};
+    struct mu_request wish = {.client = call->client};
     struct mu_errbuf err = {.text = ""};
     struct mu_authorize_client client;
     uint64_t number;
@@ -237,7 +237,7 @@ catch_up(struct mu_api *api, const struct mu_sight *sight)
         if (node->id != sight->node_id && node->state == MU_NODE_STATE_ACTIVE) {
             struct mu_node_query query = {.type = MU_NODE_QUERY_HISTORY,
                                           .text = mu_notes_newest(api->history)};
-            struct mu_event_request wish = {.type = MU_REQUEST_SURVEY, .user = "musterd"};
+            struct mu_request wish = {.type = MU_REQUEST_SURVEY, .user = "musterd"};
 
             mu_text_format(query.node, sizeof(query.node), "%s", node->name);
             wish.name = mu_node_query_format(&query, &api->scratch);

@@ -40,7 +40,7 @@ struct mu_api_host {
     /* Queues 'request' as an event for the core and returns the number that it
      * was given in place of 'request->request'; 0 when the queue is full. All
      * that it points to is copied. mu_api_reply() brings the answer. */
-    uint64_t (*submit)(void *context, const struct mu_event_request *request);
+    uint64_t (*submit)(void *context, const struct mu_request *request);
 
     /* The same for what a client wants of jobs; 'entry' is copied. */
     uint64_t (*job)(void *context, uint64_t client, const struct mu_job_entry *entry);

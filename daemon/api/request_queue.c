@@ -9,7 +9,7 @@
 
 struct mu_request_queue_item {
     struct mu_request_queue_item *next;
-    struct mu_event_request request;
+    struct mu_request request;
     size_t size; /* Of 'text'. */
     char text[]; /* All that 'request' points to. */
 };
@@ -18,7 +18,7 @@ struct mu_request_queue_item {
 enum { STRINGS_COUNT = 8 };
 
 static void
-strings_of(struct mu_event_request *request,
+strings_of(struct mu_request *request,
            const char **strings[STRINGS_COUNT])
 {
     strings[0] = &request->user;
@@ -33,9 +33,9 @@ strings_of(struct mu_event_request *request,
 
 int
 mu_request_queue_add(struct mu_request_queue *queue,
-                     const struct mu_event_request *request)
+                     const struct mu_request *request)
 {
-    struct mu_event_request copy = *request;
+    struct mu_request copy = *request;
     const char **strings[STRINGS_COUNT];
     struct mu_request_queue_item *item;
     size_t size = request->xml.size;
@@ -79,7 +79,7 @@ mu_request_queue_add(struct mu_request_queue *queue,
     return 0;
 }
 
-const struct mu_event_request *
+const struct mu_request *
 mu_request_queue_first(const struct mu_request_queue *queue)
 {
     return queue->first ? &queue->first->request : NULL;

@@ -26,10 +26,10 @@ struct mu_request_queue {
 /* Appends a copy of 'request' with all that it points to. 0, -E2BIG or
  * -ENOMEM. */
 MU_NODISCARD int mu_request_queue_add(struct mu_request_queue *queue,
-                                      const struct mu_event_request *request);
+                                      const struct mu_request *request);
 
 /* Returns the oldest request, or null. It lives until the pop. */
-const struct mu_event_request *
+const struct mu_request *
 mu_request_queue_first(const struct mu_request_queue *queue);
 
 /* Removes the oldest request, which must exist. */

@@ -193,7 +193,7 @@ query_send(const struct transfer *transfer, enum mu_node_query_type type)
 {
     const struct mu_job_transfer_config *config = &transfer->owner->config;
     struct mu_node_query query = transfer->fetch.query;
-    struct mu_event_request request = {.type = MU_REQUEST_SURVEY,
+    struct mu_request request = {.type = MU_REQUEST_SURVEY,
                                        .client = transfer->fetch.client,
                                        .request = transfer->fetch.request,
                                        .user = "musterd"};

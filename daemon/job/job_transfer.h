@@ -28,7 +28,7 @@ struct mu_job_transfer_config {
     const struct mu_job_link *jobs;
     uint16_t port; /* 0: always use the ring. */
     /* Multicasts a query. The request keeps its number. */
-    void (*query)(void *user, const struct mu_event_request *request);
+    void (*query)(void *user, const struct mu_request *request);
     /* Multicasts the reply to another node's query. */
     void (*reply)(void *user, const struct mu_effect_survey *query, const char *text);
     /* Passes a chunk to the client, as if the ring had delivered it. */

@@ -201,7 +201,7 @@ config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct m
 }
 
 static int
-config_authorize(struct mu_acl_view *view, struct mu_event_request *change,
+config_authorize(struct mu_acl_view *view, struct mu_request *change,
                  struct mu_arena *scratch, struct mu_errbuf *err)
 {
     struct mu_doc *current = mu_doc_copy(view->cib);
@@ -237,7 +237,7 @@ config_authorize(struct mu_acl_view *view, struct mu_event_request *change,
 
 /* Returns the XPath of the status elements that 'change' modifies, or null. */
 static const char *
-path_of(const struct mu_event_request *change, struct mu_arena *arena)
+path_of(const struct mu_request *change, struct mu_arena *arena)
 {
     const char *node = change->node
                            ? mu_text_make(arena, "node_state[@uname='%s']", change->node)
@@ -296,7 +296,7 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
 }
 
 static int
-change_authorize(const struct mu_authorize_client *client, struct mu_event_request *change,
+change_authorize(const struct mu_authorize_client *client, struct mu_request *change,
                  struct mu_arena *scratch, struct mu_errbuf *err)
 {
     struct mu_acl_view *view = client->view;
@@ -340,7 +340,7 @@ change_authorize(const struct mu_authorize_client *client, struct mu_event_reque
 
 int
 mu_authorize_change(const struct mu_authorize_client *client, const json_t *request,
-                    struct mu_event_request *change, struct mu_arena *scratch,
+                    struct mu_request *change, struct mu_arena *scratch,
                     struct mu_errbuf *err)
 {
     /* A restricted client has seen another text, so it cannot send a part of this one. */

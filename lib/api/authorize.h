@@ -41,7 +41,7 @@ MU_NODISCARD int mu_authorize_request(const struct mu_authorize_client *client,
  * is first completed, on 'scratch', with the parts that the client has omitted or cannot
  * see. Returns 0, or a negative errno with a message. */
 MU_NODISCARD int mu_authorize_change(const struct mu_authorize_client *client,
-                                     const json_t *request, struct mu_event_request *change,
+                                     const json_t *request, struct mu_request *change,
                                      struct mu_arena *scratch, struct mu_errbuf *err);
 
 /* Returns 0 if 'who' may submit and control jobs, otherwise -EPERM with a message. */

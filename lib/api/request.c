@@ -47,7 +47,7 @@ read_text(const json_t *wish, const char *name, struct mu_arena *scratch)
 
 int
 mu_request_read(const json_t *wish, const char *user,
-                struct mu_event_request *ret_request, struct mu_arena *scratch,
+                struct mu_request *ret_request, struct mu_arena *scratch,
                 struct mu_errbuf *err)
 {
     const char *name = json_string_value(json_object_get(wish, "request"));
@@ -105,7 +105,7 @@ part_copy(unsigned char *to, const unsigned char *from, size_t size)
 
 int
 mu_request_complete(const json_t *wish, struct mu_span in_force,
-                    struct mu_event_request *request, struct mu_arena *scratch,
+                    struct mu_request *request, struct mu_arena *scratch,
                     struct mu_errbuf *err)
 {
     const char *digest = json_string_value(json_object_get(wish, "digest"));

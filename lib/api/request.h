@@ -17,7 +17,7 @@
  * 'scratch'. 0 or negative errno with a sentence: -ENOSYS when it is none for a
  * change. */
 MU_NODISCARD int mu_request_read(const json_t *wish, const char *user,
-                                 struct mu_event_request *ret_request,
+                                 struct mu_request *ret_request,
                                  struct mu_arena *scratch,
                                  struct mu_errbuf *err);
 
@@ -25,7 +25,7 @@ MU_NODISCARD int mu_request_read(const json_t *wish, const char *user,
  * part of that 'in_force'; on 'scratch'. Others stay as they are. -EBADMSG with a
  * sentence when it is about another one. */
 MU_NODISCARD int mu_request_complete(const json_t *wish, struct mu_span in_force,
-                                     struct mu_event_request *request,
+                                     struct mu_request *request,
                                      struct mu_arena *scratch,
                                      struct mu_errbuf *err);
 

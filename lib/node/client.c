@@ -54,7 +54,7 @@ reply_add(struct mu_core *core, uint64_t client, uint64_t request, int error,
 }
 
 static struct mu_span
-config_encode(struct mu_core *core, const struct mu_event_request *event)
+config_encode(struct mu_core *core, const struct mu_request *event)
 {
     struct mu_body_config config = mu_body_config_make(event);
 
@@ -62,7 +62,7 @@ config_encode(struct mu_core *core, const struct mu_event_request *event)
 }
 
 static struct mu_span
-request_encode(struct mu_core *core, const struct mu_event_request *event)
+request_encode(struct mu_core *core, const struct mu_request *event)
 {
     struct mu_body_request request = mu_body_request_make(event, core->wall_ms);
 
@@ -83,14 +83,14 @@ is_kept_by_agent(const struct mu_core *core)
 }
 
 void
-mu_client_reply(struct mu_core *core, const struct mu_event_request *event, int error,
+mu_client_reply(struct mu_core *core, const struct mu_request *event, int error,
                 const char *text)
 {
     reply_add(core, event->client, event->request, error, text);
 }
 
 struct mu_core_owed *
-mu_client_enqueue(struct mu_core *core, const struct mu_event_request *event)
+mu_client_enqueue(struct mu_core *core, const struct mu_request *event)
 {
     bool is_config = event->type == MU_REQUEST_CONFIG;
     struct mu_core_owed *owed = mu_outbox_owe(
@@ -105,7 +105,7 @@ mu_client_enqueue(struct mu_core *core, const struct mu_event_request *event)
 }
 
 void
-mu_client_request(struct mu_core *core, const struct mu_event_request *event)
+mu_client_request(struct mu_core *core, const struct mu_request *event)
 {
     struct mu_core_owed *owed;
 
@@ -162,7 +162,7 @@ mu_client_withdraw(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_state_proposal *proposal = &state->proposal;
-    struct mu_event_request withdraw = {.type = MU_REQUEST_WITHDRAW};
+    struct mu_request withdraw = {.type = MU_REQUEST_WITHDRAW};
 
     if (core->phase != MU_CORE_ACTIVE || !proposal->is_present || proposal->is_refused ||
         proposal->is_jobs || proposal->origin_incarnation != core->incarnation ||
@@ -297,7 +297,7 @@ mu_client_expire(struct mu_core *core)
 void
 mu_client_shutdown(struct mu_core *core)
 {
-    struct mu_event_request leave = {
+    struct mu_request leave = {
         .type = MU_REQUEST_ATTRIBUTE,
         .request = UINT64_MAX,
         .user = "musterd",

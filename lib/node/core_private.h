@@ -584,13 +584,13 @@ bool mu_rename_consider(struct mu_core *core);
 
 /* client.c: requests of tools. */
 void mu_client_request(struct mu_core *core,
-                       const struct mu_event_request *event);
+                       const struct mu_request *event);
 /* Answers a request that is not passed on. */
-void mu_client_reply(struct mu_core *core, const struct mu_event_request *event, int error,
+void mu_client_reply(struct mu_core *core, const struct mu_request *event, int error,
                      const char *text);
 /* Passes a request on, until it is answered or has timed out. */
 struct mu_core_owed *mu_client_enqueue(struct mu_core *core,
-                                       const struct mu_event_request *event);
+                                       const struct mu_request *event);
 /* Withdraws a proposal of ours whose client was told of a timeout. */
 void mu_client_withdraw(struct mu_core *core);
 void mu_client_gone(struct mu_core *core, uint64_t client);
@@ -610,8 +610,8 @@ void mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
 
 /* force.c: "cluster force-start"; and the confirmation that one node is off, while this
  * node waits to start from its disk. */
-void mu_force_start(struct mu_core *core, const struct mu_event_request *event);
-void mu_force_confirm(struct mu_core *core, const struct mu_event_request *event);
+void mu_force_start(struct mu_core *core, const struct mu_request *event);
+void mu_force_confirm(struct mu_core *core, const struct mu_request *event);
 /* A change is about to be proposed ('xml' is empty for jobs): asks for forced operation
  * first, where a quorate minority needs it and may have it. */
 void mu_force_prepare(struct mu_core *core, struct mu_span xml);

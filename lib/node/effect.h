@@ -13,10 +13,10 @@
 #include <stdint.h>
 
 #include "base/span.h"
-#include "base/trace.h"
 #include "job/job.h"
 #include "model/config.h"
 #include "model/exec_request.h"
+#include "replica/trace.h"
 #include "sched/plan.h"
 
 enum mu_effect_type {
@@ -108,27 +108,6 @@ struct mu_effect_job {
     uint64_t number;              /* Of the run. */
 };
 
-/* What a line of the story is about; timelines are made from these. */
-enum mu_topic {
-    MU_TOPIC_VIEW,    /* Membership, quorum, coordinator, state exchange. */
-    MU_TOPIC_CONFIG,  /* The configuration. */
-    MU_TOPIC_PLAN,    /* A plan was decided, ended or was given up. */
-    MU_TOPIC_RELEASE, /* An operation was released. */
-    MU_TOPIC_RESULT,  /* An operation ended. */
-    MU_TOPIC_FENCE,   /* Fencing was asked for, tried, done. */
-    MU_TOPIC_REQUEST, /* An operator wanted something. */
-    MU_TOPIC_SELF,    /* This daemon itself. */
-};
-
-struct mu_effect_trace {
-    enum mu_trace_level level;
-    enum mu_topic topic;
-    const char *resource; /* About which, or null. */
-    const char *node;     /* About which, or null. */
-    const char *op_name;  /* RELEASE and RESULT: which operation, or null. */
-    const char *text;     /* A sentence. */
-};
-
 struct mu_effect {
     enum mu_effect_type type;
     union {
@@ -138,7 +117,7 @@ struct mu_effect {
         struct mu_effect_persist persist;
         struct mu_effect_reply reply;
         struct mu_effect_survey survey; /* SURVEY and FACTS. */
-        struct mu_effect_trace trace;
+        struct mu_trace trace;
         bool watchdog_feed;
         uint32_t evict_node_id;
         struct mu_effect_job job;

@@ -21,6 +21,7 @@
 #include "model/exec_request.h"
 #include "model/op.h"
 #include "model/zone.h"
+#include "replica/request.h"
 
 enum mu_event_type {
     MU_EVENT_BOOT,        /* First and once: who we are, what the disk holds. */
@@ -132,48 +133,6 @@ struct mu_event_stored {
     int error;           /* 0, or negative errno. */
 };
 
-enum mu_request_type {
-    MU_REQUEST_CONFIG,         /* Replace the configuration by 'xml'. */
-    MU_REQUEST_CLEANUP,        /* Forget failures (or all history). */
-    MU_REQUEST_ATTRIBUTE,      /* Set or delete a transient attribute. */
-    MU_REQUEST_FENCE,          /* Fence a node. */
-    MU_REQUEST_CONFIRM,        /* A person says that a node is down. */
-    MU_REQUEST_TICKET,         /* Grant, revoke, standby, activate. */
-    MU_REQUEST_FAIL,           /* Treat a resource as failed. */
-    MU_REQUEST_SURVEY,         /* Every node is to say how it finds itself. */
-    MU_REQUEST_FACTS,          /* What a node says to the survey 'name' of the
-                                  node 'node': 'value'. */
-    MU_REQUEST_FORCE_START,    /* A user confirms that all missing nodes are off:
-                                  go on without them. */
-    MU_REQUEST_WITHDRAW,       /* A daemon withdraws its proposal, which has timed
-                                  out; never from a client. */
-};
-
-/* Name of a CLEANUP that is about past fencings instead of resources. */
-#define MU_CLEANUP_FENCING "fencing"
-
-struct mu_event_request {
-    uint64_t client;        /* Named by the driver; echoed in the reply. */
-    uint64_t request;       /* Unique for this daemon's incarnation. */
-    enum mu_request_type type;
-    const char *user;       /* Who asks, for the record. */
-    const char *program;    /* With what, as it says itself; or null. */
-    const char *message;    /* Why, or null. */
-    uint32_t objects_count; /* CONFIG: how many objects it changes. */
-    struct mu_span xml;     /* CONFIG: a <configuration> element. */
-    const char *base_revision; /* CONFIG: refuse unless this is current; or
-                               null. */
-    const char *resource;   /* CLEANUP (null: all), FAIL. */
-    const char *node;       /* Name; null: all where that makes sense. */
-    const char *name;       /* ATTRIBUTE: attribute; TICKET: ticket; FENCE:
-                               action (null: as configured); CLEANUP: see
-                               above. */
-    const char *value;      /* ATTRIBUTE: null deletes; TICKET: verb. */
-    bool is_all;            /* CLEANUP: also forget successes (refresh). */
-    int64_t delay_ms;       /* ATTRIBUTE: count together with what other nodes
-                               say within this time; 0: at once. */
-};
-
 /* Answered by a REPLY once a majority has it on disk. */
 struct mu_event_job {
     uint64_t client;  /* As in a request. */
@@ -204,7 +163,7 @@ struct mu_event {
         struct mu_event_message message;
         struct mu_exec_result op_result;
         struct mu_event_stored stored;
-        struct mu_event_request request;
+        struct mu_request request;
         bool is_cluster_shutdown; /* SHUTDOWN: all members were asked to stop. */
         uint64_t client_gone; /* Which client. */
         const char *check_resource; /* As in the effect that ran it. */

@@ -112,7 +112,7 @@ obstacle_find(struct mu_core *core)
 /* Asks the members to go on alone; 'ids' are the nodes that are confirmed to be
  * off. */
 static struct mu_core_owed *
-force_enqueue(struct mu_core *core, struct mu_event_request request,
+force_enqueue(struct mu_core *core, struct mu_request request,
               const char *ids)
 {
     struct mu_core_owed *owed;
@@ -158,7 +158,7 @@ mu_force_unblock(struct mu_core *core)
 }
 
 void
-mu_force_start(struct mu_core *core, const struct mu_event_request *event)
+mu_force_start(struct mu_core *core, const struct mu_request *event)
 {
     const char *obstacle = obstacle_find(core);
 
@@ -177,7 +177,7 @@ mu_force_start(struct mu_core *core, const struct mu_event_request *event)
 }
 
 void
-mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
+mu_force_confirm(struct mu_core *core, const struct mu_request *event)
 {
     const struct mu_state_node *node = mu_state_find_node_by_name(
         &core->state, event->node ? event->node : "");
@@ -205,7 +205,7 @@ mu_force_confirm(struct mu_core *core, const struct mu_event_request *event)
             mu_view_has_ring_node(core, id) || is_confirmed(core, id);
     }
     if (is_complete && !mu_force_is_pending(core)) {
-        force_enqueue(core, (struct mu_event_request){.user = event->user},
+        force_enqueue(core, (struct mu_request){.user = event->user},
                       absent_list(core))
             ->deadline = mu_instant_after(core->now, CONFIRMED_MS);
     }
@@ -240,7 +240,7 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
                     : xml.size > 0 && mu_fence_any_pending(state) &&
                           mu_apply_is_fencing_change(state, xml);
     if (is_wanted) {
-        (void)force_enqueue(core, (struct mu_event_request){.user = "musterd"},
+        (void)force_enqueue(core, (struct mu_request){.user = "musterd"},
                             "");
     }
 }

@@ -39,7 +39,7 @@ static void
 rename_propose(struct mu_core *core, const char *from, const char *to)
 {
     const struct mu_state *state = &core->state;
-    struct mu_event_request request = {
+    struct mu_request request = {
         .type = MU_REQUEST_CONFIG,
         .request = --core->outbox.own_request,
         .user = "musterd",

@@ -229,7 +229,7 @@ void
 mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
                     enum mu_node_state to, const char *why)
 {
-    const struct mu_effect_trace about = {.node = node->name};
+    const struct mu_trace about = {.node = node->name};
     bool is_bad = to == MU_NODE_STATE_UNCLEAN || to == MU_NODE_STATE_LOST_GRACE;
 
     if (node->state == to) {
@@ -378,7 +378,7 @@ mu_apply_answer(struct mu_apply *apply, uint64_t request, int error,
 
 void
 mu_apply_trace(struct mu_apply *apply, enum mu_trace_level level,
-               enum mu_topic topic, const struct mu_effect_trace *about,
+               enum mu_topic topic, const struct mu_trace *about,
                const char *format, ...)
 {
     struct mu_outcome *outcome = mu_apply_add(apply, MU_OUTCOME_TRACE);

@@ -12,9 +12,9 @@
 
 #include "base/vec.h"
 #include "model/failcount.h"
-#include "node/effect.h"
 #include "replica/body.h"
 #include "replica/state.h"
+#include "replica/trace.h"
 
 enum mu_outcome_type {
     MU_OUTCOME_LAUNCH,     /* Flight 'op_id' was released on 'node_id'. */
@@ -39,7 +39,7 @@ struct mu_outcome {
     const char *text;     /* On the scratch arena. */
     const char *revision; /* ANSWER to a CONFIG: the new one; or null. */
     uint64_t job;         /* ANSWER to a submission: its id. */
-    struct mu_effect_trace trace;
+    struct mu_trace trace;
 };
 
 /* The configuration that was read when it was proposed, so that it need not be read
@@ -206,7 +206,7 @@ void mu_apply_answer(struct mu_apply *apply, uint64_t request, int error,
 /* Adds a line of the story. 'about' may hold resource, node and op_name. */
 MU_PRINTF(5, 6)
 void mu_apply_trace(struct mu_apply *apply, enum mu_trace_level level,
-                    enum mu_topic topic, const struct mu_effect_trace *about,
+                    enum mu_topic topic, const struct mu_trace *about,
                     const char *format, ...);
 
 /* Returns the wall clock that the sender of a message read, kept near the

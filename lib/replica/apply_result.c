@@ -176,7 +176,7 @@ static void
 result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
              const struct mu_op_result *result, enum mu_task task, bool is_expected)
 {
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .resource = entry->op.resource,
         .node = mu_apply_node_name(apply, entry->node_id),
         .op_name = entry->op.name};

@@ -262,7 +262,7 @@ or_empty(const char *text)
 }
 
 struct mu_body_config
-mu_body_config_make(const struct mu_event_request *event)
+mu_body_config_make(const struct mu_request *event)
 {
     return (struct mu_body_config){
         .request = event->request,
@@ -276,7 +276,7 @@ mu_body_config_make(const struct mu_event_request *event)
 }
 
 struct mu_body_request
-mu_body_request_make(const struct mu_event_request *event, int64_t wall_ms)
+mu_body_request_make(const struct mu_request *event, int64_t wall_ms)
 {
     return (struct mu_body_request){
         .request = event->request,

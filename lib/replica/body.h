@@ -8,9 +8,10 @@
  * (see wire/archive.h). Decoding is total: whatever the bytes are, the result
  * is bounded, and failure is reported once. */
 
+#include "model/exec_request.h"
 #include "model/op.h"
-#include "node/event.h"
 #include "replica/feature.h"
+#include "replica/request.h"
 #include "replica/state.h"
 #include "wire/archive.h"
 #include "wire/msg.h"
@@ -197,11 +198,11 @@ void mu_body_request(struct mu_archive *archive, struct mu_body_request *body);
 void mu_body_jobs(struct mu_archive *archive, struct mu_body_jobs *body);
 
 /* Returns the message for the configuration that a client wants. */
-struct mu_body_config mu_body_config_make(const struct mu_event_request *event);
+struct mu_body_config mu_body_config_make(const struct mu_request *event);
 
 /* Likewise for whatever else it asks for. */
 struct mu_body_request
-mu_body_request_make(const struct mu_event_request *event, int64_t wall_ms);
+mu_body_request_make(const struct mu_request *event, int64_t wall_ms);
 
 /* Visits digests of parts of the parameters; shared with the state. */
 void mu_body_parts(struct mu_archive *archive, struct mu_state_parts *parts);

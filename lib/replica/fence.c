@@ -51,7 +51,7 @@ may_shoot(struct mu_state *state, const struct mu_state_fence *fence)
 static void
 attempt_hold(struct mu_apply *apply, struct mu_state_fence *fence)
 {
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
     if (fence->state == MU_FENCE_RUNNING) {
@@ -74,7 +74,7 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
               const char *reason)
 {
     int64_t pause_ms = 1000;
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
     for (uint32_t i = 0; i < fence->rounds && pause_ms < PAUSE_MS_MAX; i++) {
@@ -383,7 +383,7 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
     struct mu_state *state = apply->state;
     struct mu_fence_attempt attempt;
     struct mu_outcome *outcome;
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
     fence->attempt++;
@@ -437,7 +437,7 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
         action->task == MU_TASK_FENCE_ON
             ? mu_state_find_unfence(state, target_id)
             : mu_state_find_fence(state, target_id);
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .node = mu_apply_node_name(apply, target_id)};
 
     if (fence) {
@@ -507,7 +507,7 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
 {
     struct mu_state *state = apply->state;
     struct mu_state_node *target = mu_state_get_node(state, fence->target_id);
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
     struct mu_outcome *outcome;
     uint32_t action_index;
@@ -574,7 +574,7 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
     struct mu_state *state = apply->state;
     struct steps steps = steps_make(state, fence, apply->scratch);
     struct mu_outcome *cancel = mu_apply_add(apply, MU_OUTCOME_CANCEL);
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
     cancel->op_id = fence->op_id;

@@ -368,7 +368,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
 {
     struct mu_state *state = apply->state;
     struct mu_state_action *action = &state->actions[index];
-    const struct mu_effect_trace about = {
+    const struct mu_trace about = {
         .resource = action->op.resource,
         .node = mu_apply_node_name(apply, action->node_id),
         .op_name = mu_plan_word(action->task, action->op.name)};

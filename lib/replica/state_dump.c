@@ -103,7 +103,7 @@ answer_find(const struct mu_apply *apply)
 
 int
 mu_state_dump_change(struct mu_state *state,
-                     const struct mu_event_request *request, int64_t wall_ms,
+                     const struct mu_request *request, int64_t wall_ms,
                      struct mu_arena *scratch, const char **ret_text)
 {
     const struct mu_body_request body = mu_body_request_make(request, wall_ms);

@@ -11,7 +11,7 @@
  *
  * Invariant: what mu_state_dump_decode() accepts is a sound state. */
 
-#include "node/event.h"
+#include "replica/request.h"
 #include "replica/state.h"
 
 /* Encodes 'state' as seen by a member that takes 'coordinator' (node id, or 0)
@@ -31,7 +31,7 @@ MU_NODISCARD int mu_state_dump_decode(struct mu_span bytes, const char *version,
  * 'request'. Returns 0 or the refusal as a negative errno; '*ret_text' is the
  * answer, on 'scratch'. A configuration is on all disks at once. */
 MU_NODISCARD int mu_state_dump_change(struct mu_state *state,
-                                      const struct mu_event_request *request,
+                                      const struct mu_request *request,
                                       int64_t wall_ms, struct mu_arena *scratch,
                                       const char **ret_text);
 

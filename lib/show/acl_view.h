@@ -14,7 +14,7 @@
 #include "doc/doc.h"
 #include "model/acl.h"
 #include "model/secret.h"
-#include "node/event.h"
+#include "replica/request.h"
 #include "replica/state.h"
 
 /* What the newest one who was asked about may see; it is made again when the state
@@ -63,7 +63,7 @@ char *mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
  * was read by somebody who may not see passwords, or comes from a report. -EINVAL with a
  * sentence when 'state' has no value for it. */
 MU_NODISCARD int mu_acl_view_restore(const struct mu_state *state,
-                                     struct mu_event_request *wish,
+                                     struct mu_request *wish,
                                      struct mu_arena *scratch, struct mu_errbuf *err);
 
 #endif /* MU_SHOW_ACL_VIEW_H */

@@ -71,7 +71,7 @@ values_restore(const struct mu_doc *current, struct mu_doc_element *element,
 }
 
 int
-mu_acl_view_restore(const struct mu_state *state, struct mu_event_request *wish,
+mu_acl_view_restore(const struct mu_state *state, struct mu_request *wish,
                     struct mu_arena *scratch, struct mu_errbuf *err)
 {
     static const char hidden[] = MU_NAMES_HIDDEN;

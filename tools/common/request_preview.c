@@ -152,7 +152,7 @@ int
 mu_request_preview_try(struct mu_tool *tool, const json_t *request,
                        struct mu_state *state, const char **ret_refusal)
 {
-    struct mu_event_request event = {0};
+    struct mu_request event = {0};
     struct mu_errbuf err = {.text = ""};
     int r = mu_request_read(request, NULL, &event, &tool->arena, &err);
 

@@ -203,7 +203,7 @@ configured(struct mu_tool *tool, const struct mu_doc *cib)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
-    struct mu_event_request request = {.type = MU_REQUEST_CONFIG};
+    struct mu_request request = {.type = MU_REQUEST_CONFIG};
     struct mu_text_buffer text;
     struct mu_state *state;
     const char *refusal;

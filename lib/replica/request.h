@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_REQUEST_H
+#define MU_REPLICA_REQUEST_H
+
+/* Request: a change that a client asks of the replicated state.
+ *
+ * A node passes it on as a message (body.h), and a preview applies it to a copy of the
+ * state. Its strings are borrowed. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/span.h"
+
+enum mu_request_type {
+    MU_REQUEST_CONFIG,         /* Replace the configuration by 'xml'. */
+    MU_REQUEST_CLEANUP,        /* Forget failures (or all history). */
+    MU_REQUEST_ATTRIBUTE,      /* Set or delete a transient attribute. */
+    MU_REQUEST_FENCE,          /* Fence a node. */
+    MU_REQUEST_CONFIRM,        /* A person says that a node is down. */
+    MU_REQUEST_TICKET,         /* Grant, revoke, standby, activate. */
+    MU_REQUEST_FAIL,           /* Treat a resource as failed. */
+    MU_REQUEST_SURVEY,         /* Every node is to say how it finds itself. */
+    MU_REQUEST_FACTS,          /* What a node says to the survey 'name' of the
+                                  node 'node': 'value'. */
+    MU_REQUEST_FORCE_START,    /* A user confirms that all missing nodes are off:
+                                  go on without them. */
+    MU_REQUEST_WITHDRAW,       /* A daemon withdraws its proposal, which has timed
+                                  out; never from a client. */
+};
+
+/* Name of a CLEANUP that is about past fencings instead of resources. */
+#define MU_CLEANUP_FENCING "fencing"
+
+struct mu_request {
+    uint64_t client;        /* Named by the driver; echoed in the reply. */
+    uint64_t request;       /* Unique for this daemon's incarnation. */
+    enum mu_request_type type;
+    const char *user;       /* Who asks, for the record. */
+    const char *program;    /* With what, as it says itself; or null. */
+    const char *message;    /* Why, or null. */
+    uint32_t objects_count; /* CONFIG: how many objects it changes. */
+    struct mu_span xml;     /* CONFIG: a <configuration> element. */
+    const char *base_revision; /* CONFIG: refuse unless this is current; or
+                               null. */
+    const char *resource;   /* CLEANUP (null: all), FAIL. */
+    const char *node;       /* Name; null: all where that makes sense. */
+    const char *name;       /* ATTRIBUTE: attribute; TICKET: ticket; FENCE:
+                               action (null: as configured); CLEANUP: see
+                               above. */
+    const char *value;      /* ATTRIBUTE: null deletes; TICKET: verb. */
+    bool is_all;            /* CLEANUP: also forget successes (refresh). */
+    int64_t delay_ms;       /* ATTRIBUTE: count together with what other nodes
+                               say within this time; 0: at once. */
+};
+
+#endif /* MU_REPLICA_REQUEST_H */
