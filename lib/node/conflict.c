@@ -37,7 +37,7 @@ is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
 void
 mu_conflict_reset(struct mu_core *core)
 {
-    core->storage.record.is_superseded = false;
+    mu_storage_reset(core);
     if (!core->force.conflict.is_saved) {
         core->force.conflict = (struct mu_core_conflict){0};
     }
@@ -70,7 +70,7 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
         core->force.conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
             .message = message_make(arena, newest),
-            .request = --core->outbox.own_request};
+            .request = mu_outbox_next_request(core)};
         mu_core_trace(
             core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
             "revision %lld.%lld on this node conflicts with the cluster's "
@@ -111,4 +111,10 @@ mu_conflict_consider(struct mu_core *core)
             core, MU_MSG_CONFIG, MU_LANE_CONFIG,
             mu_body_encode(&core->scratch, mu_body_config, &config));
     }
+}
+
+void
+mu_conflict_saved(struct mu_core *core)
+{
+    core->force.conflict.is_saved = core->force.conflict.xml.size > 0;
 }

@@ -28,7 +28,7 @@ int64_t
 mu_coordination_wall_ms(const struct mu_core *core)
 {
     int64_t agreed_ms =
-        core->state.wall_ms + (core->now.ms - core->execution.lease.ms);
+        core->state.wall_ms + (core->now.ms - core->lease.renewed.ms);
 
     return core->phase == MU_CORE_ACTIVE && core->state.wall_ms != 0 &&
                    core->wall_ms - agreed_ms > CLOCK_AHEAD_MS
@@ -81,7 +81,7 @@ cluster_deadline_ms(const struct mu_core *core)
 static int64_t
 cluster_now_ms(const struct mu_core *core)
 {
-    return core->state.time_ms + (core->now.ms - core->execution.lease.ms);
+    return core->state.time_ms + (core->now.ms - core->lease.renewed.ms);
 }
 
 /* The coordinator's time zone is that of the cluster: rules with hours in them
@@ -509,7 +509,7 @@ mu_coordination_tick(struct mu_core *core, const struct mu_body_tick *body)
     const struct mu_state *state = &core->state;
     const struct mu_digest theirs = {body->digest_high, body->digest_low};
 
-    core->execution.lease = core->now;
+    mu_lease_renew(&core->lease, core->now);
     if (core->coordination.is_clock_doubted && is_coordinator(core) &&
         core->wall_ms - body->wall_ms < CLOCK_AHEAD_MS) {
         mu_view_rejoin(core, "the clock of this node is ahead of the cluster's "
@@ -541,8 +541,13 @@ mu_coordination_reset(struct mu_core *core)
     core->coordination.plan_next_change = MU_INSTANT_NEVER;
     core->coordination.check_position = 0;
     core->coordination.check_time_ms = 0;
-    core->expiry.hold = (struct mu_instant){0};
-    core->expiry.due = MU_INSTANT_NEVER;
-    core->expiry.seen = 0;
-    core->expiry.config = 0;
+    mu_expiry_reset(core);
+}
+
+void
+mu_coordination_delivered(struct mu_core *core, uint64_t sequence)
+{
+    if (sequence == core->coordination.decide_sequence) {
+        core->coordination.decide_sequence = 0;
+    }
 }

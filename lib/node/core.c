@@ -111,11 +111,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     core->has_watchdog = event->watchdog_ms > 0;
     nodelist_set(core, event->nodelist, event->nodelist_count);
     core->allows_minority = event->allows_minority;
-    for (uint32_t i = 0; i < event->moved_count; i++) {
-        mu_execution_note_move(core, event->moved[i]);
-    }
-    /* Numbers of one life must not be taken for those of another. */
-    core->execution.next_exec_id = ((event->incarnation & 0xffffff) << 32) + 1;
+    mu_execution_boot(core, event);
     mu_storage_boot(core, event);
     mu_core_add(core, MU_EFFECT_WATCHDOG)->watchdog_feed = true;
     core->phase = MU_CORE_OFFLINE;
@@ -216,8 +212,7 @@ mu_core_step(struct mu_core *core, const struct mu_event *event,
     mu_arena_reset(&core->scratch);
     memset(&core->effects, 0, sizeof(core->effects));
     if (event->now.ms - core->now.ms > FROZEN_MS) {
-        core->execution.is_behind = true;
-        core->execution.behind_sequence = 0;
+        mu_lease_note_pause(&core->lease);
     }
     core->now = event->now;
     core->wall_ms = event->wall_ms;
@@ -307,7 +302,7 @@ mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
 const struct mu_core_splits *
 mu_core_get_splits(const struct mu_core *core)
 {
-    return &core->force.splits;
+    return &core->membership.splits;
 }
 
 const char *

@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "model/op.h"
 #include "node/core.h"
+#include "node/lease.h"
 #include "replica/apply.h"
 #include "replica/body.h"
 #include "replica/state.h"
@@ -272,6 +273,8 @@ struct mu_core_membership {
     bool is_waiting_told;     /* "Waiting for nodes" was said once. */
 
     bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
+    struct mu_instant sync_deadline; /* The state must have arrived by then. */
+    struct mu_core_splits splits;
 };
 
 /* Forced operation. Owners: force.c and conflict.c. */
@@ -280,7 +283,6 @@ struct mu_core_force {
     uint32_t confirmed_count;
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
-    struct mu_core_splits splits;
 };
 
 /* Messages sent and received. Owner: outbox.c. */
@@ -295,7 +297,6 @@ struct mu_core_outbox {
     struct mu_arena held_arena; /* While syncing. */
     MU_VEC(struct mu_core_held) held;
     MU_VEC(struct mu_core_door) doors; /* Likewise, the newest last. */
-    struct mu_instant sync_deadline;
     struct mu_arena arena; /* Reset whenever nothing is owed. */
     MU_VEC(struct mu_core_owed) entries;
 };
@@ -316,9 +317,6 @@ struct mu_core_execution {
     bool is_fenced;            /* We were, and still run: our work is ended. */
     struct mu_core_fenced fenced;
     bool is_recurring_stale;   /* The state's history may have changed. */
-    struct mu_instant lease;   /* The newest TICK of this view came then. */
-    bool is_behind;            /* Nothing came for long: idle, or frozen? */
-    uint64_t behind_sequence;  /* Of our first word since then in this ring, or 0. */
 };
 
 /* Plans and cluster time. Owner: coordination.c. */
@@ -410,6 +408,7 @@ struct mu_core {
     struct mu_core_membership membership;
     struct mu_core_force force;
     struct mu_core_outbox outbox;
+    struct mu_core_lease lease;
     struct mu_core_execution execution;
     struct mu_core_coordination coordination;
     struct mu_core_jobs jobs;
@@ -475,6 +474,8 @@ void mu_view_announce(struct mu_core *core, struct mu_body_view *view);
 
 /* gather.c: the first view of a ring. */
 void mu_gather_hello(struct mu_core *core);
+/* Sends HELLO again, unless this ring has a view already. */
+void mu_gather_repeat_hello(struct mu_core *core);
 void mu_gather_consider(struct mu_core *core);
 struct mu_instant mu_gather_deadline(const struct mu_core *core);
 bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b);
@@ -505,6 +506,13 @@ uint64_t mu_outbox_send(struct mu_core *core, enum mu_msg_type type,
 void mu_outbox_receive(struct mu_core *core,
                        const struct mu_event_message *event);
 void mu_outbox_reset(struct mu_core *core);
+/* Returns a number for a request that no client made. */
+uint64_t mu_outbox_next_request(struct mu_core *core);
+/* Discards the messages that were held for a state that will not arrive. */
+void mu_outbox_drop_held(struct mu_core *core);
+/* Marks the place in the held messages at which 'view' admits this node. */
+void mu_outbox_add_join_view(struct mu_core *core, const struct mu_body_view *view,
+                             uint64_t sequence);
 /* Applies what was held while the state was on its way: what began after the view
  * 'door' of 'doors', which it follows. */
 void mu_outbox_replay(struct mu_core *core, size_t door);
@@ -528,6 +536,8 @@ void mu_storage_load(struct mu_core *core);
 void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply);
 /* Compares the disk with a state that was just received. */
 void mu_storage_compare(struct mu_core *core);
+/* Discards the result of that comparison: the state is replaced. */
+void mu_storage_reset(struct mu_core *core);
 /* Stores what must be on disk for the current view. Called after every event
  * while active. */
 void mu_storage_consider(struct mu_core *core);
@@ -538,6 +548,9 @@ struct mu_instant mu_storage_deadline(const struct mu_core *core);
 /* execution.c: agents of this node. What the lease does not allow yet, or a monitor
  * is in the way of, begins later. */
 void mu_execution_launch(struct mu_core *core, uint64_t op_id);
+void mu_execution_boot(struct mu_core *core, const struct mu_event_boot *event);
+/* The history may have changed, and with it the recurring operations. */
+void mu_execution_invalidate(struct mu_core *core);
 void mu_execution_fence(struct mu_core *core, uint64_t op_id);
 void mu_execution_cancel(struct mu_core *core, uint64_t op_id);
 void mu_execution_result(struct mu_core *core,
@@ -567,6 +580,8 @@ bool mu_execution_may_begin(struct mu_core *core);
 /* coordination.c: planning and time. */
 void mu_coordination_consider(struct mu_core *core);
 struct mu_instant mu_coordination_deadline(const struct mu_core *core);
+/* This node's message 'sequence' was delivered to it. */
+void mu_coordination_delivered(struct mu_core *core, uint64_t sequence);
 /* A TICK was applied: compares digests. */
 void mu_coordination_tick(struct mu_core *core, const struct mu_body_tick *body);
 void mu_coordination_reset(struct mu_core *core);
@@ -577,6 +592,7 @@ int64_t mu_coordination_wall_ms(const struct mu_core *core);
 /* expiry.c: overrides that are over. Called after every event while this node
  * coordinates. */
 void mu_expiry_consider(struct mu_core *core);
+void mu_expiry_reset(struct mu_core *core);
 
 /* rename.c: called after every event while this node coordinates. Returns whether
  * planning has to wait. */
@@ -622,6 +638,8 @@ bool mu_force_is_pending(const struct mu_core *core);
 void mu_force_cancel(struct mu_core *core);
 /* Makes the local Corosync quorate. With a quorum device each node must do that itself. */
 void mu_force_unblock(struct mu_core *core);
+/* Quorum no longer rests on a forced start. */
+void mu_force_end(struct mu_core *core);
 
 /* conflict.c: the state is replaced, so what was found against the former one is void. */
 void mu_conflict_reset(struct mu_core *core);
@@ -631,6 +649,8 @@ bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
                        const struct mu_revision *newest);
 /* Proposes the revision that keeps it. Called after every event. */
 void mu_conflict_consider(struct mu_core *core);
+/* Its copy is on disk. */
+void mu_conflict_saved(struct mu_core *core);
 
 /* jobs.c: submissions, words about jobs, and ends of runs. */
 void mu_jobs_request(struct mu_core *core, const struct mu_event_job *event);
@@ -639,6 +659,8 @@ void mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event);
  * coordinator, says what is to run where. Called after every event. */
 void mu_jobs_consider(struct mu_core *core);
 struct mu_instant mu_jobs_deadline(const struct mu_core *core);
+/* This node's message 'sequence' was delivered to it. */
+void mu_jobs_delivered(struct mu_core *core, uint64_t sequence);
 /* The state that asked for runs is gone: the next one asks again. */
 void mu_jobs_disown(struct mu_core *core);
 /* This node leaves in order: what runs here has to end, unless people look after it. */

@@ -27,13 +27,13 @@ static const size_t MEMORY_SIZE_MIN = 1 << 20;
 bool
 mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
 {
-    return core->phase == MU_CORE_ACTIVE && now.ms - core->execution.lease.ms > LEASE_MS;
+    return core->phase == MU_CORE_ACTIVE && now.ms - core->lease.renewed.ms > LEASE_MS;
 }
 
 static bool
 is_lease_fresh(const struct mu_core *core)
 {
-    return core->phase == MU_CORE_ACTIVE && !core->execution.is_behind &&
+    return core->phase == MU_CORE_ACTIVE && !core->lease.is_behind &&
            !mu_core_is_deaf(core, core->now);
 }
 
@@ -1122,7 +1122,7 @@ mu_execution_may_begin(struct mu_core *core)
 {
     struct mu_body_promised nothing = {0};
 
-    if (core->execution.is_behind && core->execution.behind_sequence == 0 &&
+    if (core->lease.is_behind && core->lease.behind_sequence == 0 &&
         core->phase == MU_CORE_ACTIVE) {
         (void)mu_outbox_send(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,
@@ -1138,4 +1138,20 @@ mu_execution_note_move(struct mu_core *core, const char *resource)
         mu_vec_add(&core->boot_arena, &core->execution.moved)->resource =
             mu_arena_strdup(&core->boot_arena, resource);
     }
+}
+
+void
+mu_execution_boot(struct mu_core *core, const struct mu_event_boot *event)
+{
+    for (uint32_t i = 0; i < event->moved_count; i++) {
+        mu_execution_note_move(core, event->moved[i]);
+    }
+    /* Numbers of one life must not be taken for those of another. */
+    core->execution.next_exec_id = ((event->incarnation & 0xffffff) << 32) + 1;
+}
+
+void
+mu_execution_invalidate(struct mu_core *core)
+{
+    core->execution.is_recurring_stale = true;
 }

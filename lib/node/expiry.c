@@ -280,3 +280,12 @@ mu_expiry_consider(struct mu_core *core)
     }
     propose(&endings);
 }
+
+void
+mu_expiry_reset(struct mu_core *core)
+{
+    core->expiry.hold = (struct mu_instant){0};
+    core->expiry.due = MU_INSTANT_NEVER;
+    core->expiry.seen = 0;
+    core->expiry.config = 0;
+}

@@ -120,11 +120,11 @@ force_enqueue(struct mu_core *core, struct mu_request request,
     request.type = MU_REQUEST_FORCE_START;
     request.value = ids;
     if (request.client == 0) {
-        request.request = --core->outbox.own_request;
+        request.request = mu_outbox_next_request(core);
     }
     owed = mu_client_enqueue(core, &request);
     owed->is_force = true;
-    core->membership.is_hello_sent &= core->membership.is_decided; /* The next HELLO announces it. */
+    mu_gather_repeat_hello(core); /* The next HELLO announces it. */
     return owed;
 }
 
@@ -255,4 +255,10 @@ mu_force_consider(struct mu_core *core)
         mu_view_coordinator(core) == core->node_id) {
         mu_force_prepare(core, (struct mu_span){0});
     }
+}
+
+void
+mu_force_end(struct mu_core *core)
+{
+    core->force.is_unblocked = false;
 }

@@ -657,3 +657,9 @@ mu_gather_has_others(const struct mu_core *core)
     }
     return false;
 }
+
+void
+mu_gather_repeat_hello(struct mu_core *core)
+{
+    core->membership.is_hello_sent &= core->membership.is_decided;
+}

@@ -493,3 +493,11 @@ mu_jobs_deadline(const struct mu_core *core)
     }
     return deadline;
 }
+
+void
+mu_jobs_delivered(struct mu_core *core, uint64_t sequence)
+{
+    if (sequence == core->jobs.pick_sequence) {
+        core->jobs.pick_sequence = 0;
+    }
+}

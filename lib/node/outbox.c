@@ -23,9 +23,7 @@ mu_outbox_send(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
 
     mu_assert(core->membership.has_ring);
     mu_assert(body.size <= MU_LONG_SIZE_MAX);
-    if (core->execution.behind_sequence == 0) {
-        core->execution.behind_sequence = sequence;
-    }
+    mu_lease_note_sent(&core->lease, sequence);
     do {
         size_t size = body.size - offset;
         struct mu_msg msg = {.type = type,
@@ -171,7 +169,7 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
         }
     } else {
         core->is_changed = true;
-        core->execution.is_recurring_stale = true;
+        mu_execution_invalidate(core);
     }
     mu_core_settle_outcomes(core, &apply);
 }
@@ -240,12 +238,8 @@ outbox_tidy(struct mu_core *core)
 static void
 owed_settle(struct mu_core *core, uint64_t sequence)
 {
-    if (sequence == core->coordination.decide_sequence) {
-        core->coordination.decide_sequence = 0;
-    }
-    if (sequence == core->jobs.pick_sequence) {
-        core->jobs.pick_sequence = 0;
-    }
+    mu_coordination_delivered(core, sequence);
+    mu_jobs_delivered(core, sequence);
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_core_owed *owed = &core->outbox.entries.items[i];
 
@@ -277,9 +271,7 @@ mu_outbox_receive(struct mu_core *core, const struct mu_event_message *event)
     if (msg.incarnation == core->incarnation &&
         event->node_id == core->node_id) {
         core->outbox.own_sequence = msg.sequence;
-        if (core->execution.behind_sequence != 0 && msg.sequence >= core->execution.behind_sequence) {
-            core->execution.is_behind = false;
-        }
+        mu_lease_note_delivered(&core->lease, msg.sequence);
     }
     message_dispatch(core, event->pid, msg.sequence, &message);
     if (core->outbox.own_sequence != 0) {
@@ -402,7 +394,31 @@ mu_outbox_deadline(const struct mu_core *core)
         }
     }
     if (core->phase == MU_CORE_SYNCING) {
-        deadline = mu_instant_min(deadline, core->outbox.sync_deadline);
+        deadline = mu_instant_min(deadline, core->membership.sync_deadline);
     }
     return deadline;
+}
+
+uint64_t
+mu_outbox_next_request(struct mu_core *core)
+{
+    return --core->outbox.own_request;
+}
+
+void
+mu_outbox_drop_held(struct mu_core *core)
+{
+    memset(&core->outbox.held, 0, sizeof(core->outbox.held));
+    memset(&core->outbox.doors, 0, sizeof(core->outbox.doors));
+    /* Effects of this step may borrow from them. */
+    mu_arena_adopt(&core->scratch, &core->outbox.held_arena);
+}
+
+void
+mu_outbox_add_join_view(struct mu_core *core, const struct mu_body_view *view,
+                        uint64_t sequence)
+{
+    *mu_vec_add(&core->outbox.held_arena, &core->outbox.doors) =
+        (struct mu_core_door){view->source_id, sequence, view->number,
+                              view->previous, core->outbox.held.count};
 }

@@ -41,7 +41,7 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
     const struct mu_state *state = &core->state;
     struct mu_request request = {
         .type = MU_REQUEST_CONFIG,
-        .request = --core->outbox.own_request,
+        .request = mu_outbox_next_request(core),
         .user = "musterd",
         .program = "musterd",
         .message =

@@ -962,7 +962,7 @@ config_answered(struct mu_core *core, int error)
     core->storage.is_dropping = false;
     core->storage.is_saving = false;
     if (is_saving && error == 0) {
-        core->force.conflict.is_saved = core->force.conflict.xml.size > 0;
+        mu_conflict_saved(core);
         return;
     }
     if (error == 0) {
@@ -1036,4 +1036,10 @@ mu_storage_deadline(const struct mu_core *core)
         deadline = mu_instant_min(deadline, core->storage.epoch_hold);
     }
     return deadline;
+}
+
+void
+mu_storage_reset(struct mu_core *core)
+{
+    core->storage.record.is_superseded = false;
 }

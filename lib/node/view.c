@@ -44,10 +44,8 @@ state_give_up(struct mu_core *core)
     core->membership.shows_stored = false;
     core->membership.was_away = false;
     core->membership.synced_due = (struct mu_instant){0};
-    memset(&core->outbox.held, 0, sizeof(core->outbox.held));
-    memset(&core->outbox.doors, 0, sizeof(core->outbox.doors));
+    mu_outbox_drop_held(core);
     /* Effects of this step may borrow from them. */
-    mu_arena_adopt(&core->scratch, &core->outbox.held_arena);
     mu_arena_adopt(&core->scratch, &core->state_arena);
     mu_arena_adopt(&core->scratch, &core->config_arena);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
@@ -93,14 +91,14 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     }
     if (stayed < core->membership.ring_nodes_count ||
         event->ring_nodes_count >= core->nodelist_count) {
-        core->force.is_unblocked = false;
+        mu_force_end(core);
     }
     if (stayed != core->membership.ring_nodes_count ||
         event->ring_nodes_count != core->membership.ring_nodes_count) {
         mu_force_cancel(core);
     }
     core->membership.has_ring = true;
-    core->execution.behind_sequence = 0; /* Our word may be lost with the old ring. */
+    mu_lease_note_ring(&core->lease);
     core->membership.ring = event->ring;
     core->membership.ring_begun = core->now;
     if (event->is_contested) {
@@ -330,7 +328,7 @@ view_remind(struct mu_core *core)
 static void
 split_record(struct mu_core *core, uint32_t node_id)
 {
-    struct mu_core_splits *splits = &core->force.splits;
+    struct mu_core_splits *splits = &core->membership.splits;
     uint32_t at = 0;
 
     while (at < splits->count && splits->items[at].node_id != node_id) {
@@ -510,10 +508,8 @@ static void
 door_add(struct mu_core *core, const struct mu_body_view *view,
          uint64_t sequence)
 {
-    *mu_vec_add(&core->outbox.held_arena, &core->outbox.doors) =
-        (struct mu_core_door){view->source_id, sequence, view->number,
-                              view->previous, core->outbox.held.count};
-    core->outbox.sync_deadline = mu_instant_after(core->now, SYNC_MS);
+    mu_outbox_add_join_view(core, view, sequence);
+    core->membership.sync_deadline = mu_instant_after(core->now, SYNC_MS);
 }
 
 /* Whether 'view' follows one that lets us in. */
@@ -633,9 +629,9 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     core->phase = MU_CORE_ACTIVE;
     core->membership.is_hot = true;
     core->membership.was_away = false;
-    core->execution.lease = core->now;
+    mu_lease_renew(&core->lease, core->now);
     core->is_changed = true;
-    core->execution.is_recurring_stale = true;
+    mu_execution_invalidate(core);
     mu_apply_view(&apply, view);
     if (view->is_cold) {
         mu_storage_restore_down(core, &apply);
@@ -819,8 +815,8 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
     }
     core->phase = MU_CORE_ACTIVE;
     core->membership.is_hot = true;
-    core->execution.lease = core->now;
-    core->execution.is_recurring_stale = true;
+    mu_lease_renew(&core->lease, core->now);
+    mu_execution_invalidate(core);
     core->is_changed = true;
     mu_storage_compare(core);
     mu_outbox_replay(core, door);
@@ -853,7 +849,7 @@ coordinator_watch(struct mu_core *core)
 {
     uint32_t id = mu_view_coordinator(core);
 
-    if (core->now.ms - core->execution.lease.ms < HUNG_MS ||
+    if (core->now.ms - core->lease.renewed.ms < HUNG_MS ||
         !mu_instant_is_due(core->membership.view_deadline, core->now)) {
         return;
     }
@@ -998,7 +994,7 @@ mu_view_consider(struct mu_core *core)
         mu_gather_hello(core);
     }
     if (core->phase == MU_CORE_SYNCING &&
-        mu_instant_is_due(core->outbox.sync_deadline, core->now)) {
+        mu_instant_is_due(core->membership.sync_deadline, core->now)) {
         mu_view_rejoin(core, "the state did not arrive in time");
         return;
     }
@@ -1025,7 +1021,7 @@ ring_deadline(const struct mu_core *core)
     }
     if (is_heard && core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
         !core->membership.is_view_sent && mu_view_coordinator(core) != core->node_id) {
-        struct mu_instant hung = mu_instant_after(core->execution.lease, HUNG_MS);
+        struct mu_instant hung = mu_instant_after(core->lease.renewed, HUNG_MS);
 
         return hung.ms > core->membership.view_deadline.ms ? hung : core->membership.view_deadline;
     }
