@@ -37,6 +37,7 @@ for layer in base doc wire model sched explain whatif job replica alert node sho
         for include in $(sed -n 's/^# *include *\([<"][^>"]*\).*/\1/p' "$file"); do
             name=${include#?}
             case $include in
+            \"config.h) ;; # Constants from configure, such as the version.
             \"*)
                 case " $known " in
                 *" ${name%%/*} "*) ;;

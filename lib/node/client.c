@@ -19,7 +19,7 @@ static const char waiting_text[] =
     "status\"; if they are powered off, run \"muster cluster force-start\"";
 
 static void
-target_note(const struct mu_core *core, struct mu_core_owed *owed, const char *name)
+target_note(const struct mu_core *core, struct mu_outbox_entry *owed, const char *name)
 {
     const struct mu_state_node *node =
         name ? mu_state_find_node_by_name(&core->state, name) : NULL;
@@ -31,7 +31,7 @@ target_note(const struct mu_core *core, struct mu_core_owed *owed, const char *n
 }
 
 bool
-mu_client_is_outdated(const struct mu_core *core, const struct mu_core_owed *owed)
+mu_client_is_outdated(const struct mu_core *core, const struct mu_outbox_entry *owed)
 {
     const struct mu_state_node *node =
         owed->target_id != 0 && core->phase == MU_CORE_ACTIVE
@@ -89,11 +89,11 @@ mu_client_reply(struct mu_core *core, const struct mu_request *event, int error,
     reply_add(core, event->client, event->request, error, text);
 }
 
-struct mu_core_owed *
+struct mu_outbox_entry *
 mu_client_enqueue(struct mu_core *core, const struct mu_request *event)
 {
     bool is_config = event->type == MU_REQUEST_CONFIG;
-    struct mu_core_owed *owed = mu_outbox_owe(
+    struct mu_outbox_entry *owed = mu_outbox_enqueue(
         core, is_config ? MU_MSG_CONFIG : MU_MSG_REQUEST, MU_LANE_CONFIG,
         is_config ? config_encode(core, event) : request_encode(core, event));
 
@@ -107,7 +107,7 @@ mu_client_enqueue(struct mu_core *core, const struct mu_request *event)
 void
 mu_client_request(struct mu_core *core, const struct mu_request *event)
 {
-    struct mu_core_owed *owed;
+    struct mu_outbox_entry *owed;
 
     if (event->xml.size > MU_CONFIG_SIZE_MAX) {
         reply_add(core, event->client, event->request, -E2BIG,
@@ -148,7 +148,7 @@ static bool
 is_awaited(const struct mu_core *core, uint64_t request)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        const struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        const struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         if (owed->is_request && !owed->is_done && owed->request == request) {
             return true;
@@ -182,7 +182,7 @@ void
 mu_client_gone(struct mu_core *core, uint64_t client)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         /* What was asked for is still carried out; nobody is told. */
         if (owed->is_request && owed->client == client) {
@@ -194,7 +194,7 @@ mu_client_gone(struct mu_core *core, uint64_t client)
 /* A request that was sent again, because the view changed, is on its way once
  * more: what was refused of the copy before may still be done. */
 static bool
-is_answer_early(const struct mu_core *core, const struct mu_core_owed *owed)
+is_answer_early(const struct mu_core *core, const struct mu_outbox_entry *owed)
 {
     return owed->sequence != 0 && owed->sequence != core->outbox.own_sequence &&
            !owed->is_delivered;
@@ -203,7 +203,7 @@ is_answer_early(const struct mu_core *core, const struct mu_core_owed *owed)
 /* Another change is on its way to disk, and ours comes after it; or there is no quorum
  * here, and those who have it may do what they got before, or have done it. */
 static bool
-is_to_be_repeated(const struct mu_core_owed *owed, int error)
+is_to_be_repeated(const struct mu_outbox_entry *owed, int error)
 {
     return owed->deadline.ms != INT64_MAX && !owed->is_for_now &&
            (error == -EAGAIN || (error == -EPROTO && owed->is_doubtful));
@@ -213,7 +213,7 @@ void
 mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
         struct mu_effect *effect;
 
         if (!owed->is_request || owed->is_done ||
@@ -249,13 +249,13 @@ mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
 
 /* What is not under way was refused each time, and surely not done. */
 static bool
-is_outcome_unknown(const struct mu_core *core, const struct mu_core_owed *owed)
+is_outcome_unknown(const struct mu_core *core, const struct mu_outbox_entry *owed)
 {
     return !mu_client_is_outdated(core, owed) && (owed->sequence != 0 || owed->is_doubtful);
 }
 
 static const char *
-expiry_explain(const struct mu_core *core, const struct mu_core_owed *owed)
+expiry_explain(const struct mu_core *core, const struct mu_outbox_entry *owed)
 {
     if (mu_client_is_outdated(core, owed)) {
         return "the node has joined again since this was said: look at 'muster "
@@ -277,7 +277,7 @@ void
 mu_client_expire(struct mu_core *core)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         if (owed->is_done || !owed->is_request ||
             (!mu_instant_is_due(owed->deadline, core->now) &&
@@ -310,14 +310,14 @@ mu_client_shutdown(struct mu_core *core)
     static const struct mu_config nothing;
     const struct mu_config *config = core->state.config;
     struct mu_config_options options;
-    struct mu_core_owed *owed;
+    struct mu_outbox_entry *owed;
 
     if (core->phase == MU_CORE_ACTIVE && node) {
         mu_config_options_at(config ? config : &nothing, core->wall_ms, &options,
                              NULL);
         leave.node = node->name;
-        owed = mu_outbox_owe(core, MU_MSG_REQUEST, MU_LANE_CONFIG,
-                             request_encode(core, &leave));
+        owed = mu_outbox_enqueue(core, MU_MSG_REQUEST, MU_LANE_CONFIG,
+                                 request_encode(core, &leave));
         owed->request = leave.request;
         owed->is_request = true;
         core->is_shutting = true;
@@ -327,4 +327,11 @@ mu_client_shutdown(struct mu_core *core)
     }
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
     core->phase = MU_CORE_ENDED;
+}
+
+void
+mu_client_cancel(struct mu_core *core, size_t index, const char *reason)
+{
+    core->outbox.entries.items[index].deadline = core->now;
+    core->outbox.entries.items[index].obstacle = reason;
 }

@@ -76,11 +76,11 @@ params_key(const char *resource)
     return (struct mu_op){.resource = resource, .name = ""};
 }
 
-static struct mu_core_memory *
+static struct mu_core_param_cache *
 memory_find(const struct mu_core *core, struct mu_op op)
 {
     for (size_t i = 0; i < core->execution.memories.count; i++) {
-        struct mu_core_memory *memory = &core->execution.memories.items[i];
+        struct mu_core_param_cache *memory = &core->execution.memories.items[i];
 
         if (mu_op_equal(mu_op_load(&memory->op), op)) {
             return memory;
@@ -102,7 +102,7 @@ pairs_copy(struct mu_arena *arena, const struct mu_pair *pairs, uint32_t count)
 }
 
 static bool
-pairs_are_equal(const struct mu_core_memory *a, const struct mu_core_memory *b)
+pairs_are_equal(const struct mu_core_param_cache *a, const struct mu_core_param_cache *b)
 {
     if (a->pairs_count != b->pairs_count) {
         return false;
@@ -122,7 +122,7 @@ pairs_are_equal(const struct mu_core_memory *a, const struct mu_core_memory *b)
 static void
 memories_compact(struct mu_core *core)
 {
-    const struct mu_core_memory *items = core->execution.memories.items;
+    const struct mu_core_param_cache *items = core->execution.memories.items;
     size_t count = core->execution.memories.count;
     struct mu_arena former = core->execution.memory_arena;
 
@@ -133,7 +133,7 @@ memories_compact(struct mu_core *core)
     memset(&core->execution.memories, 0, sizeof(core->execution.memories));
     for (size_t i = 0; i < count; i++) {
         if (is_known(core, items[i].op.resource)) {
-            struct mu_core_memory *kept =
+            struct mu_core_param_cache *kept =
                 mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
 
             *kept = items[i];
@@ -148,9 +148,9 @@ memories_compact(struct mu_core *core)
 /* Takes the pairs of 'told' for those that the resource, or its recurring
  * operation 'op', was told last. */
 static void
-remember(struct mu_core *core, const struct mu_core_memory *told, struct mu_op op)
+remember(struct mu_core *core, const struct mu_core_param_cache *told, struct mu_op op)
 {
-    struct mu_core_memory *memory = memory_find(core, op);
+    struct mu_core_param_cache *memory = memory_find(core, op);
 
     if (memory && pairs_are_equal(memory, told)) {
         return;
@@ -245,7 +245,7 @@ move_say(struct mu_core *core, const struct mu_pending_op *flight)
     struct mu_body_synced synced = {MU_SYNCED_MOVE | flight->op_id};
 
     if (is_move_to(core, flight, core->node_id)) {
-        (void)mu_outbox_owe(
+        (void)mu_outbox_enqueue(
             core, MU_MSG_SYNCED, MU_LANE_RESULT,
             mu_body_encode(&core->scratch, mu_body_synced, &synced));
     }
@@ -393,11 +393,11 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
         params_fill(core, exec, primitive, &effect->exec);
         remember(
             core,
-            &(struct mu_core_memory){.pairs = effect->exec.params,
+            &(struct mu_core_param_cache){.pairs = effect->exec.params,
                                      .pairs_count = effect->exec.params_count},
             params_key(exec->op.resource));
     } else {
-        const struct mu_core_memory *memory =
+        const struct mu_core_param_cache *memory =
             memory_find(core, params_key(exec->op.resource));
 
         if (memory) {
@@ -414,9 +414,9 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
 static void
 result_owe(struct mu_core *core, struct mu_body_result *result)
 {
-    struct mu_core_owed *owed =
-        mu_outbox_owe(core, MU_MSG_RESULT, MU_LANE_RESULT,
-                      mu_body_encode(&core->scratch, mu_body_result, result));
+    struct mu_outbox_entry *owed =
+        mu_outbox_enqueue(core, MU_MSG_RESULT, MU_LANE_RESULT,
+                          mu_body_encode(&core->scratch, mu_body_result, result));
 
     owed->op_id = result->op_id;
 }
@@ -481,7 +481,7 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
     }
     if (flight->op.interval_ms > 0) {
         remember(core,
-                 &(struct mu_core_memory){.pairs = flight->meta,
+                 &(struct mu_core_param_cache){.pairs = flight->meta,
                                           .pairs_count = flight->meta_count},
                  flight->op);
     }
@@ -509,7 +509,7 @@ static struct mu_state_parts
 parts_make(struct mu_core *core, const struct mu_core_exec *exec,
            const struct mu_exec_result *event)
 {
-    const struct mu_core_memory *memory = memory_find(core, params_key(exec->op.resource));
+    const struct mu_core_param_cache *memory = memory_find(core, params_key(exec->op.resource));
     struct mu_state_parts parts = mu_state_no_parts();
     struct mu_params params = {0};
     char digest[MU_DIGEST_TEXT_SIZE];
@@ -1008,7 +1008,7 @@ recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
 {
     uint32_t primitive =
         mu_state_find_primitive(core->state.config, recurring->op.resource);
-    const struct mu_core_memory *memory;
+    const struct mu_core_param_cache *memory;
     struct mu_core_exec *exec;
     struct mu_exec_request *effect;
 

@@ -212,7 +212,7 @@ propose(const struct endings *endings)
                                     .message = endings->message.data,
                                     .objects_count = endings->count};
     struct mu_text_buffer text;
-    struct mu_core_owed *owed;
+    struct mu_outbox_entry *owed;
     struct mu_doc *doc;
 
     if (endings->message.length > MU_CHANGE_TEXT_SIZE_MAX / 2) {
@@ -238,7 +238,7 @@ propose(const struct endings *endings)
     config.base_revision = mu_text_make(&core->scratch, "%lld.%lld",
                                         (long long)state->admin_epoch,
                                         (long long)state->config_epoch);
-    owed = mu_outbox_owe(
+    owed = mu_outbox_enqueue(
         core, MU_MSG_CONFIG, MU_LANE_CONFIG,
         mu_body_encode(&core->scratch, mu_body_config, &config));
     owed->request = config.request;

@@ -19,7 +19,7 @@
 static const int64_t CONFIRMED_MS = 600000;
 
 static bool
-is_alive(const struct mu_core *core, const struct mu_core_owed *owed)
+is_alive(const struct mu_core *core, const struct mu_outbox_entry *owed)
 {
     return owed->is_force && !owed->is_done &&
            !mu_instant_is_due(owed->deadline, core->now);
@@ -41,13 +41,12 @@ mu_force_cancel(struct mu_core *core)
 {
     core->force.confirmed_count = 0;
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        const struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         if (is_alive(core, owed)) {
-            owed->deadline = core->now;
-            owed->obstacle =
-                "request cancelled: the membership has changed; check "
-                "\"muster status\" before you retry";
+            mu_client_cancel(core, i,
+                             "request cancelled: the membership has changed; "
+                             "check \"muster status\" before you retry");
         }
     }
 }
@@ -111,11 +110,11 @@ obstacle_find(struct mu_core *core)
 
 /* Asks the members to go on alone; 'ids' are the nodes that are confirmed to be
  * off. */
-static struct mu_core_owed *
+static struct mu_outbox_entry *
 force_enqueue(struct mu_core *core, struct mu_request request,
               const char *ids)
 {
-    struct mu_core_owed *owed;
+    struct mu_outbox_entry *owed;
 
     request.type = MU_REQUEST_FORCE_START;
     request.value = ids;

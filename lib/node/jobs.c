@@ -55,7 +55,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
 {
     struct mu_job_entry entry = *event->entry;
     struct mu_errbuf err = {.text = ""};
-    struct mu_core_owed *owed;
+    struct mu_outbox_entry *owed;
     struct mu_span body;
     const char *refusal;
     int error;
@@ -73,7 +73,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
         return;
     }
     mu_force_prepare(core, (struct mu_span){0});
-    owed = mu_outbox_owe(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
+    owed = mu_outbox_enqueue(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
     owed->client = event->client;
     owed->request = event->request;
     owed->is_request = true;

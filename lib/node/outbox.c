@@ -241,7 +241,7 @@ owed_settle(struct mu_core *core, uint64_t sequence)
     mu_coordination_delivered(core, sequence);
     mu_jobs_delivered(core, sequence);
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         if (owed->sequence != sequence || core->phase != MU_CORE_ACTIVE) {
             continue;
@@ -305,7 +305,7 @@ mu_outbox_replay(struct mu_core *core, size_t door)
 /* What is kept is whole: what is in force may be another configuration by the time
  * it is sent again. */
 static void
-owed_send(struct mu_core *core, struct mu_core_owed *owed)
+owed_send(struct mu_core *core, struct mu_outbox_entry *owed)
 {
     struct mu_span body = owed->body;
 
@@ -315,11 +315,11 @@ owed_send(struct mu_core *core, struct mu_core_owed *owed)
     owed->sequence = mu_outbox_send(core, owed->type, owed->lane, body);
 }
 
-struct mu_core_owed *
-mu_outbox_owe(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
-              struct mu_span body)
+struct mu_outbox_entry *
+mu_outbox_enqueue(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
+                  struct mu_span body)
 {
-    struct mu_core_owed *owed;
+    struct mu_outbox_entry *owed;
 
     outbox_tidy(core);
     owed = mu_vec_add(&core->outbox.arena, &core->outbox.entries);
@@ -336,7 +336,7 @@ mu_outbox_owe(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
 }
 
 static int64_t
-patience_ms(const struct mu_core_owed *owed)
+patience_ms(const struct mu_outbox_entry *owed)
 {
     return owed->is_delivered
                ? ANSWER_MS
@@ -347,7 +347,7 @@ void
 mu_outbox_resend(struct mu_core *core, bool is_all)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         if (owed->is_done || core->phase != MU_CORE_ACTIVE ||
             mu_client_is_outdated(core, owed)) {
@@ -379,7 +379,7 @@ mu_outbox_deadline(const struct mu_core *core)
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        const struct mu_core_owed *owed = &core->outbox.entries.items[i];
+        const struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
         if (owed->is_done) {
             continue;
@@ -419,6 +419,6 @@ mu_outbox_add_join_view(struct mu_core *core, const struct mu_body_view *view,
                         uint64_t sequence)
 {
     *mu_vec_add(&core->outbox.held_arena, &core->outbox.doors) =
-        (struct mu_core_door){view->source_id, sequence, view->number,
+        (struct mu_core_join_view){view->source_id, sequence, view->number,
                               view->previous, core->outbox.held.count};
 }

@@ -684,7 +684,7 @@ stored_send(struct mu_core *core, const char *refusal)
         core->storage.stored_epoch = core->state.epoch;
         core->storage.stored_index = core->state.proposal.index;
     }
-    (void)mu_outbox_owe(
+    (void)mu_outbox_enqueue(
         core, MU_MSG_STORED, MU_LANE_RESULT,
         mu_body_encode(&core->scratch, mu_body_stored, &stored));
 }
@@ -878,7 +878,7 @@ promised_send(struct mu_core *core)
     if (core->phase == MU_CORE_ACTIVE &&
         core->storage.promised_epoch == core->state.epoch) {
         core->storage.promised_view = core->state.view;
-        (void)mu_outbox_owe(
+        (void)mu_outbox_enqueue(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,
             mu_body_encode(&core->scratch, mu_body_promised, &promised));
     }

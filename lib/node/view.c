@@ -584,7 +584,7 @@ synced_owe(struct mu_core *core)
     struct mu_body_synced synced = {.view = core->state.view};
 
     core->membership.synced_due = (struct mu_instant){0};
-    (void)mu_outbox_owe(
+    (void)mu_outbox_enqueue(
         core, MU_MSG_SYNCED, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_synced, &synced));
 }
@@ -777,7 +777,7 @@ static size_t
 door_find(const struct mu_core *core, uint32_t node_id,
           const struct mu_body_snapshot *snapshot)
 {
-    const struct mu_core_door *doors = core->outbox.doors.items;
+    const struct mu_core_join_view *doors = core->outbox.doors.items;
     size_t count = core->outbox.doors.count;
     size_t found = count;
 

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_FORCE_H
+#define MU_NODE_FORCE_H
+
+/* Forced operation: continues without a majority after a user has confirmed that the
+ * other nodes are off.
+ *
+ * A configuration that conflicts with the result is kept as a revision. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "node/core.h"
+#include "replica/revision.h"
+
+/* A configuration from this disk that the cluster's history does not contain. */
+struct mu_core_conflict {
+    struct mu_span xml;    /* Empty: there is none. */
+    const char *message;   /* For the revision that keeps it. */
+    uint64_t request;      /* Number of the proposal of that revision. */
+    bool is_saved;         /* A copy is in a file. */
+    struct mu_instant due; /* Not proposed before this time. */
+};
+
+/* Forced operation. */
+struct mu_core_force {
+    uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
+    uint32_t confirmed_count;
+    bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
+    struct mu_core_conflict conflict;
+};
+
+/* force.c: "cluster force-start"; and the confirmation that one node is off, while this
+ * node waits to start from its disk. */
+void mu_force_start(struct mu_core *core, const struct mu_request *event);
+void mu_force_confirm(struct mu_core *core, const struct mu_request *event);
+/* A change is about to be proposed ('xml' is empty for jobs): asks for forced operation
+ * first, where a quorate minority needs it and may have it. */
+void mu_force_prepare(struct mu_core *core, struct mu_span xml);
+/* Likewise for what waits to be stored. Called after every event. */
+void mu_force_consider(struct mu_core *core);
+bool mu_force_is_pending(const struct mu_core *core);
+/* The ring has other nodes: what was confirmed does not count any more. */
+void mu_force_cancel(struct mu_core *core);
+/* Makes the local Corosync quorate. With a quorum device each node must do that itself. */
+void mu_force_unblock(struct mu_core *core);
+/* Quorum no longer rests on a forced start. */
+void mu_force_end(struct mu_core *core);
+
+/* conflict.c: the state is replaced, so what was found against the former one is void. */
+void mu_conflict_reset(struct mu_core *core);
+/* Tells whether 'xml', the content of the disk's revision 'newest', conflicts with the
+ * state, and keeps it if so. */
+bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
+                       const struct mu_revision *newest);
+/* Proposes the revision that keeps it. Called after every event. */
+void mu_conflict_consider(struct mu_core *core);
+/* Its copy is on disk. */
+void mu_conflict_saved(struct mu_core *core);
+
+#endif /* MU_NODE_FORCE_H */

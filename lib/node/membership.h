@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_MEMBERSHIP_H
+#define MU_NODE_MEMBERSHIP_H
+
+/* Membership: turns Corosync's rings into agreed views.
+ *
+ * See muster-protocol(7), RINGS and VIEWS. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/arena.h"
+#include "node/core.h"
+#include "replica/body.h"
+
+enum {
+    /* A daemon that has not said HELLO within this time is left out; an
+     * announced view that was not delivered is announced again. */
+    MU_VIEW_SILENCE_MS = 3000,
+    /* Rings that hear each other have merged within this time. */
+    MU_VIEW_MERGE_MS = 1000,
+};
+
+/* What a daemon of the ring has said of itself. */
+struct mu_core_hello {
+    uint32_t node_id;
+    uint32_t pid;
+    uint64_t incarnation; /* 0: it has not said anything. */
+    struct mu_body_hello body;
+    bool is_outside; /* It came into the group after the view, and was not let in. */
+};
+
+/* The ring and its view. */
+struct mu_core_membership {
+    struct mu_arena ring_arena; /* Until the next ring. */
+    bool has_ring;
+    struct mu_ring_id ring;
+    struct mu_instant ring_begun;
+    struct mu_instant ring_contested; /* When the newest such began; or 0. */
+    uint32_t ring_nodes[MU_MEMBERS_COUNT_MAX];
+    uint32_t ring_nodes_count;
+    struct mu_group_member members[MU_MEMBERS_COUNT_MAX];
+    uint32_t members_count;
+    bool is_in_group;         /* We are among 'members'. */
+    bool has_quorum_news;     /* Corosync has said whether it is quorate. */
+    bool is_quorate;          /* What it said. */
+    struct mu_ring_id quorum_ring; /* For which ring. */
+    struct mu_instant quorum_lost; /* When it said last that there is none any more. */
+    uint32_t linked_count;    /* These two as in mu_event_quorum. */
+    int64_t round_ms;
+    bool is_objecting;        /* We were left out before we could speak. */
+    bool is_hello_sent;
+    struct mu_instant hello_due; /* When an objection is said again. */
+    bool is_decided;          /* A view was announced in this ring. */
+    bool is_view_sent;        /* By us, and not delivered yet. */
+    struct mu_instant view_deadline; /* For silent members, lost sends. */
+    struct mu_instant let_in_deadline; /* Of the others, who have a view. */
+    struct mu_instant objection_deadline; /* Who was left out can object until
+                                             then to a start from a disk. */
+    struct mu_core_hello hellos[MU_MEMBERS_COUNT_MAX];
+    uint32_t hellos_count;
+    struct mu_group_member excluded[MU_MEMBERS_COUNT_MAX];
+    uint32_t excluded_count;
+    struct mu_group_member others[MU_MEMBERS_COUNT_MAX]; /* Have a view without
+                                                          us. */
+    uint32_t others_count;
+    bool is_refusing;         /* We stay out of a view; 'others' are its unsupported members. */
+    struct mu_instant synced_due; /* When we say that we have the state; 0: said. */
+    bool is_hot;              /* The state is what the group had agreed on. */
+    bool was_away;            /* From the group, since the newest view of that state. */
+    bool is_outvoted;         /* It had no quorum since it was last complete. */
+    bool is_waiting_told;     /* "Waiting for nodes" was said once. */
+
+    bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
+    struct mu_instant sync_deadline; /* The state must have arrived by then. */
+    struct mu_core_splits splits;
+};
+
+/* view.c: who is here? */
+void mu_view_ring(struct mu_core *core, const struct mu_event_ring *event);
+void mu_view_group(struct mu_core *core, const struct mu_event_group *event);
+void mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event);
+void mu_view_lost(struct mu_core *core);
+void mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
+                   uint64_t incarnation, struct mu_span body);
+void mu_view_exclude(struct mu_core *core, struct mu_span body);
+void mu_view_announced(struct mu_core *core, uint64_t sequence,
+                       struct mu_span body);
+void mu_view_snapshot(struct mu_core *core, uint32_t node_id,
+                      struct mu_span body);
+/* Does what is due: HELLO, EXCLUDE, VIEW. Called after every event. */
+void mu_view_consider(struct mu_core *core);
+struct mu_instant mu_view_deadline(const struct mu_core *core);
+/* Node id of the coordinator among the members that are still there; 0 when
+ * there is none. */
+uint32_t mu_view_coordinator(const struct mu_core *core);
+/* Tells whether another member could coordinate in our place. */
+bool mu_view_has_successor(const struct mu_core *core);
+/* How long Corosync may need to take a node back that answers on its links. */
+int64_t mu_view_rounds_ms(const struct mu_core *core);
+/* Until when a ring without quorum is taken for one of a moment, which is to cost nothing. */
+struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
+/* Gives the state up and joins the group anew. */
+void mu_view_rejoin(struct mu_core *core, const char *why);
+
+/* Helpers of the view machine's two files. */
+bool mu_view_has_member(const struct mu_core *core, uint32_t node_id,
+                        uint32_t pid);
+bool mu_view_has_ring_node(const struct mu_core *core, uint32_t node_id);
+bool mu_view_is_excluded(const struct mu_core *core, uint32_t node_id,
+                         uint32_t pid);
+bool mu_view_has_hello(const struct mu_core *core, uint32_t node_id);
+struct mu_core_hello *mu_view_find_hello(struct mu_core *core,
+                                         uint32_t node_id);
+bool mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hello);
+bool mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello);
+/* Tells whether a daemon knows what is in the state that it would get; a version that
+ * knows no jobs would lose them. */
+bool mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello);
+void mu_view_add_member(struct mu_body_view *view,
+                        const struct mu_core_hello *hello, bool is_joiner);
+void mu_view_announce(struct mu_core *core, struct mu_body_view *view);
+
+/* gather.c: the first view of a ring. */
+void mu_gather_hello(struct mu_core *core);
+/* Sends HELLO again, unless this ring has a view already. */
+void mu_gather_repeat_hello(struct mu_core *core);
+void mu_gather_consider(struct mu_core *core);
+struct mu_instant mu_gather_deadline(const struct mu_core *core);
+bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b);
+/* Keeps the members of a view that leaves us out: they alone can let us in; and
+ * tells whether any of them is still in the group. */
+void mu_gather_learn_others(struct mu_core *core,
+                            const struct mu_body_view *view);
+bool mu_gather_has_others(const struct mu_core *core);
+/* Whether a daemon of 'level' is too old to share a view with this one. */
+bool mu_gather_is_unsupported(const struct mu_core *core, uint32_t level);
+/* Whether such a daemon on that node keeps this one from joining or starting a cluster. */
+bool mu_gather_is_blocked_by(const struct mu_core *core, uint32_t node_id);
+/* Whether this daemon has no state, and leaves the cold start to unsupported daemons. */
+bool mu_gather_is_deferring(const struct mu_core *core);
+void mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid);
+/* The epoch of a quorate view of so many members that follows 'epoch'. */
+uint64_t mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
+                              uint32_t members_count);
+/* Whether we, who are few or had no quorum until now, lack what a daemon in the ring
+ * knows, or has on its disk, and others may have acknowledged. */
+bool mu_gather_is_overtaken(const struct mu_core *core);
+/* Whether the configuration may be changed with this node's disk. */
+bool mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello);
+
+#endif /* MU_NODE_MEMBERSHIP_H */
