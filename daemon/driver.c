@@ -193,7 +193,7 @@ static uint64_t
 node_query_send(struct mu_driver *driver, uint64_t client, const struct mu_node_query *query)
 {
     struct mu_request request = {
-        .type = MU_REQUEST_SURVEY, .client = client, .user = "musterd"};
+        .type = MU_REQUEST_NODE_QUERY, .client = client, .user = "musterd"};
     struct mu_arena arena;
     uint64_t number;
 
@@ -206,11 +206,11 @@ node_query_send(struct mu_driver *driver, uint64_t client, const struct mu_node_
 
 /* A reply is multicast in the agreed order, like its query. */
 static void
-node_reply_send(void *user, const struct mu_effect_survey *query, const char *text)
+node_reply_send(void *user, const struct mu_effect_node_query *query, const char *text)
 {
     struct mu_driver *driver = user;
     char number[24];
-    const struct mu_request reply = {.type = MU_REQUEST_FACTS,
+    const struct mu_request reply = {.type = MU_REQUEST_NODE_REPLY,
                                            .user = "musterd",
                                            .node = query->node,
                                            .name = number,
@@ -221,7 +221,7 @@ node_reply_send(void *user, const struct mu_effect_survey *query, const char *te
 }
 
 static void
-node_query_answer(struct mu_driver *driver, const struct mu_effect_survey *query)
+node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *query)
 {
     const struct mu_state *state = mu_core_get_state(driver->core);
     const struct mu_node_reply_context context = {
@@ -289,16 +289,16 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_REPLY:
         mu_api_reply(driver->api, &effect->reply);
         break;
-    case MU_EFFECT_SURVEY:
-        node_query_answer(driver, &effect->survey);
+    case MU_EFFECT_NODE_QUERY:
+        node_query_answer(driver, &effect->node_query);
         break;
-    case MU_EFFECT_FACTS:
-        mu_fence_watch_hear(driver->fence_watch, effect->survey.node,
-                            effect->survey.facts);
-        mu_readings_hear(driver->readings, effect->survey.node, effect->survey.facts);
-        if (effect->survey.is_for_us &&
-            !mu_job_transfers_take_reply(driver->transfers, &effect->survey)) {
-            mu_api_facts(driver->api, &effect->survey);
+    case MU_EFFECT_NODE_REPLY:
+        mu_fence_watch_hear(driver->fence_watch, effect->node_query.node,
+                            effect->node_query.facts);
+        mu_readings_hear(driver->readings, effect->node_query.node, effect->node_query.facts);
+        if (effect->node_query.is_for_us &&
+            !mu_job_transfers_take_reply(driver->transfers, &effect->node_query)) {
+            mu_api_node_reply(driver->api, &effect->node_query);
         }
         break;
     case MU_EFFECT_CHANGED:
@@ -716,7 +716,7 @@ fencing_ask(void *user)
 static void
 readings_announce(void *user, const char *facts)
 {
-    node_reply_send(user, &(struct mu_effect_survey){.node = own_name(user)}, facts);
+    node_reply_send(user, &(struct mu_effect_node_query){.node = own_name(user)}, facts);
 }
 
 static void
@@ -853,11 +853,11 @@ transfer_query_send(void *user, const struct mu_request *request)
 }
 
 static void
-transfer_deliver(void *user, const struct mu_effect_survey *reply)
+transfer_deliver(void *user, const struct mu_effect_node_query *reply)
 {
     const struct mu_driver *driver = user;
 
-    mu_api_facts(driver->api, reply);
+    mu_api_node_reply(driver->api, reply);
 }
 
 static int

@@ -37,9 +37,9 @@ type_name(enum mu_request_type type)
         return "ticket";
     case MU_REQUEST_FAIL:
         return "failure";
-    case MU_REQUEST_SURVEY:
+    case MU_REQUEST_NODE_QUERY:
         return "survey";
-    case MU_REQUEST_FACTS:
+    case MU_REQUEST_NODE_REPLY:
         return "facts";
     case MU_REQUEST_FORCE_START:
         return "forced start";

@@ -95,9 +95,9 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
                              "too many changes wait; try again in a moment");
         return;
     }
-    if (wish.type == MU_REQUEST_SURVEY) {
-        api->surveyors[api->next_surveyor++ % MU_API_SURVEYORS_COUNT] =
-            (struct mu_api_surveyor){.client = call->client, .request = number};
+    if (wish.type == MU_REQUEST_NODE_QUERY) {
+        api->surveyors[api->next_surveyor++ % MU_API_NODE_QUERIES_COUNT] =
+            (struct mu_api_node_query){.client = call->client, .request = number};
     }
 }
 
@@ -237,7 +237,7 @@ catch_up(struct mu_api *api, const struct mu_sight *sight)
         if (node->id != sight->node_id && node->state == MU_NODE_STATE_ACTIVE) {
             struct mu_node_query query = {.type = MU_NODE_QUERY_HISTORY,
                                           .text = mu_notes_newest(api->history)};
-            struct mu_request wish = {.type = MU_REQUEST_SURVEY, .user = "musterd"};
+            struct mu_request wish = {.type = MU_REQUEST_NODE_QUERY, .user = "musterd"};
 
             mu_text_format(query.node, sizeof(query.node), "%s", node->name);
             wish.name = mu_node_query_format(&query, &api->scratch);
@@ -279,7 +279,7 @@ keep(struct mu_api *api, const char *kind, json_t *items)
 }
 
 void
-mu_api_facts(struct mu_api *api, const struct mu_effect_survey *facts)
+mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts)
 {
     json_t *found = json_loads(facts->facts, JSON_REJECT_DUPLICATES, NULL);
     const json_t *missed = json_object_get(found, "missed");
@@ -293,7 +293,7 @@ mu_api_facts(struct mu_api *api, const struct mu_effect_survey *facts)
         keep(api, "failover", json_incref(json_object_get(news, "failovers")));
         json_decref(news);
     }
-    for (uint32_t i = 0; text && i < MU_API_SURVEYORS_COUNT; i++) {
+    for (uint32_t i = 0; text && i < MU_API_NODE_QUERIES_COUNT; i++) {
         if (api->surveyors[i].client != 0 &&
             api->surveyors[i].request == facts->request) {
             mu_api_access_notify(api, api->surveyors[i].client, text,

@@ -45,7 +45,7 @@ struct mu_api_host {
     /* The same for what a client wants of jobs; 'entry' is copied. */
     uint64_t (*job)(void *context, uint64_t client, const struct mu_job_entry *entry);
 
-    /* The same for a query JOB_OUTPUT; mu_api_facts() brings the chunk. */
+    /* The same for a query JOB_OUTPUT; mu_api_node_reply() brings the chunk. */
     uint64_t (*job_output)(void *context, uint64_t client, const struct mu_node_query *query);
 
     /* The node's core, for reading. */
@@ -114,7 +114,7 @@ void mu_api_client_gone(struct mu_api *api, uint64_t client);
 void mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply);
 
 /* A node has answered a survey that was submitted: its client is told. */
-void mu_api_facts(struct mu_api *api, const struct mu_effect_survey *facts);
+void mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts);
 
 /* Returns the reply to the query HISTORY as JSON text on the heap, or null. */
 char *mu_api_missed(const struct mu_api *api, const char *since);

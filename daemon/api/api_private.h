@@ -38,12 +38,12 @@ struct mu_api_job_waiter {
 enum { MU_API_JOB_WAITERS_COUNT = 16 };
 
 /* A client that gets facts as they come. */
-struct mu_api_surveyor {
+struct mu_api_node_query {
     uint64_t client;
     uint64_t request;
 };
 
-enum { MU_API_SURVEYORS_COUNT = 8 };
+enum { MU_API_NODE_QUERIES_COUNT = 8 };
 
 /* The client that tests the alerts, and what has come of it so far. */
 struct mu_api_alert_test {
@@ -92,7 +92,7 @@ struct mu_api {
     uint64_t *subscribers; /* Clients that get events; on the heap. */
     uint32_t subscribers_count;
     uint32_t subscribers_capacity;
-    struct mu_api_surveyor surveyors[MU_API_SURVEYORS_COUNT]; /* The newest. */
+    struct mu_api_node_query surveyors[MU_API_NODE_QUERIES_COUNT]; /* The newest. */
     uint32_t next_surveyor;
     struct mu_api_alert_test alert_test;
     struct mu_api_access *access;

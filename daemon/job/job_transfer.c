@@ -193,7 +193,7 @@ query_send(const struct transfer *transfer, enum mu_node_query_type type)
 {
     const struct mu_job_transfer_config *config = &transfer->owner->config;
     struct mu_node_query query = transfer->fetch.query;
-    struct mu_request request = {.type = MU_REQUEST_SURVEY,
+    struct mu_request request = {.type = MU_REQUEST_NODE_QUERY,
                                        .client = transfer->fetch.client,
                                        .request = transfer->fetch.request,
                                        .user = "musterd"};
@@ -211,10 +211,10 @@ chunk_deliver(struct transfer *transfer, const char *text)
 {
     const struct mu_job_transfer_config *config = &transfer->owner->config;
 
-    config->deliver(config->user, &(struct mu_effect_survey){.node = transfer->fetch.query.node,
-                                                             .request = transfer->fetch.request,
-                                                             .is_for_us = true,
-                                                             .facts = text});
+    config->deliver(config->user, &(struct mu_effect_node_query){.node = transfer->fetch.query.node,
+                                                                 .request = transfer->fetch.request,
+                                                                 .is_for_us = true,
+                                                                 .facts = text});
     transfer_end(transfer);
 }
 
@@ -290,7 +290,7 @@ receiver_start(struct transfer *transfer, const json_t *offer)
 
 bool
 mu_job_transfers_take_reply(struct mu_job_transfers *transfers,
-                            const struct mu_effect_survey *reply)
+                            const struct mu_effect_node_query *reply)
 {
     json_t *json = strnlen(reply->facts, OFFER_SIZE_MAX) < OFFER_SIZE_MAX
                        ? json_loads(reply->facts, 0, NULL)
@@ -323,7 +323,7 @@ reply_send(const struct transfer *transfer, const char *text)
     const struct mu_job_transfer_config *config = &transfer->owner->config;
 
     config->reply(config->user,
-                  &(struct mu_effect_survey){.node = transfer->fetch.query.node,
+                  &(struct mu_effect_node_query){.node = transfer->fetch.query.node,
                                              .request = transfer->fetch.request},
                   text);
 }
@@ -379,7 +379,7 @@ queue_advance(struct mu_job_transfers *transfers)
 }
 
 char *
-mu_job_transfers_offer(struct mu_job_transfers *transfers, const struct mu_effect_survey *effect,
+mu_job_transfers_offer(struct mu_job_transfers *transfers, const struct mu_effect_node_query *effect,
                        const struct mu_node_query *query, uint32_t own_id)
 {
     struct transfer *transfer = unused_find(transfers);

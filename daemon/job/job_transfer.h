@@ -30,9 +30,9 @@ struct mu_job_transfer_config {
     /* Multicasts a query. The request keeps its number. */
     void (*query)(void *user, const struct mu_request *request);
     /* Multicasts the reply to another node's query. */
-    void (*reply)(void *user, const struct mu_effect_survey *query, const char *text);
+    void (*reply)(void *user, const struct mu_effect_node_query *query, const char *text);
     /* Passes a chunk to the client, as if the ring had delivered it. */
-    void (*deliver)(void *user, const struct mu_effect_survey *reply);
+    void (*deliver)(void *user, const struct mu_effect_node_query *reply);
     void *user;
 };
 
@@ -54,12 +54,12 @@ bool mu_job_transfers_fetch(struct mu_job_transfers *transfers, const struct mu_
 /* Takes each reply to a query of this node. Returns true if it is an offer, which must not
  * be passed on. */
 bool mu_job_transfers_take_reply(struct mu_job_transfers *transfers,
-                                 const struct mu_effect_survey *reply);
+                                 const struct mu_effect_node_query *reply);
 
 /* Handles the query JOB_TRANSFER on the node 'own_id'. Returns the chunk as JSON text on the
  * heap, or null if the reply is sent later. */
 char *mu_job_transfers_offer(struct mu_job_transfers *transfers,
-                             const struct mu_effect_survey *effect,
+                             const struct mu_effect_node_query *effect,
                              const struct mu_node_query *query, uint32_t own_id);
 
 /* Kills the helpers; null is accepted. */

@@ -93,7 +93,7 @@ mu_fence_checks_free(struct mu_fence_checks *checks)
 static void
 check_settle(struct check *check)
 {
-    const struct mu_effect_survey survey = {.node = check->asker,
+    const struct mu_effect_node_query survey = {.node = check->asker,
                                             .request = check->request};
     struct mu_fence_checks *checks = check->checks;
     struct check **at = &checks->first;
@@ -198,7 +198,7 @@ hint_add(struct check *check, const struct sight *sight, const char *target)
 void
 mu_fence_checks_begin(struct mu_fence_checks *checks,
                       const struct mu_state *state, uint32_t node_id,
-                      const struct mu_effect_survey *survey)
+                      const struct mu_effect_node_query *survey)
 {
     struct check *check = calloc(1, sizeof(*check));
     struct mu_arena arena;

@@ -17,7 +17,7 @@ struct mu_fence_checks; /* Those under way. */
 /* 'facts' is JSON: {"fencing": [{"node", "device", "level", "state", "text"}]};
  * state is on, off, good (it answers, and cannot tell), failed or nobody. */
 typedef void mu_fence_check_function(void *user,
-                                     const struct mu_effect_survey *survey,
+                                     const struct mu_effect_node_query *survey,
                                      const char *facts);
 
 struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec,
@@ -27,7 +27,7 @@ struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec,
 /* Begins to ask; the answer comes later, once, from the loop. */
 void mu_fence_checks_begin(struct mu_fence_checks *checks,
                            const struct mu_state *state, uint32_t node_id,
-                           const struct mu_effect_survey *survey);
+                           const struct mu_effect_node_query *survey);
 
 /* Only after the exec is gone: it may still owe answers. */
 void mu_fence_checks_free(struct mu_fence_checks *checks);

@@ -7,7 +7,7 @@
 
 struct call {
     const struct mu_node_reply_context *context;
-    const struct mu_effect_survey *effect; /* Identifies the asking node and its request. */
+    const struct mu_effect_node_query *effect; /* Identifies the asking node and its request. */
     struct mu_node_query query;
 };
 
@@ -62,7 +62,7 @@ static char *(*const handlers[])(const struct call *call) = {
 
 char *
 mu_node_reply_make(const struct mu_node_reply_context *context,
-                   const struct mu_effect_survey *effect)
+                   const struct mu_effect_node_query *effect)
 {
     struct call call = {.context = context, .effect = effect};
     struct mu_errbuf err;

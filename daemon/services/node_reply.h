@@ -33,6 +33,6 @@ struct mu_node_reply_context {
 /* Returns the reply as JSON text on the heap. Returns null if there is none, or if the
  * handler's service sends it later. */
 char *mu_node_reply_make(const struct mu_node_reply_context *context,
-                         const struct mu_effect_survey *effect);
+                         const struct mu_effect_node_query *effect);
 
 #endif /* MU_DAEMON_SERVICES_NODE_REPLY_H */

@@ -261,8 +261,8 @@ path_of(const struct mu_request *change, struct mu_arena *arena)
     case MU_REQUEST_WITHDRAW:
         return "/cib/status";
     case MU_REQUEST_CONFIG:
-    case MU_REQUEST_SURVEY:
-    case MU_REQUEST_FACTS:
+    case MU_REQUEST_NODE_QUERY:
+    case MU_REQUEST_NODE_REPLY:
         break;
     }
     return NULL;
@@ -305,7 +305,7 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
     const char *path;
     int rc = 0;
 
-    if (change->type == MU_REQUEST_SURVEY) {
+    if (change->type == MU_REQUEST_NODE_QUERY) {
         return node_query_authorize(client, change->name, err);
     }
     if (!view) {

@@ -24,7 +24,7 @@ static const struct {
     {"fence", MU_REQUEST_FENCE, false},
     {"confirm", MU_REQUEST_CONFIRM, false},
     {"force-start", MU_REQUEST_FORCE_START, false},
-    {"survey", MU_REQUEST_SURVEY, false},
+    {"survey", MU_REQUEST_NODE_QUERY, false},
 };
 
 /* Texts for the record stand in lines, on terminals. */

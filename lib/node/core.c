@@ -410,21 +410,21 @@ mu_core_make_apply(struct mu_core *core, uint32_t node_id, uint64_t incarnation)
 }
 
 static void
-survey_settle(struct mu_core *core, const struct mu_outcome *outcome)
+node_query_settle(struct mu_core *core, const struct mu_outcome *outcome)
 {
     const struct mu_state_node *node =
         mu_state_find_node(&core->state, outcome->node_id);
-    bool is_answer = outcome->type == MU_OUTCOME_FACTS;
+    bool is_answer = outcome->type == MU_OUTCOME_NODE_REPLY;
     struct mu_effect *effect;
 
     if (!node) {
         return;
     }
-    effect = mu_core_add(core, is_answer ? MU_EFFECT_FACTS : MU_EFFECT_SURVEY);
-    effect->survey.node = node->name;
-    effect->survey.request = outcome->request;
-    effect->survey.is_for_us = !is_answer || outcome->index == core->node_id;
-    effect->survey.facts = outcome->text;
+    effect = mu_core_add(core, is_answer ? MU_EFFECT_NODE_REPLY : MU_EFFECT_NODE_QUERY);
+    effect->node_query.node = node->name;
+    effect->node_query.request = outcome->request;
+    effect->node_query.is_for_us = !is_answer || outcome->index == core->node_id;
+    effect->node_query.facts = outcome->text;
 }
 
 static void
@@ -454,9 +454,9 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
             core->phase = MU_CORE_ENDED;
         }
         break;
-    case MU_OUTCOME_SURVEY:
-    case MU_OUTCOME_FACTS:
-        survey_settle(core, outcome);
+    case MU_OUTCOME_NODE_QUERY:
+    case MU_OUTCOME_NODE_REPLY:
+        node_query_settle(core, outcome);
         break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);

@@ -26,8 +26,8 @@ enum mu_effect_type {
                           comes as CANCELLED. Unknown ids are ignored. */
     MU_EFFECT_PERSIST, /* Make a record durable; STORED comes when it is. */
     MU_EFFECT_REPLY,   /* Answer a client's request. */
-    MU_EFFECT_SURVEY,  /* Look at this node and answer with a FACTS request. */
-    MU_EFFECT_FACTS,   /* What a node says to a survey. */
+    MU_EFFECT_NODE_QUERY, /* Answer a node query with a NODE_REPLY request. */
+    MU_EFFECT_NODE_REPLY, /* A node's reply to a query. */
     MU_EFFECT_CHANGED, /* Readers of the state may look again (events). */
     MU_EFFECT_TRACE,   /* A line of the story. */
     MU_EFFECT_WATCHDOG, /* Feed it, or stop feeding it. */
@@ -89,7 +89,7 @@ struct mu_effect_reply {
 };
 
 /* A SURVEY says who asks; FACTS says who answers, and what. */
-struct mu_effect_survey {
+struct mu_effect_node_query {
     const char *node;  /* Name. */
     uint64_t request;  /* Of the node that asks. */
     bool is_for_us;    /* We have asked; others may want to know, too. */
@@ -116,7 +116,7 @@ struct mu_effect {
         uint64_t kill_exec_id;
         struct mu_effect_persist persist;
         struct mu_effect_reply reply;
-        struct mu_effect_survey survey; /* SURVEY and FACTS. */
+        struct mu_effect_node_query node_query; /* SURVEY and FACTS. */
         struct mu_trace trace;
         bool watchdog_feed;
         uint32_t evict_node_id;

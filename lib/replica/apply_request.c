@@ -508,8 +508,8 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
     struct mu_outcome *outcome;
     int64_t request = 0;
 
-    if (body->type == MU_REQUEST_SURVEY) {
-        outcome = mu_apply_add(apply, MU_OUTCOME_SURVEY);
+    if (body->type == MU_REQUEST_NODE_QUERY) {
+        outcome = mu_apply_add(apply, MU_OUTCOME_NODE_QUERY);
         outcome->request = body->request;
         outcome->node_id = apply->sender_id;
         outcome->text = body->name;
@@ -519,7 +519,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
         mu_errbuf_set(err, "facts that nobody has asked for");
         return -EBADMSG;
     }
-    outcome = mu_apply_add(apply, MU_OUTCOME_FACTS);
+    outcome = mu_apply_add(apply, MU_OUTCOME_NODE_REPLY);
     outcome->index = asker->id;
     outcome->request = (uint64_t)request;
     outcome->node_id = apply->sender_id;
@@ -547,8 +547,8 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
         return ticket_do(apply, body, err);
     case MU_REQUEST_FAIL:
         return fail_do(apply, body, err);
-    case MU_REQUEST_SURVEY:
-    case MU_REQUEST_FACTS:
+    case MU_REQUEST_NODE_QUERY:
+    case MU_REQUEST_NODE_REPLY:
         return survey_do(apply, body, err);
     case MU_REQUEST_FORCE_START:
         return mu_apply_force(apply, body, err);
@@ -563,7 +563,7 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
 static bool
 changes_state(enum mu_request_type type)
 {
-    return type != MU_REQUEST_SURVEY && type != MU_REQUEST_FACTS &&
+    return type != MU_REQUEST_NODE_QUERY && type != MU_REQUEST_NODE_REPLY &&
            type != MU_REQUEST_WITHDRAW;
 }
 
