@@ -274,10 +274,6 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_ring_send(driver->ring, &effect->send);
         break;
     case MU_EFFECT_EXEC:
-        if (strcmp(effect->exec.op.name, "stop") == 0) {
-            mu_job_link_leave(driver->jobs, mu_core_get_state(driver->core)->config,
-                              effect->exec.op.resource);
-        }
         mu_exec_start(driver->exec, &effect->exec);
         break;
     case MU_EFFECT_KILL:

@@ -244,6 +244,7 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
                                    .is_once = effect->job->is_once,
                                    .node = node,
                                    .boot = sim->nodes[node].boots_count};
+    run->resource = mu_arena_strdup(&sim->world.arena, effect->job->resource);
     if (is_refused(node, run->job)) {
         run->how = MU_JOB_REFUSED; /* It never begins. */
         sim->jobs.runs_count++;
@@ -260,12 +261,31 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
 void
 mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number)
 {
-    const struct mu_sim_job_run *run = run_find(sim, number);
+    struct mu_sim_job_run *run = run_find(sim, number);
 
     mu_sim_story_tell(sim, node, "run %" PRIu64 " is to stop", number);
     if (run) {
+        run->is_stopping = true;
         end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 1000, KILL_US),
                   MU_JOB_STOPPED);
+    }
+}
+
+void
+mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *exec)
+{
+    if (strcmp(exec->op.name, "stop") != 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
+        const struct mu_sim_job_run *run = &sim->jobs.runs[i];
+
+        if (run->node == node && run->boot == sim->nodes[node].boots_count &&
+            !run->has_ended && !run->is_stopping &&
+            strcmp(run->resource, exec->op.resource) == 0) {
+            mu_sim_fail(sim, "J6: n%" PRIu32 " stops %s before its run %" PRIu64, node,
+                        run->resource, run->number);
+        }
     }
 }
 

@@ -47,6 +47,8 @@ struct mu_sim_job_run {
     bool is_once;
     uint32_t node;
     uint64_t boot; /* Of that node. */
+    const char *resource; /* To which its job is bound, or empty. */
+    bool is_stopping;
     bool has_ended;
     bool is_taken;
     enum mu_job_how how;
@@ -76,6 +78,10 @@ void mu_sim_job_begin(struct mu_sim *sim, uint32_t node,
                       const struct mu_effect_job *effect);
 void mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number);
 void mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number);
+
+/* Checks that no run still depends on the primitive that 'exec' stops. */
+void mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node,
+                           const struct mu_exec_request *exec);
 
 /* Performs MU_EFFECT_REPLY to a request about jobs. */
 void mu_sim_job_reply(struct mu_sim *sim, uint32_t node,

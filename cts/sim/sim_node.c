@@ -414,6 +414,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         break;
     case MU_EFFECT_EXEC:
         mu_sim_story_mix(&sim->story, effect->exec.exec_id);
+        mu_sim_job_check_exec(sim, node, &effect->exec);
         mu_sim_agent_exec(sim, node, &effect->exec);
         break;
     case MU_EFFECT_KILL:

@@ -111,7 +111,7 @@ run(uint64_t number, const char *script)
 {
     struct mu_job_order order = order_make(number, script);
 
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_uint_eq(end.number, number);
 }
@@ -183,17 +183,17 @@ START_TEST(begins_a_number_once)
 {
     struct mu_job_order order = order_make(5, "echo x >>count; sleep 0.2");
 
-    mu_job_run_begin(runner, &order, "");
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     /* Asked again, it says the same again. */
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     /* So does the next daemon, until it is taken. */
     mu_job_runner_free(runner);
     runner_make();
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(lines("count"), 1);
@@ -207,12 +207,12 @@ START_TEST(outlives_the_daemon)
     struct mu_job_order order =
         order_make(6, "echo x >>began; while [ ! -e go ]; do sleep 0.01; done; exit 3");
 
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("began", 1);
     mu_job_runner_free(runner);
     runner_make();
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     mu_stage_run(&stage, 100);
     ck_assert_uint_eq(end.count, 0);
     mu_stage_write(&stage, "go", "", 0600);
@@ -234,7 +234,7 @@ START_TEST(ends_all_of_it_at_its_limit)
     int count;
 
     order.limit_ms = 500;
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_LATE);
     count = lines("alive");
@@ -262,7 +262,7 @@ START_TEST(ends_when_it_is_asked_to)
     struct mu_job_order order =
         order_make(9, "trap 'exit 0' TERM; echo x >>began; while :; do sleep 0.01; done");
 
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("began", 1);
     mu_job_run_stop(runner, 9);
@@ -271,7 +271,7 @@ START_TEST(ends_when_it_is_asked_to)
     /* Asked for before it began: it does not begin. */
     order.number = 10;
     mu_job_run_stop(runner, 10);
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_STOPPED);
     ck_assert_int_eq(lines("began"), 1);
@@ -288,7 +288,7 @@ START_TEST(notices_that_its_parent_was_killed)
     int count;
     int fd;
 
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("alive", 1);
     snprintf(path, sizeof(path), "%s/11/order", folder);
@@ -311,26 +311,26 @@ START_TEST(refuses_what_cannot_be_run_as_it_was_meant)
     struct mu_job_order order = order_make(12, "true");
 
     order.spec.uid = getuid() + 1;
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_REFUSED);
     ck_assert_ptr_nonnull(strstr(end.text, "where the job was submitted"));
     order = order_make(13, "true");
     order.user = "nobody-has-this-name";
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_REFUSED);
     ck_assert_ptr_nonnull(strstr(end.text, "is not known on node1"));
     order = order_make(14, "true");
     order.spec.folder = "/does/not/exist";
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_REFUSED);
     ck_assert_ptr_nonnull(strstr(end.text, "/does/not/exist on node1"));
     order = order_make(15, "true");
     order.spec.words = (const char *[]){"does-not-exist", NULL};
     order.spec.words_count = 1;
-    mu_job_run_begin(runner, &order, "");
+    mu_job_run_begin(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(end.rc, 127);

@@ -457,6 +457,37 @@ START_TEST(jobs)
 }
 END_TEST
 
+/* The simulator fails if a resource's stop begins before that of a run bound to it. */
+START_TEST(bound_jobs_stop_before_their_resource)
+{
+    struct mu_job_entry entry = {
+        .type = MU_JOB_ENTRY_SUBMIT,
+        .job = {.user = "alice", .series = "", .name = "bound", .resource = "web",
+                .parts = 200}};
+    unsigned stopped = 0;
+    unsigned unbound = 0;
+
+    (void)mu_sim_job_ask(sim, ASKED, &entry);
+    entry.job.name = "unbound";
+    entry.job.resource = "";
+    (void)mu_sim_job_ask(sim, ASKED, &entry);
+    mu_sim_run_until(sim, sim->world.now_us + 1000000);
+    mu_sim_agent_die(sim, 2, mu_sim_agent_resource(sim, "web"));
+    mu_sim_run_until(sim, sim->world.now_us + 10000000);
+
+    ck_assert_str_eq(sim->failure, "");
+    for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
+        const struct mu_sim_job_run *run = &sim->jobs.runs[i];
+
+        ck_assert(*run->resource || !run->is_stopping);
+        stopped += run->is_stopping ? 1 : 0;
+        unbound += *run->resource ? 0 : 1;
+    }
+    ck_assert_uint_gt(stopped, 0);
+    ck_assert_uint_gt(unbound, 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -474,6 +505,7 @@ main(void)
     tcase_add_test(tcase, configurations);
     tcase_add_test(tcase, score_that_goes_with_the_role);
     tcase_add_test(tcase, jobs);
+    tcase_add_test(tcase, bound_jobs_stop_before_their_resource);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

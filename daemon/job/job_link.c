@@ -162,7 +162,7 @@ begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *
         mu_log(MU_TRACE_ERROR, "job %" PRIu64 ": what it is to run cannot be read", job->id);
         order.spec = (struct mu_job_spec){.folder = "", .output = ""};
     }
-    mu_job_run_begin(link->runner, &order, job->resource);
+    mu_job_run_begin(link->runner, &order);
     mu_arena_done(&arena);
 }
 
@@ -177,21 +177,6 @@ mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
     } else {
         mu_assert(effect->type == MU_EFFECT_JOB_TAKEN);
         mu_job_run_taken(link->runner, effect->job.number);
-    }
-}
-
-void
-mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
-                  const char *resource)
-{
-    char id[MU_NAME_SIZE_MAX]; /* Without the number of an instance. */
-    uint32_t at;
-
-    (void)mu_text_format(id, sizeof(id), "%.*s", (int)strcspn(resource, ":"), resource);
-    at = config ? mu_config_find_resource(config, id) : MU_CONFIG_NONE;
-    while (at != MU_CONFIG_NONE) {
-        mu_job_run_leave(link->runner, config->resources[at].id);
-        at = config->resources[at].parent;
     }
 }
 

@@ -39,11 +39,6 @@ MU_NODISCARD int mu_job_link_add(struct mu_job_link *link, uint64_t client,
 void mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
                          const char *node);
 
-/* Resource 'resource' is about to stop here: what is only to run beside it, or beside what
- * it belongs to, is asked to end. 'config' may be null. */
-void mu_job_link_leave(struct mu_job_link *link, const struct mu_config *config,
-                       const char *resource);
-
 /* Returns the reply to the query JOB_OUTPUT as JSON text on the heap, or null. */
 char *mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset);
 

@@ -35,7 +35,6 @@ struct run {
     int starts_count;
     bool is_stopping;
     bool is_told; /* Its end was said. */
-    char resource[MU_NAME_SIZE_MAX]; /* Beside which it runs, or empty. */
 };
 
 struct mu_job_runner {
@@ -301,8 +300,7 @@ run_free(struct run *run)
 }
 
 void
-mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order,
-                 const char *resource)
+mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order)
 {
     struct run *run = run_find(runner, order->number);
     int rc;
@@ -319,7 +317,6 @@ mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order,
         }
     }
     if (run) {
-        (void)mu_text_format(run->resource, sizeof(run->resource), "%s", resource);
         look_in(run, 0);
     }
 }
@@ -336,16 +333,6 @@ mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
             mu_exec_process_signal(&run->parent, SIGTERM);
         } else {
             look_in(run, 0);
-        }
-    }
-}
-
-void
-mu_job_run_leave(struct mu_job_runner *runner, const char *resource)
-{
-    for (const struct run *run = runner->runs; run; run = run->next) {
-        if (!run->is_told && strcmp(run->resource, resource) == 0) {
-            mu_job_run_stop(runner, run->number);
         }
     }
 }

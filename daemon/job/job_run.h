@@ -46,16 +46,11 @@ MU_NODISCARD int mu_job_runner_new(const struct mu_job_run_config *config,
                                    struct mu_job_runner **ret_runner,
                                    struct mu_errbuf *err);
 
-/* Begins a run, or finds out what has become of it; 'resource' is the one beside which it
- * runs, or empty. */
-void mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order,
-                      const char *resource);
+/* Begins a run, or finds out what has become of it. */
+void mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order);
 
 /* Asks it to end: SIGTERM, after 10 seconds SIGKILL, for all of its processes. */
 void mu_job_run_stop(struct mu_job_runner *runner, uint64_t number);
-
-/* Asks all runs to end that are only to run beside 'resource'. */
-void mu_job_run_leave(struct mu_job_runner *runner, const char *resource);
 
 /* Everybody knows how it ended. What it printed is kept for seven days, and less when
  * all of it takes more than 1 GiB; see job_tidy.h. */

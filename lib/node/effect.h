@@ -103,7 +103,7 @@ struct mu_effect_node_query {
  * before the command begins, and kept until TAKEN. After a reboot nothing is asked
  * for that was begun before it. */
 struct mu_effect_job {
-    const struct mu_job_run *run; /* Null for TAKEN. */
+    const struct mu_job_run *run; /* BEGIN only. */
     const struct mu_job *job;     /* BEGIN only. */
     uint64_t number;              /* Of the run. */
 };

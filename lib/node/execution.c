@@ -376,9 +376,13 @@ is_by_former_agent(const struct mu_core *core, const struct mu_pending_op *fligh
 static struct mu_exec_request *
 effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
 {
-    struct mu_effect *effect = mu_core_add(core, MU_EFFECT_EXEC);
     const struct mu_config *config = core->state.config;
+    struct mu_effect *effect;
 
+    if (strcmp(exec->op.name, "stop") == 0) {
+        mu_jobs_stop_bound(core, exec->op.resource);
+    }
+    effect = mu_core_add(core, MU_EFFECT_EXEC);
     effect->exec.exec_id = exec->exec_id;
     effect->exec.op.resource = mu_arena_strdup(&core->scratch, exec->op.resource);
     effect->exec.op.name = mu_arena_strdup(&core->scratch, exec->op.name);

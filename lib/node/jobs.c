@@ -80,11 +80,23 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
     owed->deadline = mu_instant_after(core->now, ANSWER_MS);
 }
 
+static void
+binding_remove(struct mu_core *core, uint64_t number)
+{
+    for (size_t i = core->jobs.bindings.count; i > 0; i--) {
+        if (core->jobs.bindings.items[i - 1].number == number) {
+            core->jobs.bindings.items[i - 1] =
+                core->jobs.bindings.items[--core->jobs.bindings.count];
+        }
+    }
+}
+
 void
 mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
 {
     struct mu_core_job_end *end;
 
+    binding_remove(core, event->number);
     for (size_t i = 0; i < core->jobs.ends.count; i++) {
         if (core->jobs.ends.items[i].number == event->number) {
             return;
@@ -155,22 +167,48 @@ run_begin(struct mu_core *core, const struct mu_job_run *run)
     effect->job.job = mu_job_table_find(&core->state.jobs, run->job);
     effect->job.number = run->number;
     core->jobs.begun = run->number;
+    binding_remove(core, run->number);
+    if (*effect->job.job->resource) {
+        struct mu_core_job_binding *binding =
+            mu_vec_add(&core->jobs.arena, &core->jobs.bindings);
+
+        binding->number = run->number;
+        (void)mu_text_format(binding->resource, sizeof(binding->resource), "%s",
+                             effect->job.job->resource);
+    }
 }
 
 static void
-run_stop(struct mu_core *core, const struct mu_job_run *run)
+run_stop(struct mu_core *core, uint64_t number)
 {
-    struct mu_effect *effect;
-
     for (size_t i = 0; i < core->jobs.stops.count; i++) {
-        if (core->jobs.stops.items[i] == run->number) {
+        if (core->jobs.stops.items[i] == number) {
             return;
         }
     }
-    *mu_vec_add(&core->jobs.arena, &core->jobs.stops) = run->number;
-    effect = mu_core_add(core, MU_EFFECT_JOB_STOP);
-    effect->job.run = mu_arena_copy(&core->scratch, run, sizeof(*run));
-    effect->job.number = run->number;
+    *mu_vec_add(&core->jobs.arena, &core->jobs.stops) = number;
+    mu_core_add(core, MU_EFFECT_JOB_STOP)->job.number = number;
+}
+
+/* The coordinator orders these runs to stop as well, but only after a majority has stored
+ * that order. By then the resource would be gone. */
+void
+mu_jobs_stop_bound(struct mu_core *core, const char *resource)
+{
+    const struct mu_config *config = core->state.config;
+    uint32_t at = config && core->jobs.bindings.count > 0
+                      ? mu_state_find_primitive(config, resource)
+                      : MU_CONFIG_NONE;
+
+    for (; at != MU_CONFIG_NONE; at = config->resources[at].parent) {
+        for (size_t i = 0; i < core->jobs.bindings.count; i++) {
+            const struct mu_core_job_binding *binding = &core->jobs.bindings.items[i];
+
+            if (strcmp(binding->resource, config->resources[at].id) == 0) {
+                run_stop(core, binding->number);
+            }
+        }
+    }
 }
 
 void
@@ -181,7 +219,7 @@ mu_jobs_stop_all(struct mu_core *core)
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         if (jobs->runs[i].node_id == core->node_id &&
             jobs->runs[i].number <= core->jobs.begun) {
-            run_stop(core, &jobs->runs[i]);
+            run_stop(core, jobs->runs[i].number);
         }
     }
 }
@@ -247,7 +285,7 @@ runs_consider(struct mu_core *core)
             run_begin(core, run);
         }
         if (run->stop != MU_JOB_STOP_NONE) {
-            run_stop(core, run);
+            run_stop(core, run->number);
         }
     }
     for (size_t i = 0; i < core->jobs.stops.count; i++) {

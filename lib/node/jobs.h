@@ -21,6 +21,12 @@ struct mu_core_job_end {
     struct mu_instant sent; /* Not sent: 0. */
 };
 
+/* An active run of this node that may run only beside a resource. */
+struct mu_core_job_binding {
+    uint64_t number;
+    char resource[MU_NAME_SIZE_MAX]; /* A primitive, group or clone. */
+};
+
 /* Since when a node is to be empty. */
 struct mu_core_drain {
     uint32_t node_id;
@@ -44,6 +50,7 @@ struct mu_core_jobs {
                                   state is new. */
     MU_VEC(uint64_t) stops; /* Runs that were told to end. */
     MU_VEC(struct mu_core_job_end) ends;
+    MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
     struct mu_instant pick_sent;
@@ -66,5 +73,7 @@ void mu_jobs_disown(struct mu_core *core);
 void mu_jobs_leave(struct mu_core *core);
 /* What runs here has to end: this node was fenced. */
 void mu_jobs_stop_all(struct mu_core *core);
+/* Stops the runs that are bound to the instance 'resource', or to its group or clone. */
+void mu_jobs_stop_bound(struct mu_core *core, const char *resource);
 
 #endif /* MU_NODE_JOBS_H */
