@@ -51,13 +51,13 @@ class OnShadow(unittest.TestCase):
         self.assertIn("* Started: [ EAST ]\n", self.call("crm_mon -1 --node hall"))
         self.assertIn("* Started: [ west ]\n", self.call("crm_mon -1 --node WEST --resource web:1"))
 
-    def test_durations_have_all_units_and_the_meaning_of_pacemaker(self):
+    def test_durations_have_all_units(self):
         for name in "crm_resource", "crmadmin":
             (self.top / name).symlink_to(PROGRAM)
         for line in "crm_mon -1 -i", "crm_resource --list --timeout", "crmadmin -N -t":
             for value in "2d", "1w", "1d12h", "1h30m":
                 self.call(f"{line} {value}")
-                self.assertEqual('"1h30m" is read as "1h"' in self.errors, value == "1h30m", line)
+                self.assertEqual(self.errors, "", line)
 
     def test_a_failed_action_is_counted(self):
         self.call("crm_simulate -L -u east -F web_start_0@east=1")

@@ -33,7 +33,7 @@ timeout_set(const char *text)
     struct itimerval timer = {0};
     int64_t ms;
 
-    if (mu_classic_options_read_duration(text, &ms) < 0 || ms < 0) {
+    if (mu_text_parse_user_duration(text, &ms) < 0 || ms < 0) {
         return false;
     }
     timer.it_value.tv_sec = ms / 1000;

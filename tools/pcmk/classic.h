@@ -309,10 +309,4 @@ void mu_classic_options_read_words(struct mu_arena *arena, int argc,
                                    const char *const *argv,
                                    struct mu_classic_call *call);
 
-/* As mu_text_parse_user_duration(), for an option that Pacemaker reads with a
- * unit. Pacemaker accepts 1h30m there and means 1h: so does this, with a warning
- * on standard error. */
-MU_NODISCARD int mu_classic_options_read_duration(const char *text,
-                                                  int64_t *ret_ms);
-
 #endif /* MU_TOOLS_PCMK_CLASSIC_H */

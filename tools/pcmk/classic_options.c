@@ -10,25 +10,6 @@
 
 enum { INTERVAL_MS_DEFAULT = 5000, INTERVAL_MS_MIN = 1000 };
 
-int
-mu_classic_options_read_duration(const char *text, int64_t *ret_ms)
-{
-    const char *unit = text + strspn(text, " 0123456789");
-    const char *rest = unit + strcspn(unit, " 0123456789");
-    int r = mu_text_parse_user_duration(text, ret_ms);
-    char first[64];
-
-    if (r < 0 || !*rest || strchr("PpDdWw", *unit)) {
-        return r;
-    }
-    (void)mu_text_format(first, sizeof(first), "%.*s", (int)(rest - text), text);
-    (void)fprintf(stderr,
-                  "warning: \"%s\" is read as \"%s\", as in Pacemaker; use a "
-                  "single unit\n",
-                  text, first);
-    return mu_text_parse_user_duration(first, ret_ms);
-}
-
 enum {
     DEFAULT_PARTS = MU_CLASSIC_SUMMARY | MU_CLASSIC_NODES |
                     MU_CLASSIC_RESOURCES | MU_CLASSIC_FAILURES |
@@ -356,7 +337,7 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
     } else if (strcmp(name, "external-agent") == 0) {
         call->observer = value;
     } else if (strcmp(name, "interval") == 0) {
-        if (mu_classic_options_read_duration(value, &call->interval_ms) < 0) {
+        if (mu_text_parse_user_duration(value, &call->interval_ms) < 0) {
             call->trouble =
                 mu_text_make(arena, "Invalid value for -i: %s", value);
         }

@@ -422,7 +422,7 @@ mu_pcmk_resource_run(struct mu_tool *tool, int argc, char **argv)
             : arguments_read(&tool->arena, argc - optind, argv + optind, &call);
     problem = problem ? problem : call_check(&call);
     if (!problem && call.timeout &&
-        mu_classic_options_read_duration(call.timeout, &call.timeout_ms)) {
+        mu_text_parse_user_duration(call.timeout, &call.timeout_ms)) {
         problem = mu_text_make(&tool->arena,
                                "Invalid timeout '%s'; expected a duration "
                                "such as 90s",

@@ -130,7 +130,7 @@ mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
     int64_t delay_ms;
 
     /* The daemon reports a delay that is invalid. */
-    if (delay && mu_classic_options_read_duration(delay, &delay_ms) == 0) {
+    if (delay && mu_text_parse_user_duration(delay, &delay_ms) == 0) {
         delay = mu_text_make(&tool->arena, "%lldms", (long long)delay_ms);
     }
     if (value) {
