@@ -22,8 +22,8 @@ enum mu_outcome_type {
     MU_OUTCOME_CANCEL,     /* The agent of 'op_id' is not wanted any more. */
     MU_OUTCOME_ANSWER,     /* Request 'request' of 'incarnation' is done. */
     MU_OUTCOME_MAY_LEAVE,  /* 'node_id' has nothing left to do here. */
-    MU_OUTCOME_NODE_QUERY,     /* 'node_id' asks with 'request' what we find. */
-    MU_OUTCOME_NODE_REPLY,      /* 'text' is what 'node_id' found for our 'request';
+    MU_OUTCOME_NODE_QUERY, /* 'node_id' asks with 'request' what we find. */
+    MU_OUTCOME_NODE_REPLY, /* 'text' is what 'node_id' found for our 'request';
                               'index' is our node id. */
     MU_OUTCOME_TRACE,      /* A line of the story. */
 };

@@ -20,8 +20,8 @@ enum mu_request_type {
     MU_REQUEST_CONFIRM,        /* A person says that a node is down. */
     MU_REQUEST_TICKET,         /* Grant, revoke, standby, activate. */
     MU_REQUEST_FAIL,           /* Treat a resource as failed. */
-    MU_REQUEST_NODE_QUERY,         /* Every node is to say how it finds itself. */
-    MU_REQUEST_NODE_REPLY,          /* What a node says to the survey 'name' of the
+    MU_REQUEST_NODE_QUERY,     /* Ask the nodes; see api/node_query.def. */
+    MU_REQUEST_NODE_REPLY,     /* A node's reply to the query 'name' of the
                                   node 'node': 'value'. */
     MU_REQUEST_FORCE_START,    /* A user confirms that all missing nodes are off:
                                   go on without them. */
