@@ -6,8 +6,8 @@
  *
  * Each function makes one answer of a sight, or a part of one, as JSON.
  *
- * A new field of "muster status" takes two files: lib/show/status.c makes it, for
- * all programs, and tools/common/muster_status.c shows it to people. */
+ * lib/show/status.c makes the fields of "muster status" for all programs;
+ * tools/common/muster_status.c prints them as text. */
 
 #include <jansson.h>
 
