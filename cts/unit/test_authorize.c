@@ -227,6 +227,18 @@ START_TEST(jobs_belong_to_their_owner_and_root)
 }
 END_TEST
 
+START_TEST(groups_grant_rights)
+{
+    struct mu_api_credentials user = {.user = "ann"};
+
+    ck_assert(!mu_credentials_grant(&user, "staff\nmuster-viewer\n"));
+    ck_assert(mu_credentials_grant(&user, "staff\nhaclient\n") && user.may_change);
+    ck_assert(mu_credentials_grant(&user, "muster-view\nmuster-job\n"));
+    ck_assert(!user.may_change && user.may_submit && !user.is_job_only);
+    ck_assert(mu_credentials_grant(&user, "muster-job\n") && user.is_job_only);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -242,6 +254,7 @@ main(void)
     tcase_add_test(tcase, a_change_outside_the_role_is_denied);
     tcase_add_test(tcase, a_reader_cannot_get_the_raw_state);
     tcase_add_test(tcase, jobs_belong_to_their_owner_and_root);
+    tcase_add_test(tcase, groups_grant_rights);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

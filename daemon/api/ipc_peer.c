@@ -11,16 +11,11 @@
 
 #include "base/errbuf.h"
 #include "base/text.h"
-#include "model/acl.h"
 #include "sys/passwd.h"
 
 enum { WAITING_COUNT_MAX = 128, ARENA_SIZE_MAX = 64 << 20 };
 
-static const char change_group[] = MU_PASSWD_CHANGE_GROUP;
-static const char pacemaker_group[] = MU_PASSWD_PACEMAKER_GROUP;
-static const char view_group[] = MU_PASSWD_VIEW_GROUP;
-static const char job_group[] = "muster-job";
-static const char cluster_user[] = "hacluster";
+static const char cluster_user[] = MU_USER_CLUSTER;
 
 struct connection {
     int fd;
@@ -94,9 +89,6 @@ static bool
 user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names,
             struct mu_errbuf *err)
 {
-    const struct mu_acl_user process = {.groups = names->groups};
-    bool may_view;
-
     if (names->error) {
         mu_errbuf_set(err,
                       "permission denied: cannot identify %s: %s; try again, or check "
@@ -115,17 +107,12 @@ user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names
         (void)mu_text_format(peer->user, sizeof(peer->user), "%s", names->user);
     }
     peer->is_unnamed = !names->user;
-    peer->may_change = mu_acl_is_member(&process, change_group) ||
-                       mu_acl_is_member(&process, pacemaker_group) ||
-                       strcmp(peer->user, cluster_user) == 0;
-    may_view = peer->may_change || mu_acl_is_member(&process, view_group);
-    peer->may_submit = mu_acl_is_member(&process, job_group);
-    peer->is_job_only = peer->may_submit && !may_view;
-    if (!may_view && !peer->is_job_only) {
+    if (!mu_credentials_grant(peer, names->groups)) {
         mu_errbuf_set(err,
                       "%s may not use the cluster: log in again after being added to "
                       "the group \"%s\", or \"%s\" for reading only%s%s",
-                      peer->user, change_group, view_group, names->incomplete ? "; " : "",
+                      peer->user, MU_GROUP_CHANGE, MU_GROUP_VIEW,
+                      names->incomplete ? "; " : "",
                       names->incomplete ? names->incomplete : "");
         return false;
     }

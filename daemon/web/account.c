@@ -13,11 +13,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/credentials.h"
 #include "base/text.h"
 #include "client/connection.h"
 #include "sys/clock.h"
 #include "sys/nss.h"
-#include "sys/passwd.h"
 #include "sys/spawn.h"
 
 enum {
@@ -144,8 +144,8 @@ find_own_rights(void)
         free(text);
         return is_denied ? RIGHTS_NONE : RIGHTS_SOME;
     }
-    if (is_in_group(MU_PASSWD_CHANGE_GROUP) ||
-        is_in_group(MU_PASSWD_PACEMAKER_GROUP) || is_in_group(MU_PASSWD_VIEW_GROUP)) {
+    if (is_in_group(MU_GROUP_CHANGE) ||
+        is_in_group(MU_GROUP_PACEMAKER) || is_in_group(MU_GROUP_VIEW)) {
         return RIGHTS_SOME;
     }
     return error == -EACCES ? RIGHTS_NONE : RIGHTS_UNKNOWN;

@@ -8,6 +8,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The groups that give access to the daemon. */
+#define MU_GROUP_CHANGE "muster"
+#define MU_GROUP_PACEMAKER "haclient" /* Has the rights of "muster". */
+#define MU_GROUP_VIEW "muster-view"
+#define MU_GROUP_JOB "muster-job"
+/* Runs the alert agents, and has the rights of "muster". */
+#define MU_USER_CLUSTER "hacluster"
+
 enum { MU_API_USER_SIZE = 64, MU_API_CAUSE_SIZE = 96 };
 
 /* Who is asking, as the kernel says. Clients that may not even read never get
@@ -25,5 +33,9 @@ struct mu_api_credentials {
                            client is gone. */
     char incomplete[MU_API_CAUSE_SIZE]; /* Why a name might be missing, or empty. */
 };
+
+/* Sets the rights of 'credentials' from its user name and from 'groups', which are names
+ * that each end in a newline. Returns false if it has no rights at all. */
+bool mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups);
 
 #endif /* MU_API_CREDENTIALS_H */

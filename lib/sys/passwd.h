@@ -18,11 +18,6 @@
 #include "base/attr.h"
 #include "sys/loop.h"
 
-/* The groups that give access to the daemon. */
-#define MU_PASSWD_CHANGE_GROUP "muster"
-#define MU_PASSWD_PACEMAKER_GROUP "haclient" /* Has the rights of "muster". */
-#define MU_PASSWD_VIEW_GROUP "muster-view"
-
 struct mu_passwd {
     uid_t uid;
     gid_t gid;

@@ -6,13 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/credentials.h"
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/acl.h"
 #include "model/acl_tell.h"
 #include "sys/nss.h"
-#include "sys/passwd.h"
 
 typedef MU_VEC(const char *) name_list;
 
@@ -54,20 +54,19 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
         }
     }
     *mu_vec_add(arena, &names) = web_user;
-    add_members(arena, MU_PASSWD_CHANGE_GROUP, &names);
-    add_members(arena, MU_PASSWD_PACEMAKER_GROUP, &names);
-    add_members(arena, MU_PASSWD_VIEW_GROUP, &names);
+    add_members(arena, MU_GROUP_CHANGE, &names);
+    add_members(arena, MU_GROUP_PACEMAKER, &names);
+    add_members(arena, MU_GROUP_VIEW, &names);
     for (size_t i = 0; i < names.count; i++) {
         if (mu_index_add(&seen, names.items[i], 0) && find_user(arena, names.items[i], &user)) {
-            bool may_change = mu_acl_is_member(&user, MU_PASSWD_CHANGE_GROUP) ||
-                              mu_acl_is_member(&user, MU_PASSWD_PACEMAKER_GROUP);
+            struct mu_api_credentials rights = {0};
+            bool may_read = mu_credentials_grant(&rights, user.groups) && !rights.is_job_only;
 
             /* The unit of muster-web gives it the group for reading. */
             *mu_vec_add(arena, &accounts) = (struct mu_acl_account){
                 .user = user,
-                .may_read = may_change || mu_acl_is_member(&user, MU_PASSWD_VIEW_GROUP) ||
-                            strcmp(user.name, web_user) == 0,
-                .may_change = may_change};
+                .may_read = may_read || strcmp(user.name, web_user) == 0,
+                .may_change = rights.may_change};
         }
     }
     return (struct mu_acl_accounts){accounts.items, accounts.count};
