@@ -137,10 +137,9 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_arena_reset(arena);
     snapshot = mu_core_make_snapshot(sim->nodes[judge].core, arena,
                                      mu_sim_node_wall_ms(sim, judge));
-    verdict = mu_verdict_make(
-        arena,
-        mu_audit_make_with(arena, snapshot, facts_make(sim, judge, arena)),
-        NULL);
+    verdict = mu_verdict_assess(arena, mu_audit_make_with(arena, snapshot,
+                                                          facts_make(sim, judge, arena)))
+                  .verdict;
     mu_sim_story_tell(sim, judge, "verdict: %s", verdict->text);
     victims = draw_victims(sim, verdict);
     self->active_mask = running_mask(sim, false);

@@ -57,21 +57,8 @@ answer_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             const struct mu_audit_facts *facts, struct mu_resilience_answer *answer)
 {
     const struct mu_audit *audit = mu_audit_make_with(arena, snapshot, facts);
-    bool *known = mu_arena_new(arena, bool, (size_t)audit->events_count + 1);
-    struct mu_verdict_summary summary;
-    struct mu_arena scratch;
+    struct mu_verdict_summary summary = mu_verdict_assess(arena, audit);
 
-    mu_arena_init(&scratch, ARENA_SIZE_MAX);
-    for (uint32_t i = 0; i < audit->events_count; i++) {
-        struct mu_audit_event event = audit->events[i];
-
-        if (event.kind == MU_AUDIT_NODE || event.kind == MU_AUDIT_PAIR) {
-            mu_arena_reset(&scratch);
-            known[i] = !mu_audit_run(&scratch, audit, event)->cause;
-        }
-    }
-    mu_arena_done(&scratch);
-    summary = mu_verdict_summarize(arena, audit, known);
     *answer = (struct mu_resilience_answer){.tolerates = summary.verdict->tolerates,
                                          .nodes = audit->members,
                                          .lost_nodes = summary.lost_nodes,

@@ -226,3 +226,22 @@ mu_verdict_summarize(struct mu_arena *arena, const struct mu_audit *audit,
     summary.figure = mu_audit_figure(arena, audit, levels);
     return summary;
 }
+
+struct mu_verdict_summary
+mu_verdict_assess(struct mu_arena *arena, const struct mu_audit *audit)
+{
+    bool *known = mu_arena_new(arena, bool, (size_t)audit->events_count + 1);
+    struct mu_arena scratch;
+
+    mu_arena_init(&scratch, scratch_size_max);
+    for (uint32_t i = 0; i < audit->events_count; i++) {
+        struct mu_audit_event event = audit->events[i];
+
+        if (event.kind == MU_AUDIT_NODE || event.kind == MU_AUDIT_PAIR) {
+            mu_arena_reset(&scratch);
+            known[i] = !mu_audit_run(&scratch, audit, event)->cause;
+        }
+    }
+    mu_arena_done(&scratch);
+    return mu_verdict_summarize(arena, audit, known);
+}

@@ -45,6 +45,10 @@ struct mu_verdict_summary mu_verdict_summarize(struct mu_arena *arena,
                                                const struct mu_audit *audit,
                                                const bool *known);
 
+/* Runs all node and pair events, and summarizes them: the daemon's verdict. */
+struct mu_verdict_summary mu_verdict_assess(struct mu_arena *arena,
+                                            const struct mu_audit *audit);
+
 /* Returns why no failure is tolerated, if that is evident without an audit;
  * else null. */
 const char *mu_verdict_present_fault(struct mu_arena *arena,
