@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* When the fence devices are checked. */
+
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "node/fence_schedule.h"
+#include "replica/state.h"
+
+enum { HOUR_MS = 3600000 };
+
+static struct mu_arena arena;
+static struct mu_arena config_arena;
+static struct mu_state state;
+static struct mu_fence_schedule schedule;
+
+static void
+configure(const char *password)
+{
+    const char *xml = mu_text_make(
+        &arena,
+        "<configuration><crm_config><cluster_property_set id='o'>"
+        "<nvpair id='i' name='fencing-check-interval' value='1h'/>"
+        "</cluster_property_set></crm_config><nodes/><resources>"
+        "<primitive id='power' class='stonith' type='fence_dummy'>"
+        "<instance_attributes id='a'><nvpair id='p' name='password' value='%s'/>"
+        "</instance_attributes></primitive></resources><constraints/></configuration>",
+        password);
+
+    ck_assert_int_eq(
+        mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                            NULL),
+        0);
+}
+
+static void
+setup(void)
+{
+    mu_arena_init(&arena, 1 << 26);
+    mu_arena_init(&config_arena, 1 << 26);
+    mu_state_init(&state, &arena, &config_arena);
+    schedule = (struct mu_fence_schedule){.checked = MU_INSTANT_NEVER};
+    configure("first");
+}
+
+static void
+teardown(void)
+{
+    mu_arena_done(&arena);
+    mu_arena_done(&config_arena);
+}
+
+static struct mu_fence_schedule_step
+step(bool is_idle, int64_t now_ms)
+{
+    return mu_fence_schedule_step(&schedule, &state, is_idle, (struct mu_instant){now_ms});
+}
+
+START_TEST(devices_are_checked_at_the_interval_and_after_a_change)
+{
+    ck_assert(step(true, 1000).is_due);
+    ck_assert(!step(true, 2000).is_due);
+    ck_assert_int_eq(step(true, 3000).next.ms, 1000 + HOUR_MS);
+    ck_assert(step(true, 1000 + HOUR_MS).is_due);
+    configure("second");
+    ck_assert(step(true, 2000 + HOUR_MS).is_due);
+}
+END_TEST
+
+START_TEST(a_busy_cluster_is_checked_later_and_sooner_after_a_fault)
+{
+    int64_t later_ms = step(false, 1000).next.ms;
+
+    ck_assert(!step(false, 1000).is_due);
+    schedule.has_fault = true;
+    ck_assert_int_gt(step(false, 1000).next.ms, 1000);
+    ck_assert_int_lt(step(false, 1000).next.ms, later_ms);
+    ck_assert(step(true, later_ms).is_due);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("fence_schedule");
+    TCase *tcase = tcase_create("fence_schedule");
+    SRunner *runner = srunner_create(suite);
+    int failed;
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, devices_are_checked_at_the_interval_and_after_a_change);
+    tcase_add_test(tcase, a_busy_cluster_is_checked_later_and_sooner_after_a_fault);
+    suite_add_tcase(suite, tcase);
+    srunner_run_all(runner, CK_ENV);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/fence_schedule.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "model/device.h"
+#include "replica/fence.h"
+
+enum {
+    /* After a change: more may follow. */
+    CALM_MS = 15000,
+    /* While a node cannot be fenced: the change might be the fix. */
+    FAULT_CALM_MS = 1000,
+};
+static const size_t arena_size_max = 16 << 20;
+
+/* Adds which devices would fence a node, and which nodes would run them. A new
+ * daemon has no earlier answers, so its incarnation counts too. */
+static void
+ways_add(struct mu_text_buffer *text, const struct mu_state *state,
+         const struct mu_state_node *node, struct mu_arena *arena)
+{
+    const struct mu_fence_way *ways;
+    uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
+
+    mu_text_buffer_add(text, "%s %" PRIu64 ":", node->name, node->incarnation);
+    for (uint32_t i = 0; i < count; i++) {
+        mu_text_buffer_add(text, "%" PRIu32 " %" PRIu32 " %" PRIu32 " %s,",
+                           ways[i].device, ways[i].level, ways[i].executor_id,
+                           ways[i].port);
+    }
+}
+
+static void
+params_add(struct mu_text_buffer *text, const struct mu_config_resource *device)
+{
+    for (uint32_t i = 0; i < device->params.count; i++) {
+        const struct mu_config_block *block = &device->params.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count; k++) {
+            const struct mu_pair *pair = &block->pairs[k];
+
+            mu_text_buffer_add(text, "%s %s=%s;", device->id, pair->name,
+                               pair->value ? pair->value : "");
+        }
+    }
+}
+
+/* Returns a digest of all that decides which device is asked what by whom. */
+static struct mu_digest
+devices_digest(const struct mu_state *state)
+{
+    struct mu_text_buffer text;
+    struct mu_digest digest;
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, arena_size_max);
+    mu_text_buffer_init(&text, &arena);
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        ways_add(&text, state, &state->nodes[i], &arena);
+    }
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        if (state->config->resources[i].agent_class == MU_AGENT_FENCE) {
+            params_add(&text, &state->config->resources[i]);
+        }
+    }
+    digest = mu_digest_of(text.data, text.length);
+    mu_arena_done(&arena);
+    return digest;
+}
+
+bool
+mu_fence_schedule_is_active(const struct mu_core *core)
+{
+    const struct mu_config *config = mu_core_get_state(core)->config;
+
+    return config && mu_core_is_quorate(core) &&
+           mu_core_get_coordinator(core) == mu_core_get_node_id(core) &&
+           mu_device_check_interval_ms(config) > 0;
+}
+
+struct mu_instant
+mu_fence_schedule_soon(const struct mu_fence_schedule *schedule,
+                       struct mu_instant now)
+{
+    return mu_instant_after(now, schedule->has_fault ? FAULT_CALM_MS : CALM_MS);
+}
+
+struct mu_fence_schedule_step
+mu_fence_schedule_step(struct mu_fence_schedule *schedule,
+                       const struct mu_state *state, bool is_idle,
+                       struct mu_instant now)
+{
+    int64_t interval_ms = mu_device_check_interval_ms(state->config);
+    struct mu_digest devices;
+    bool is_due;
+
+    if (!is_idle) {
+        return (struct mu_fence_schedule_step){
+            .next = mu_fence_schedule_soon(schedule, now)};
+    }
+    devices = devices_digest(state);
+    is_due = schedule->checked.ms == INT64_MAX ||
+             !mu_digest_is_equal(devices, schedule->devices) ||
+             mu_instant_is_due(mu_instant_after(schedule->checked, interval_ms),
+                               now);
+    if (is_due) {
+        schedule->devices = devices;
+        schedule->checked = now;
+    }
+    return (struct mu_fence_schedule_step){
+        is_due, mu_instant_after(schedule->checked, interval_ms)};
+}
