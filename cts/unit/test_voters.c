@@ -223,6 +223,49 @@ START_TEST(a_majority_of_the_voters_commits_a_configuration)
 }
 END_TEST
 
+/* Proposes a configuration with 'count' nodes; returns whether it was committed. */
+static bool
+commit_nodes(uint32_t count)
+{
+    uint64_t index = state.config_index;
+    struct mu_apply apply = from(1);
+    struct mu_body_config change = {
+        .request = index + 1, .base_revision = "", .user = "", .program = "", .message = ""};
+    struct mu_text_buffer xml;
+
+    mu_text_buffer_init(&xml, &scratch);
+    mu_text_buffer_add(&xml, "<configuration><crm_config/><nodes>");
+    for (uint32_t id = 1; id <= count; id++) {
+        mu_text_buffer_add(&xml, "<node id=\"%u\" uname=\"n%u\"/>", id, id);
+    }
+    mu_text_buffer_add(&xml, "</nodes><resources/><constraints/></configuration>");
+    change.xml = (struct mu_span){(const unsigned char *)xml.data, xml.length};
+    mu_apply_config(&apply, &change);
+    store(1);
+    store(2);
+    return state.config_index > index;
+}
+
+START_TEST(the_limit_on_nodes_applies_once_all_members_have_it)
+{
+    apply_view(3);
+    promise(1);
+    promise(2);
+    ck_assert(commit_nodes(MU_NODES_COUNT_MAX));
+    ck_assert(!commit_nodes(MU_NODES_COUNT_MAX + 1));
+
+    /* Release 0.2 accepts any number, and all replicas must decide alike. */
+    state.members[2].feature_level = MU_FEATURE_LEVEL_MIN;
+    ck_assert(commit_nodes(MU_NODES_COUNT_MAX + 2));
+
+    /* After the upgrade that configuration can change, but not grow. */
+    state.members[2].feature_level = MU_FEATURE_LEVEL;
+    ck_assert(!commit_nodes(MU_NODES_COUNT_MAX + 3));
+    ck_assert(commit_nodes(MU_NODES_COUNT_MAX + 2));
+    ck_assert(commit_nodes(MU_NODES_COUNT_MAX + 1));
+}
+END_TEST
+
 START_TEST(a_view_neither_loses_nor_removes_a_remote_node)
 {
     apply_view(3);
@@ -435,6 +478,7 @@ main(void)
     tcase_add_test(tcase, remote_nodes_give_a_minority_no_majority);
     tcase_add_test(tcase, half_of_the_voters_suffice_when_the_other_voters_are_down);
     tcase_add_test(tcase, a_majority_of_the_voters_commits_a_configuration);
+    tcase_add_test(tcase, the_limit_on_nodes_applies_once_all_members_have_it);
     tcase_add_test(tcase, a_view_neither_loses_nor_removes_a_remote_node);
     tcase_add_test(tcase, voters_have_a_limit_of_their_own);
     tcase_add_test(tcase, the_status_has_all_nodes_and_votes_for_voters_only);

@@ -74,10 +74,10 @@ mu_config_nodes_read(struct mu_config_reader *reader)
             continue;
         }
         if (nodes.count == MU_NODES_COUNT_MAX) {
-            /* A stored configuration must still open, with all its nodes. */
-            mu_config_reader_reject(reader, section, -E2BIG,
-                                    "too many nodes: a cluster can have at most %d",
-                                    MU_NODES_COUNT_MAX);
+            /* Release 0.2 accepts this; the replica refuses it from a later level on. */
+            mu_config_reader_warn(reader, section,
+                                  "too many nodes: a cluster can have at most %d",
+                                  MU_NODES_COUNT_MAX);
         }
         *mu_vec_add(reader->arena, &nodes) = node;
     }

@@ -19,6 +19,22 @@
 static const char empty_xml[] =
     "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>";
 
+/* The limit is not the reader's, which must refuse exactly what release 0.2 refuses. A
+ * configuration that already exceeds it can still be changed. */
+static int
+nodes_count_check(const struct mu_state *state, const struct mu_config *config,
+                  struct mu_errbuf *err)
+{
+    if (mu_state_level(state) < MU_FEATURE_NODE_LIMIT ||
+        config->nodes_count <= MU_NODES_COUNT_MAX ||
+        (state->config && config->nodes_count <= state->config->nodes_count)) {
+        return 0;
+    }
+    mu_errbuf_set(err, "too many nodes: a cluster can have at most %d; remove unused ones",
+                  MU_NODES_COUNT_MAX);
+    return -E2BIG;
+}
+
 /* Reads the configuration in 'body', and keeps what was read for when it comes into
  * force. */
 static int
@@ -52,6 +68,9 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body,
     r = mu_config_read_change(draft ? &draft->arena : apply->scratch, doc,
                               state->config, &config, err);
     mu_doc_free(doc);
+    if (r == 0) {
+        r = nodes_count_check(state, config, err);
+    }
     if (r == 0 && draft) {
         draft->config = config;
     }
