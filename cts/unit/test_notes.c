@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemon/api/api_private.h"
+#include "show/acl_view.h"
 
 static struct mu_state state;
 static struct mu_revision revision;
@@ -442,6 +443,55 @@ START_TEST(who_was_away_asks_from_a_little_earlier)
 }
 END_TEST
 
+/* Checks that a user whose roles hide something gets 'answer' without "s3cret". */
+static void
+assert_message_is_hidden(const json_t *answer)
+{
+    static const char cib[] = "<cib/>";
+    char *text = json_dumps(answer, JSON_COMPACT);
+    struct mu_acl_view view = {0};
+    char *cut;
+
+    mu_acl_view_init(&view);
+    mu_index_init(&view.hidden, &view.arena);
+    mu_index_init(&view.visible, &view.arena);
+    mu_index_init(&view.attributes, &view.arena);
+    view.user.name = "bob";
+    ck_assert_int_eq(mu_doc_parse((struct mu_span){(const unsigned char *)cib, sizeof(cib) - 1},
+                                  &view.cib, NULL),
+                     0);
+    ck_assert_ptr_nonnull(strstr(text, "s3cret"));
+    cut = mu_acl_view_cut(&view, text, strlen(text), false);
+    ck_assert_ptr_nonnull(cut);
+    ck_assert_ptr_null(strstr(cut, "s3cret"));
+    ck_assert_ptr_nonnull(strstr(cut, "by alice"));
+    free(cut);
+    free(text);
+    mu_acl_view_done(&view);
+}
+
+START_TEST(a_restricted_user_does_not_get_the_message_of_a_revision)
+{
+    /* As release 0.2 has stored it, and as its nodes send it. */
+    json_t *stored = json_pack("{s:s, s:s}", "kind", "configuration", "text",
+                               "configuration 0.5 by alice: s3cret: s3cret");
+    json_t *timeline;
+
+    assert_message_is_hidden(stored);
+    json_decref(stored);
+
+    nodes[1].state = MU_NODE_STATE_UNCLEAN;
+    (void)look(2000, false);
+    state.config_index++;
+    revision.author.user = "alice";
+    revision.author.message = "s3cret: s3cret";
+    assert_message_is_hidden(look(2100, false));
+    timeline = mu_notes_timeline(history, NULL);
+    assert_message_is_hidden(timeline);
+    json_decref(timeline);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -460,6 +510,7 @@ main(void)
     tcase_add_test(all, the_next_daemon_knows_what_was);
     tcase_add_test(all, who_was_away_hears_of_it);
     tcase_add_test(all, who_was_away_asks_from_a_little_earlier);
+    tcase_add_test(all, a_restricted_user_does_not_get_the_message_of_a_revision);
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

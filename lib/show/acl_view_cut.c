@@ -10,6 +10,7 @@
 #include "model/acl_partial.h"
 #include "model/names.h"
 #include "show/acl_view.h"
+#include "show/notes.h"
 
 #define ARENA_SIZE_MAX ((size_t)1 << 30)
 
@@ -258,13 +259,13 @@ message_clean(const struct mu_acl_view *view, json_t *object)
     const char *by = json_string_value(json_object_get(object, "by"));
     const char *kind = json_string_value(json_object_get(object, "kind"));
     const char *text = json_string_value(json_object_get(object, "text"));
-    const char *message = text ? strstr(text, ": ") : NULL;
+    const char *message = text ? strstr(text, MU_NOTES_MESSAGE_SEPARATOR) : NULL;
 
     if (json_is_string(json_object_get(object, "message")) &&
         !mu_text_equal_or_null(by, view->user.name)) {
         (void)json_object_set_new(object, "message", json_string(""));
     }
-    if (message && mu_text_equal_or_null(kind, "configuration")) {
+    if (message && mu_text_equal_or_null(kind, MU_NOTES_KIND_CONFIGURATION)) {
         (void)json_object_set_new(object, "text",
                                   json_stringn(text, (size_t)(message - text)));
     }

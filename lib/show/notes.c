@@ -409,8 +409,8 @@ note_kept(struct pass *pass, const struct mu_revision *kept)
                    "%s returned with a conflicting configuration; it is kept as revision "
                    "%" PRId64 ".%" PRId64 " and not applied; see muster-recovery(7)",
                    kept->author.node, kept->admin_epoch, kept->config_epoch);
-    note(pass, &(struct about){.kind = "configuration", .node = kept->author.node}, &link,
-         text);
+    note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION, .node = kept->author.node},
+         &link, text);
 }
 
 static void
@@ -430,10 +430,11 @@ compare_config(struct pass *pass)
     mu_text_format(text, sizeof(text),
                    "configuration %" PRId64 ".%" PRId64 " by %s%s%s",
                    state->admin_epoch, state->config_epoch, newest->author.user,
-                   *newest->author.message ? ": " : "", newest->author.message);
+                   *newest->author.message ? MU_NOTES_MESSAGE_SEPARATOR : "",
+                   newest->author.message);
     pass->history->trigger = link_make(NULL, "r%" PRId64 ".%" PRId64,
                                        state->admin_epoch, state->config_epoch);
-    note(pass, &(struct about){.kind = "configuration"},
+    note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION},
          &pass->history->trigger, text);
 }
 

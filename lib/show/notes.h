@@ -12,6 +12,12 @@
 
 #include "show/sight.h"
 
+/* The text of a note of this kind can end with the separator and a revision's message,
+ * which acl_view_cut.c hides from restricted users. Stored notes and those of older nodes
+ * use both strings, so neither may change. */
+#define MU_NOTES_KIND_CONFIGURATION "configuration"
+#define MU_NOTES_MESSAGE_SEPARATOR ": "
+
 struct mu_notes;
 
 /* Allocates an empty journal; null when there is no memory. */
