@@ -23,15 +23,15 @@ READ = r'(?:mu_arguments_(?:has|text|number|next)|take\w*)\([\w>.-]+, "(-[a-z-]+
 
 # Valid arguments, where a command needs some.
 ARGUMENTS = {
-    "simulate": "--format json", "resource move": "web beta", "resource ban": "web beta",
+    "apply": "-", "simulate": "--format json", "resource move": "web beta", "resource ban": "web beta",
     "node drain": "alpha --dry-run", "job submit": "-- true", "configure show": "web",
     "configure get_property": "no-quorum-policy"}
 # Sample values by placeholder; "2" for the others.
 VALUES = {"TIME": "2h", "T": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
           "NAME[=VALUE]": "A=b", "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
-LAB_ONLY = ("cluster ", "report ", "apply ", "node drain --deadline", "resource move --stay",
-            "status --format oneline")
+LAB_ONLY = ("cluster ", "report ", "apply --no-wait", "node drain --deadline",
+            "resource move --stay", "status --format oneline")
 
 
 def source(path: str) -> str:
@@ -178,6 +178,33 @@ class Options(OnFile):
                               ("job submit --retries x -- true", "expected an integer"),
                               ("why --format xml", "text or json")):
             self.refused(*line.split(), code=2, holds=message)
+
+    def test_a_flag_is_not_turned_on_by_a_false_value(self) -> None:
+        for flag in ("--force=false", "--yes=no", "--force="):
+            self.refused("node", "standby", "alpha", flag, code=2, holds="takes no value")
+        before = self.content()
+        self.good("node", "standby", "alpha", "--dry-run=true")
+        self.assertEqual(self.content(), before)
+
+    def test_an_option_without_effect_warns(self) -> None:
+        for line, warning in (("node show --follow", 'with "events" or "job output"'),
+                              ("node show --watch", 'use it with "status"'),
+                              ("--classic node show", 'use it with "status"'),
+                              ("--utc node show", 'with "status" or "revisions"'),
+                              ("node drain alpha --undo --for 2h", "no effect with --undo")):
+            done = self.run_tool(*line.split())
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn(warning, done.stderr)
+        self.assertIn("no effect with --watch",
+                      self.run_tool("status", "--classic", "--watch", CIB_file=None).stderr)
+        self.assertEqual(self.run_tool("status", "--classic").stderr, "")
+        self.assertEqual(self.run_tool("--utc", "-f", "-", text="node show\n").stderr, "")
+
+    def test_apply_compares_the_revision_of_a_file(self) -> None:
+        path = self.write("new.crm", "property stonith-enabled=false\n")
+        self.refused("apply", path, "--if-revision", "0.6", code=5, holds="0.7, not 0.6")
+        self.good("apply", path, "--if-revision", "0.7")
+        self.assertIn("stonith-enabled", self.content())
 
     def test_values_may_start_with_a_dash(self) -> None:
         self.good("configure", "primitive", "web", DUMMY, "params", "fake=1")

@@ -110,10 +110,13 @@ record(struct mu_tool *tool, const struct mu_tool_option *option, char **argv, i
 {
     const char *equals = strchr(argv[*at], '=');
     struct mu_tool_given *given = mu_vec_add(&tool->arena, &tool->given);
+    bool is_on = false;
 
     given->option = option;
     if (option->kind != MU_ARGUMENT_FLAG) {
         given->text = equals ? equals + 1 : *at + 1 < end ? argv[++*at] : NULL;
+    } else if (equals && (mu_text_parse_bool(equals + 1, &is_on) || !is_on)) {
+        given->text = equals + 1; /* For convert() to refuse; 0.2 obeys "--yes=true". */
     }
 }
 
@@ -128,6 +131,10 @@ convert(struct mu_tool *tool, size_t first)
 
         if (kind != MU_ARGUMENT_FLAG && !given->text) {
             return mu_tool_usage(tool, "option \"%s\" needs a value", given->option->name);
+        }
+        if (kind == MU_ARGUMENT_FLAG && given->text) {
+            return mu_tool_usage(tool, "option \"%s\" takes no value; omit it to turn it off",
+                                 given->option->name);
         }
         if (kind == MU_ARGUMENT_NUMBER && mu_text_parse_int64(given->text, &given->number)) {
             expected = "an integer";

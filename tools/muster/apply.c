@@ -95,6 +95,26 @@ is_at(const char *revision, const char *base)
            (revision[size] == '\0' || revision[size] == '.');
 }
 
+/* As put(), unless the file or shadow copy is at another revision than --if-revision. */
+static int
+put_in_file(struct mu_cib_edit *edit, void *context)
+{
+    const struct apply *apply = context;
+    const char *admin_epoch = mu_doc_get(mu_doc_root(edit->doc), "admin_epoch");
+    const char *epoch = mu_doc_get(mu_doc_root(edit->doc), "epoch");
+    const char *current = mu_text_make(&apply->tool->arena, "%s.%s",
+                                       admin_epoch ? admin_epoch : "0", epoch ? epoch : "0");
+
+    if (apply->revision && !is_at(apply->revision, current)) {
+        (void)mu_tool_fail(apply->tool,
+                           "cannot apply \"%s\": the configuration is at revision %s, not "
+                           "%s; review the change with \"muster plan\"",
+                           apply->path, current, apply->revision);
+        return MU_TOOL_MOVED;
+    }
+    return put(edit, context);
+}
+
 /* Notes what the plan for the new configuration holds. */
 static int
 foresee(struct apply *apply, const struct mu_cib_edit *edit,
@@ -419,7 +439,7 @@ mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (tool->file) {
         tool->is_waiting = false;
-        return mu_cib_edit_run(tool, put, &apply);
+        return mu_cib_edit_run(tool, put_in_file, &apply);
     }
     tool->draft = NULL;
     return apply_cluster(&apply);

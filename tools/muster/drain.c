@@ -202,6 +202,10 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_usage(tool, "name one node");
     }
     if (mu_arguments_has(tool, "--undo")) {
+        if (mu_arguments_has(tool, "--for") || mu_arguments_has(tool, "--deadline")) {
+            mu_tool_warn(tool, "options \"--for\" and \"--deadline\" have no effect with "
+                               "--undo; to wait, use --wait");
+        }
         tool->datum = "off";
         return mu_muster_node_standby(tool, argc, argv);
     }

@@ -153,6 +153,10 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
                                tool->shadow ? tool->shadow : tool->file,
                                tool->is_json ? "--format json" : "--watch"));
     }
+    if (tool->is_classic) {
+        mu_tool_warn(tool, "option \"--classic\" has no effect with %s; omit one of them",
+                     tool->is_json ? "--format json" : "--watch");
+    }
     if (tool->is_watching) {
         return watch_status(tool);
     }

@@ -187,6 +187,35 @@ is_stream(const struct mu_tool *tool, const struct mu_tool_command *command)
            (tool->is_watching && mu_arguments_find(command->options, "--watch"));
 }
 
+/* Returns the commands that declare the option 'name', as a list for a message. */
+static const char *
+list_commands_with(struct mu_tool *tool, const char *name)
+{
+    const char *list = "";
+
+    for (size_t i = 0; i < mu_command_table_count; i++) {
+        if (mu_arguments_find(mu_command_table_items[i].options, name)) {
+            list = mu_text_make(&tool->arena, "%s%s\"%s\"", list, *list ? " or " : "",
+                                mu_command_table_items[i].name);
+        }
+    }
+    return list;
+}
+
+/* A common option without help works only where a row declares it. Release 0.2 accepts it
+ * everywhere, so an error would break scripts. */
+static void
+warn_of_ignored_options(struct mu_tool *tool, const struct mu_tool_command *command)
+{
+    for (const struct mu_tool_option *one = mu_arguments_common; one->name; one++) {
+        if (!one->help && mu_arguments_has(tool, one->name) &&
+            !mu_arguments_find(command->options, one->name)) {
+            mu_tool_warn(tool, "option \"%s\" has no effect on this command; use it with %s",
+                         one->name, list_commands_with(tool, one->name));
+        }
+    }
+}
+
 /* 'words' follow the command's name. Returns an exit code. */
 static int
 run_command(struct mu_tool *tool, const struct mu_tool_command *command,
@@ -214,6 +243,7 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
                    : mu_tool_usage(tool, "%s: is no word of this command",
                                    words[command->words_max]);
     }
+    warn_of_ignored_options(tool, command);
     if (command->is_statement) {
         count++; /* The language reads its keyword itself. */
         words--;
