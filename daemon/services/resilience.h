@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_SERVICES_RESILIENCE_H
 #define MU_DAEMON_SERVICES_RESILIENCE_H
 
-/* Outlook: what would the cluster survive, as it is now?
+/* Resilience: audits in the background which failures the cluster would survive.
  *
  * Has the question answered beside the daemon: by a child process that nothing
  * waits for, at the lowest priority, when nothing has changed for a moment, and

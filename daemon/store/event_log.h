@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_STORE_EVENT_LOG_H
 #define MU_DAEMON_STORE_EVENT_LOG_H
 
-/* Journal: what did the daemons before this one see?
+/* Event log: keeps the events of this node on disk across restarts of the daemon.
  *
  * Lines of text in two files of bounded size, 'history' and the older
  * 'history.1'. A thread of its own writes them, so that nobody waits for a disk,

@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_WEB_ACTION_H
 #define MU_DAEMON_WEB_ACTION_H
 
-/* Deed: which command of muster is meant by what somebody clicked?
+/* Action: maps an action in the web interface to a muster command.
  *
  * Only what stands in the table can be asked for, and names are names: nothing that
  * a browser sends becomes an option or a word of its own. */

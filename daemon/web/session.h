@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_WEB_SESSION_H
 #define MU_DAEMON_WEB_SESSION_H
 
-/* People: who is logged in, and how are their requests made in their name?
+/* Session: tracks the users who are logged in, and sends requests in their name.
  *
  * Each has a process of their own behind the login socket (login.c). It ends with the
  * session, and the session with it. Functions may be called from any thread.

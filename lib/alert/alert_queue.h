@@ -2,7 +2,7 @@
 #ifndef MU_ALERT_ALERT_QUEUE_H
 #define MU_ALERT_ALERT_QUEUE_H
 
-/* Alert book: who is still to be told of what, and what has this node seen?
+/* Alert queue: holds the alerts that this node has yet to deliver.
  *
  * Turns events into runs of alert programs: one for each alert that wants the event
  * and each of its recipients, in the order of the configuration. A recipient gets either

@@ -2,7 +2,7 @@
 #ifndef MU_API_JOB_REQUEST_H
 #define MU_API_JOB_REQUEST_H
 
-/* Api job read: what does a JSON request want of jobs?
+/* Job request: decodes a JSON request about jobs.
  *
  * Shared by the daemon, which has it carried out, and by tools that show what would
  * come of it. */

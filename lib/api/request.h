@@ -2,7 +2,7 @@
 #ifndef MU_API_REQUEST_H
 #define MU_API_REQUEST_H
 
-/* Api wish: which change does a JSON request ask for?
+/* Request: decodes a JSON request for a change.
  *
  * Shared by the daemon, which has it carried out, and by tools that show what
  * would come of it. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Vacancy: the promoted instance is gone, and no plan names another.
+/* No primary: the promoted instance is gone, and no plan names another.
  *
  * Agents of databases choose the next one in their monitors, once they have heard of the
  * demotion. So the next run is brought forward to when the plan has no more to tell them.

@@ -66,7 +66,7 @@ struct mu_body_view_member {
 
 struct mu_body_view {
     uint64_t number;
-    uint64_t previous;  /* View of the source's state; see view.h. */
+    uint64_t previous;  /* View of the source's state; see node/view.c. */
     uint64_t epoch;
     bool is_quorate;
     bool is_cold;       /* The source starts from its disk. */

@@ -2,7 +2,7 @@
 #ifndef MU_REPLICA_SAFETY_H
 #define MU_REPLICA_SAFETY_H
 
-/* Kernel: could this action make a resource run twice, or be promoted twice?
+/* Safety check: holds an action that could run or promote a resource twice.
  *
  * A small check that does not trust the planner. Whatever a plan says, a start
  * is refused while another node may hold the resource, while fencing is owed,

@@ -2,7 +2,7 @@
 #ifndef MU_REPLICA_STATE_DUMP_H
 #define MU_REPLICA_STATE_DUMP_H
 
-/* Picture: the state of a cluster for a program on the same machine.
+/* State dump: serializes the replicated state for a program on the same machine.
  *
  * A tool that asks what the cluster would do needs all that the scheduler
  * needs. As XML that is megabytes to write, quote and read; a picture is the

@@ -2,7 +2,7 @@
 #ifndef MU_SCHED_EXPLAIN_H
 #define MU_SCHED_EXPLAIN_H
 
-/* Explain: what is noted while deciding, so that tell.h can put it into the
+/* Explain: what is noted while deciding, so that lib/explain can put it into the
  * plan?
  *
  * Notes are made only when reasons are asked for, by those who decide and at

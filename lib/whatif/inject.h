@@ -2,7 +2,7 @@
 #ifndef MU_WHATIF_INJECT_H
 #define MU_WHATIF_INJECT_H
 
-/* Happen: what is known right after something happened?
+/* Inject: applies a simulated event to a snapshot.
  *
  * For questions that begin with "what if". Each function returns a snapshot on
  * 'arena' that borrows what did not change; the one given is left alone. What

@@ -2,7 +2,7 @@
 #ifndef MU_WHATIF_REBALANCE_H
 #define MU_WHATIF_REBALANCE_H
 
-/* Shift: which services does a plan move though they run well and could stay?
+/* Rebalance: finds the healthy resources that a plan moves although they could stay.
  *
  * Where nothing holds a service on its node, any change of the cluster may give
  * it another one, only so that all nodes run as many. That costs a stop and a

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_DIAGNOSTIC_H
 #define MU_TOOLS_COMMON_DIAGNOSTIC_H
 
-/* Tell: what the crm language has to say, for the person at the terminal. */
+/* Diagnostic: prints the errors and warnings of the crm language. */
 
 #include "crm/report.h"
 #include "tools/common/tool.h"

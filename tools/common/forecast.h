@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_FORECAST_H
 #define MU_TOOLS_COMMON_FORECAST_H
 
-/* Foresee: what would become of a resource?
+/* Forecast: predicts what a change would do to a resource.
  *
  * Plans for a <cib> with status that a command is about to make, and answers
  * what the command must know before it commits. It asks nobody. */

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_NO_PRIMARY_H
 #define MU_TOOLS_COMMON_NO_PRIMARY_H
 
-/* Vacancy: would a promoted role be left to nobody?
+/* No primary: detects a change that would leave a clone without a promoted instance.
  *
  * Who takes the role from its node by standby, a ban, a reset or the end of a
  * daemon expects another node to take over. When none would, people hear so

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_OUTPUT_H
 #define MU_TOOLS_COMMON_OUTPUT_H
 
-/* Outlet: the one way by which text of a command reaches people.
+/* Output: the only path by which a command prints text.
  *
  * Names, values and messages were written by other people and by agents: what
  * would steer the terminal is shown instead, as mu_text_clean() tells it. Only

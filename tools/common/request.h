@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_REQUEST_H
 #define MU_TOOLS_COMMON_REQUEST_H
 
-/* Wish: a request to the daemon that is not about the configuration: cleaning
+/* Request: sends the daemon a change that is not about the configuration: cleaning
  * up, attributes, fencing by hand, tickets. With --dry-run nothing is sent and
  * what it would do is shown. */
 

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_REQUEST_PREVIEW_H
 #define MU_TOOLS_COMMON_REQUEST_PREVIEW_H
 
-/* Wish preview: what would a request to the daemon do that is not about the
+/* Request preview: what would a request to the daemon do that is not about the
  * configuration? Cleaning up, attributes, fencing by hand, tickets: --dry-run
  * for all of them, since all of them go through mu_request_send().
  *

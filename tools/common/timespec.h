@@ -2,8 +2,8 @@
 #ifndef MU_TOOLS_COMMON_TIMESPEC_H
 #define MU_TOOLS_COMMON_TIMESPEC_H
 
-/* Moment: when is something to end? Dates and spans of time in people's words,
- * as dates for the rules of a CIB. */
+/* Timespec: converts the dates and durations that users type, such as an expiry,
+ * into dates for the rules of a CIB. */
 
 #include <stdint.h>
 

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_VALIDATE_H
 #define MU_TOOLS_COMMON_VALIDATE_H
 
-/* Judge: what is to be said about a configuration that can be read?
+/* Validate: reports the errors and warnings of a configuration that can be parsed.
  *
  * Every command that takes one or looks at one asks here, so that all say the
  * same. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Check: asks every node how it finds itself, and shows what will hurt at the
- * next failover. What is a finding is decided in lib/sched/finding. */
+ * next failover. What is a finding is decided in lib/whatif/finding. */
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Fence: could each node be fenced right now? A device that has rotted is found
  * when it is needed, unless somebody asks before. The nodes ask; what their
- * answers mean is judged in daemon/fence_answers. Also lists past fencing. */
+ * answers mean is judged in lib/api/fence_answers. Also lists past fencing. */
 
 #include <jansson.h>
 
