@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The scheduler's entry point applies the probe gate and start-delay for every caller, and
- * the plan keeps its reasons. test_rest.c covers convergence. */
+ * the plan keeps its reasons. test_converge.c covers convergence. */
 
 #include <check.h>
 #include <stdlib.h>

@@ -163,7 +163,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("happen");
+    Suite *suite = suite_create("inject");
     TCase *all = tcase_create("all");
     SRunner *runner;
     int failed;

@@ -256,7 +256,7 @@ teardown(void)
 int
 main(void)
 {
-    Suite *suite = suite_create("happen plan");
+    Suite *suite = suite_create("inject plan");
     TCase *tcase = tcase_create("all");
     SRunner *runner = srunner_create(suite);
     int failed;

@@ -105,7 +105,7 @@ teardown(void)
 int
 main(void)
 {
-    Suite *suite = suite_create("rest");
+    Suite *suite = suite_create("converge");
     TCase *tcase = tcase_create("rest");
     SRunner *runner;
     int failed;

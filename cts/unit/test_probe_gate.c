@@ -164,7 +164,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("caution");
+    Suite *suite = suite_create("probe gate");
     TCase *tcase = tcase_create("caution");
     SRunner *runner = srunner_create(suite);
     int failed;
