@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """--dry-run on every command that changes something: it shows what would
 happen, and nothing happens. The commands are those of the command table: one
-that is in none of the lists below fails the test."""
+that is neither read-only nor in a list below fails the test."""
 
 import json
 import os
@@ -16,22 +16,12 @@ from lab import LabTest, run_tests  # noqa: E402
 TABLE = os.path.abspath(f"{os.path.dirname(os.path.abspath(__file__))}"
                         "/../../tools/muster/command.def")
 
-# Commands that only look, and one that opens an editor.
-LOOKING = {
-    "status", "check", "why", "plan", "revisions", "diff", "simulate", "audit",
-    "wait", "history", "events", "timeline", "verify", "version", "replay",
-    "top", "report", "configure show", "configure save", "configure verify",
-    "configure edit", "configure diff", "configure refresh", "resource status",
-    "resource locate", "resource constraints", "resource scores",
-    "resource operations", "configure validate-all", "configure get_property",
-    "configure schema", "configure graph", "configure simulate",
-    "configure upgrade",
+# Neither read-only nor previewed here.
+EXEMPT = {
+    "top", "configure edit",  # Interactive.
+    "configure graph", "configure schema", "configure upgrade",  # They write files.
     "configure user",  # Refused: the language has something else now.
-    "cluster wait_for_startup", "cluster health", "cluster status",
-    "node show", "maintenance show", "fence check", "fence history", "metrics",
     "api",  # Refuses what would change something.
-    "configure access", "job list", "job show", "job output", "job wait",
-    "job queues",
     "alert test",  # Refused: it tries what is there, and changes nothing of it.
 }
 
@@ -156,12 +146,13 @@ rsc_defaults resource-stickiness=100
 """
 
 
-def commands():
+def commands() -> list[str]:
+    """The commands whose rows do not rule out a preview."""
     with open(TABLE, encoding="utf-8") as file:
-        text = file.read()
-    return re.findall(r'^COMMAND\("([a-z_ -]+)"', text, re.M) + [
-        f"configure {word}"
-        for word in re.findall(r'^STATEMENT\("([a-z_]+)"', text, re.M)]
+        rows = re.findall(r'^(COMMAND|STATEMENT|ALSO)\("([^"]+)"(.*\n(?: .*\n)*)',
+                          file.read(), re.M)
+    return [name if kind == "COMMAND" else f"configure {name}" for kind, name, rest in rows
+            if not re.search(r"\.(is_read_only|has_no_preview) = true", rest)]
 
 
 class DryRun(LabTest):
@@ -196,9 +187,10 @@ class DryRun(LabTest):
         for command in commands():
             if command.split()[0] in OWN_LEVELS and " " in command:
                 continue
-            self.assertTrue(command in LOOKING or command in CHANGING,
+            self.assertTrue(command in EXEMPT or command in CHANGING,
                             f"{command}: does it change something? Then it"
-                            " needs --dry-run and a line in this test")
+                            " needs --dry-run and a line in this test; if not,"
+                            " set .is_read_only in its row")
 
     def test_nothing_happens_and_all_is_shown(self):
         before = self.fingerprint()
