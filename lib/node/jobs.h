@@ -54,7 +54,7 @@ struct mu_core_jobs {
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
     struct mu_instant pick_sent;
-    struct mu_core_drain drains[MU_MEMBERS_COUNT_MAX];
+    struct mu_core_drain drains[MU_NODES_COUNT_MAX];
     uint32_t drains_count;
 };
 
