@@ -206,6 +206,22 @@ START_TEST(foreground_program_receives_the_interrupt)
 }
 END_TEST
 
+START_TEST(status_is_kept_if_sigchld_was_ignored)
+{
+    const struct mu_spawn spawn = {.argv = SHELL("exit 3")};
+    pid_t pid;
+
+    (void)signal(SIGCHLD, SIG_IGN);
+    ck_assert_int_eq(mu_spawn_exit_status(mu_spawn_run(&spawn, MU_SPAWN_NO_TIMEOUT)), 3);
+    (void)signal(SIGCHLD, SIG_IGN);
+    pid = mu_spawn_fork(&(struct mu_spawn_worker){0});
+    if (pid == 0) {
+        _exit(4);
+    }
+    ck_assert_int_eq(mu_spawn_exit_status(mu_spawn_wait(pid, MU_SPAWN_NO_TIMEOUT)), 4);
+}
+END_TEST
+
 START_TEST(capture_has_limits)
 {
     struct mu_spawn spawn = {.argv = SHELL("echo 123456789")};
@@ -271,6 +287,7 @@ main(void)
     tcase_add_test(cases, user_is_switched_or_the_launch_fails);
     tcase_add_test(cases, timeout_kills_the_process_group);
     tcase_add_test(cases, foreground_program_receives_the_interrupt);
+    tcase_add_test(cases, status_is_kept_if_sigchld_was_ignored);
     tcase_add_test(cases, capture_has_limits);
     tcase_add_test(cases, worker_has_its_options_and_timeout);
     suite_add_tcase(suite, cases);

@@ -155,6 +155,18 @@ child_run(void *context)
 
 /* ---- In the parent ------------------------------------------------------------------ */
 
+/* A program inherits an ignored SIGCHLD from its caller. The kernel would then reap each
+ * child itself, and its status would be lost. */
+static void
+sigchld_restore(void)
+{
+    struct sigaction action;
+
+    if (sigaction(SIGCHLD, NULL, &action) == 0 && action.sa_handler == SIG_IGN) {
+        (void)signal(SIGCHLD, SIG_DFL);
+    }
+}
+
 static size_t
 strings_count(const char *const *strings)
 {
@@ -205,6 +217,7 @@ mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd)
     if (stack == MAP_FAILED) {
         return -errno;
     }
+    sigchld_restore();
     (void)fflush(stdout);
     /* A handler must not run in the child, on the memory of the parent. */
     (void)sigfillset(&all);
@@ -231,6 +244,7 @@ mu_spawn_fork(const struct mu_spawn_worker *worker)
 {
     pid_t pid;
 
+    sigchld_restore();
     (void)fflush(stdout); /* Otherwise both processes would write the buffer. */
     pid = fork();
     if (pid != 0) {

@@ -7,7 +7,7 @@
  * A program is launched without copying the caller's memory, with an empty signal
  * mask, and a failure to execute it is returned to the caller. Standard output is
  * flushed first. Threads may call it. A zeroed option changes nothing:
- * the child inherits that property.
+ * the child inherits that property. If the caller ignores SIGCHLD, it stops doing so.
  *
  * A "wait status" is the value of waitpid(2), never negative; 0 is success. */
 
