@@ -8,9 +8,11 @@
 #include <stdint.h>
 
 enum {
-    MU_JOB_CHUNK_RING_SIZE = 32 << 10,    /* The most that one node reply carries. */
-    MU_JOB_CHUNK_DIRECT_SIZE = 512 << 10, /* The most that one connection carries. */
-    MU_JOB_CHUNK_OVERHEAD = 128,          /* Of the JSON text, beside two digits per byte. */
+    MU_JOB_CHUNK_RING_SIZE = 32 << 10, /* The most that one node reply carries. */
+    /* The most that one connection carries. Its text must leave room for events in the
+     * 1 MiB that a client may have unread; see daemon/api/ipc.c. */
+    MU_JOB_CHUNK_DIRECT_SIZE = 384 << 10,
+    MU_JOB_CHUNK_OVERHEAD = 128, /* Of the JSON text, beside two digits per byte. */
 };
 
 /* Returns the reply to the query JOB_OUTPUT as JSON text on the heap, or null. A negative
