@@ -8,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -18,6 +19,30 @@ from lab import Lab, LabTest, run_tests  # noqa: E402
 
 PORT = 5406
 SIZE = 4 << 20
+
+# Subscribes, requests output, and causes an event before it reads the answer.
+SUBSCRIBER = """
+import json, select, socket, struct, subprocess, sys
+client = socket.socket(socket.AF_UNIX)
+client.connect("/run/muster/musterd.sock")
+stream = client.makefile("rb")
+def send(**request):
+    text = json.dumps(request).encode()
+    client.sendall(struct.pack("<4sII", b"MUS1", 1, len(text)) + text)
+def receive():
+    _, kind, size = struct.unpack("<4sII", stream.read(12))
+    return kind, json.loads(stream.read(size))
+send(request="events")
+receive()
+send(request="job-output", id=int(sys.argv[1]))
+while len(client.recv(1 << 16, socket.MSG_PEEK)) < 1 << 15:
+    select.select([], [], [], 0.05)
+subprocess.run(["muster", "--wait", "configure", "property", "cluster-delay=61s"],
+               check=True, stdout=sys.stderr)
+while (frame := receive())[0] != 2:
+    pass
+print(frame[1]["result"]["facts"]["size"], receive()[0])
+"""
 
 
 class JobOutput(LabTest):
@@ -65,6 +90,10 @@ class JobOutput(LabTest):
         self.assertLess(self.fetch("node1", clients=3), SIZE // 8)
         self.assertEqual(self.listeners(), [])
 
+    def test_event_during_a_large_answer_keeps_the_client(self) -> None:
+        done = self.lab.run("node1", "python3", "-c", SUBSCRIBER, self.large)
+        self.assertEqual(done.stdout, f"{384 << 10} 3\n")
+
     def test_local_output_bypasses_the_ring(self) -> None:
         self.assertLess(self.fetch("node2"), SIZE // 8)
 
@@ -93,6 +122,23 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         codes = self.lab.shell("node1", "for i in $(seq 24); do "
                                f"(muster job wait {number}; echo $?) & done; wait")
         self.assertEqual(codes, "5\n" * 24)
+
+    def test_polling_waiters_survive_a_restart(self) -> None:
+        lab = self.lab
+        number = self.submit("until test -e /run/end; do sleep 0.1; done; exit 6")
+        with ThreadPoolExecutor() as pool:
+            codes = pool.submit(lab.shell, "node1", "for i in $(seq 20); do "
+                                f"(muster job wait {number}; echo $?) & done; wait")
+            lab.wait(lambda: len(lab.processes("node1", "^muster job wait")) == 20,
+                     "all wait")
+            time.sleep(2)
+            lab.stop_daemon("node1")
+            lab.wait(lambda: not lab.processes("node1", r"(^|/)musterd( |$)"), "it ends")
+            time.sleep(1.5)  # Longer than the polling interval.
+            lab.start_daemon("node1")
+            lab.wait_online(when="again")
+            lab.run("node2", "touch", "/run/end")
+        self.assertEqual(codes.result(), "6\n" * 20)
 
     def start(self, *words: str) -> "subprocess.Popen[str]":
         command, environment = self.lab.command_in("node1", ["muster", *words])

@@ -518,7 +518,7 @@ pause_ms(int64_t span_ms)
 }
 
 /* Sends the request 'name' about a job and prints nothing. Returns 0, or the negative errno
- * of the connection or of the refusal. */
+ * of the connection or of the refusal; a missing socket is -ECONNREFUSED. */
 static int
 request_quietly(const char *name, uint64_t id, int64_t timeout_ms)
 {
@@ -528,6 +528,7 @@ request_quietly(const char *name, uint64_t id, int64_t timeout_ms)
     json_t *answer = NULL;
     int error = mu_connection_open(NULL, timeout_ms, &ipc, &err);
 
+    error = error == -ENOENT ? -ECONNREFUSED : error;
     error = error ? error : mu_connection_ask(ipc, request, timeout_ms, &answer, &err);
     if (!error && !json_object_get(answer, "result")) {
         error = (int)mu_field_number(json_object_get(answer, "error"), "code");
@@ -539,6 +540,13 @@ request_quietly(const char *name, uint64_t id, int64_t timeout_ms)
     return error;
 }
 
+static bool
+is_daemon_away(int error)
+{
+    return error == -ECONNRESET || error == -EPIPE || error == -ECONNREFUSED ||
+           error == -EAGAIN;
+}
+
 /* Blocks until the job has ended, for at most 'span_ms'. If the daemon cannot notify us
  * (release 0.2, or too many clients wait), sleeps for 'poll_ms' instead. The caller checks
  * the job afterwards, and thereby reports a daemon that stays away for RESTART_MS or
@@ -548,7 +556,11 @@ await_end(uint64_t id, int64_t span_ms, int64_t poll_ms, int64_t until_ms)
 {
     int error = request_quietly("job-wait", id, span_ms);
 
-    if (error == -ECONNRESET || error == -EPIPE) {
+    if (error && error != -ETIMEDOUT && !is_daemon_away(error)) {
+        pause_ms(poll_ms < span_ms ? poll_ms : span_ms);
+        error = request_quietly("jobs", id, POLL_LAST_MS);
+    }
+    if (is_daemon_away(error)) {
         int64_t give_up_ms = mu_tool_now_ms() + RESTART_MS;
 
         /* A daemon that starts has no socket at first, and then no jobs. */
@@ -556,8 +568,6 @@ await_end(uint64_t id, int64_t span_ms, int64_t poll_ms, int64_t until_ms)
             pause_ms(RECONNECT_MS);
         } while (request_quietly("jobs", id, POLL_LAST_MS) != 0 &&
                  mu_tool_now_ms() < (give_up_ms < until_ms ? give_up_ms : until_ms));
-    } else if (error && error != -ETIMEDOUT) {
-        pause_ms(poll_ms < span_ms ? poll_ms : span_ms);
     }
 }
 
