@@ -13,7 +13,7 @@ import re
 import sys
 from pathlib import Path
 
-OWNERS = {
+OWNERS: dict[str, set[str]] = {
     "coordination": {"coordination"},
     "execution": {"execution", "fenced", "no_primary"},
     "expiry": {"expiry"},
