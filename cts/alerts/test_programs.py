@@ -9,6 +9,7 @@ usage: test_programs.py, in the build folder
 import http.server
 import json
 import os
+import shutil
 import subprocess
 import tempfile
 import threading
@@ -78,6 +79,7 @@ class Programs(unittest.TestCase):
                          CRM_alert_desc="member", CRM_alert_test="true")
         self.assertIn("local0.info -- test: node node1 is member\n", self.said())
 
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
     def test_webhook(self):
         heard = []
 

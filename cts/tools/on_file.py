@@ -24,6 +24,9 @@ PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster/must
 SKIPPED = 77
 DEADLINE_S = 60
 DUMMY = "ocf:heartbeat:Dummy"
+needs_agents = unittest.skipUnless(
+    os.path.exists(f"{own_agents.ROOT}/resource.d/heartbeat/Dummy"),
+    "resource-agents is not installed")
 
 EMPTY = """<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="7"
  num_updates="0">

@@ -12,7 +12,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../web")
 from exporter import OF_CONFIGURATION, labels_of  # noqa: E402
-from on_file import DUMMY, EMPTY, PROGRAM, OnFile, run_tests  # noqa: E402
+from on_file import DUMMY, EMPTY, PROGRAM, OnFile, needs_agents, run_tests  # noqa: E402
 
 
 CONFIGURATION = """<configuration>
@@ -332,6 +332,7 @@ class TextsOfOthers(OnFile):
 class Judgement(OnFile):
     """Programs read what 'verify' finds, and that it finds nothing."""
 
+    @needs_agents
     def test_verify_reads_either_language(self):
         path = f"{self.folder}/site.crm"
         for text, code, said in (
@@ -344,6 +345,7 @@ class Judgement(OnFile):
             self.assertEqual(done.returncode, code, done.stderr)
             self.assertIn(said, done.stderr)
 
+    @needs_agents
     def test_verify_answers_in_json(self):
         self.good("-F", "configure", "property", "stonith-enabled=false")
         self.good("-F", "configure", "primitive", "db", DUMMY)

@@ -10,7 +10,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from on_file import EMPTY, OnFile, run_tests  # noqa: E402
+from on_file import EMPTY, OnFile, needs_agents, run_tests  # noqa: E402
 
 AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
@@ -73,9 +73,10 @@ class Objects(OnFile):
 
     @unittest.skipUnless(os.path.exists(AGENT), "no agents are installed")
     def test_an_agent_judges_its_parameters(self):
-        self.good("configure", "primitive", "d", "ocf:heartbeat:Dummy")
+        state = f"state={self.folder}/state-d"  # Only root can write to the default.
+        self.good("configure", "primitive", "d", "ocf:heartbeat:Dummy", "params", state)
         self.good("configure", "validate-all", "d")
-        self.good("ra", "validate", "ocf:heartbeat:Dummy")
+        self.good("ra", "validate", "ocf:heartbeat:Dummy", state)
         self.refused("ra", "validate", "IPaddr2", "ip=nonsense",
                      holds="does not take")
 
@@ -149,6 +150,7 @@ class Objects(OnFile):
         done = self.run_tool("configure", "primitive", "disk", "@switch")
         self.assertNotIn("provides=unfencing", done.stderr)
 
+    @needs_agents
     def test_what_may_not_do_what_was_meant_is_a_warning_at_once(self):
         for words, part in (
                 (("primitive", "d", "ocf:heartbeat:Dummy"), "no monitor"),

@@ -9,7 +9,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from on_file import DUMMY, EMPTY, PROGRAM, OnFile, run_tests  # noqa: E402
+from on_file import DUMMY, EMPTY, PROGRAM, OnFile, needs_agents, run_tests  # noqa: E402
 from terminal import Terminal, has_tmux  # noqa: E402
 
 
@@ -137,6 +137,7 @@ class Script(InShell):
         return dict(line.partition("\t")[::2]
                     for line in done.stdout.splitlines())
 
+    @needs_agents
     def test_completion_knows_what_may_stand_where(self):
         self.run_script("", "configure", "primitive", "a", DUMMY)
         self.run_script("", "configure", "group", "g", "a")

@@ -10,7 +10,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from on_file import DUMMY, PROGRAM, OnFile, run_tests  # noqa: E402
+from on_file import DUMMY, PROGRAM, OnFile, needs_agents, run_tests  # noqa: E402
 
 WEB = f"primitive web {DUMMY} params fake=\u00e4 op monitor interval=10s"
 MONITOR = "op monitor interval=10s timeout=20s"
@@ -249,6 +249,7 @@ class TextTest(OnFile):
         self.assertIn("probably interval",
                       self.load(f"primitive c {DUMMY} op monitor intervall=5"))
 
+    @needs_agents
     def test_all_commands_give_the_same_warnings(self):
         text = (f"primitive a {DUMMY} {MONITOR} meta target_role=Started\n"
                 "location l a 100: gamma\n"
@@ -349,6 +350,7 @@ class TextTest(OnFile):
                      "order again Mandatory: a b"):
             self.assertNotIn("cannot both be kept", self.load(line))
 
+    @needs_agents
     def test_commands_warn_as_loading_does(self):
         self.load(f"primitive a {DUMMY} {MONITOR}")
         for words, holds in (
