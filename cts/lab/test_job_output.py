@@ -140,6 +140,39 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
             lab.run("node2", "touch", "/run/end")
         self.assertEqual(codes.result(), "6\n" * 20)
 
+    def test_waiters_outlast_a_daemon_without_state(self) -> None:
+        lab = self.lab
+        number = self.submit("echo a; until test -e /run/last; do sleep 0.1; done; "
+                             "echo b; exit 6")
+        self.addCleanup(lab.run, "node2", "touch", "/run/last")
+        lab.wait(lambda: lab.shell("node1", f"muster job output {number} || true"), "it runs")
+        follower = self.start("job", "output", number, "--follow")
+        waiter = self.start("job", "wait", number)
+        assert follower.stdout
+        self.assertEqual(follower.stdout.readline(), "a\n")
+        time.sleep(0.3)
+        lab.stop_daemon("node1")
+        lab.wait(lambda: not lab.processes("node1", r"(^|/)musterd( |$)"), "it ends")
+        others = [pid for node in ("node2", "node3")
+                  for pid in lab.processes(node, r"(^|/)musterd( |$)")]
+        for pid in others:
+            os.kill(pid, signal.SIGSTOP)  # Nobody can send the state.
+        try:
+            lab.start_daemon("node1")
+            # Its own disk may lack a job that the cluster has.
+            lab.wait(lambda: "has not received the state" in lab.shell(
+                "node1", "muster job show 999 --timeout 1 2>&1 || true"),
+                "it is not ready")
+            late = self.start("job", "wait", number)
+            time.sleep(1)
+        finally:
+            for pid in others:
+                os.kill(pid, signal.SIGCONT)
+        lab.wait_online(when="again")
+        lab.run("node2", "touch", "/run/last")
+        self.assertEqual([one.wait(60) for one in (waiter, late, follower)], [6, 6, 0])
+        self.assertEqual(follower.stdout.read(), "b\n")
+
     def start(self, *words: str) -> "subprocess.Popen[str]":
         command, environment = self.lab.command_in("node1", ["muster", *words])
         process = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)

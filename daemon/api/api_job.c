@@ -9,6 +9,7 @@
 #include "api/node_query.h"
 #include "base/text.h"
 #include "job/job.h"
+#include "node/core.h"
 
 static const char unknown_job[] = "no such job is known; see: muster job list --all";
 
@@ -33,6 +34,23 @@ refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
                          trouble ? trouble
                                  : "this node has not received the state of the cluster "
                                    "yet; try again in a moment");
+}
+
+/* Returns the state, or null if it cannot answer for job 'id' (0: for all jobs). Until
+ * this node is active, its job table may be empty or old: a missing job proves nothing. */
+static const struct mu_state *
+state_for_job(struct mu_api *api, json_int_t id)
+{
+    const struct mu_core *core = api->host.core(api->host.context);
+    const struct mu_state *state = mu_api_state(api);
+
+    if (!state || mu_core_get_phase(core) == MU_CORE_ACTIVE) {
+        return state;
+    }
+    if (id > 0) {
+        return mu_job_table_find(&state->jobs, (uint64_t)id) ? state : NULL;
+    }
+    return state->config ? state : NULL;
 }
 
 /* Whether this client may change anything of jobs, and jobs can be changed. */
@@ -121,7 +139,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     json_int_t offset = json_integer_value(json_object_get(call->request, "offset"));
     struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
                                   .offset = offset > 0 ? (uint64_t)offset : 0};
-    const struct mu_state *state = mu_api_state(api);
+    const struct mu_state *state = state_for_job(api, id);
     const struct mu_job *job = state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id)
                                                : NULL;
     const struct mu_state_node *node;
@@ -130,7 +148,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
 
     part = part > 0 ? part : 1;
     if (!state) {
-        refuse_not_ready(api, call);
+        mu_api_respond_not_ready(api, call->client);
         return;
     }
     if (!job || !mu_authorize_is_job_owner(call->credentials, job)) {
@@ -174,7 +192,7 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
         .user = who->uid == 0 ? NULL : who->user,
         .is_own_only = who->is_job_only,
         .is_all = json_is_true(json_object_get(request, "all"))};
-    const struct mu_state *state = mu_api_state(api);
+    const struct mu_state *state = state_for_job(api, jobs.id);
     json_t *answer;
 
     if (!state) {
@@ -194,7 +212,7 @@ void
 mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
 {
     json_int_t id = json_integer_value(json_object_get(call->request, "id"));
-    const struct mu_state *state = mu_api_state(api);
+    const struct mu_state *state = state_for_job(api, id);
     const struct mu_job *job =
         state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id) : NULL;
 
@@ -231,7 +249,8 @@ mu_api_job_changed(struct mu_api *api)
         const struct mu_job *job =
             waiter.client ? mu_job_table_find(&state->jobs, waiter.job) : NULL;
 
-        if (waiter.client == 0 || (job && !job->ended_ms)) {
+        if (waiter.client == 0 || (job && !job->ended_ms) ||
+            !state_for_job(api, (json_int_t)waiter.job)) {
             continue;
         }
         api->job_waiters[i].client = 0;

@@ -547,6 +547,23 @@ is_daemon_away(int error)
            error == -EAGAIN;
 }
 
+/* Blocks until the daemon answers for the job, at most until 'until_ms'. A daemon that
+ * starts has no socket at first, which may last RESTART_MS, and then is not ready. */
+static void
+await_daemon(uint64_t id, int64_t until_ms)
+{
+    int64_t give_up_ms = mu_tool_now_ms() + RESTART_MS;
+    int error;
+
+    do {
+        pause_ms(RECONNECT_MS);
+        error = request_quietly("jobs", id, POLL_LAST_MS);
+        if (error == -EAGAIN) {
+            give_up_ms = mu_tool_now_ms() + RESTART_MS;
+        }
+    } while (error && mu_tool_now_ms() < (give_up_ms < until_ms ? give_up_ms : until_ms));
+}
+
 /* Blocks until the job has ended, for at most 'span_ms'. If the daemon cannot notify us
  * (release 0.2, or too many clients wait), sleeps for 'poll_ms' instead. The caller checks
  * the job afterwards, and thereby reports a daemon that stays away for RESTART_MS or
@@ -561,13 +578,7 @@ await_end(uint64_t id, int64_t span_ms, int64_t poll_ms, int64_t until_ms)
         error = request_quietly("jobs", id, POLL_LAST_MS);
     }
     if (is_daemon_away(error)) {
-        int64_t give_up_ms = mu_tool_now_ms() + RESTART_MS;
-
-        /* A daemon that starts has no socket at first, and then no jobs. */
-        do {
-            pause_ms(RECONNECT_MS);
-        } while (request_quietly("jobs", id, POLL_LAST_MS) != 0 &&
-                 mu_tool_now_ms() < (give_up_ms < until_ms ? give_up_ms : until_ms));
+        await_daemon(id, until_ms);
     }
 }
 
