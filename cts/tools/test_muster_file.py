@@ -70,6 +70,15 @@ class FileTest(OnFile):
             self.assertIn(warning, self.run_tool("configure", *line.split()).stderr)
             self.assertIn(warning, self.run_tool("configure", "verify").stderr)
 
+    def test_a_stored_invalid_value_is_reported_with_its_object(self):
+        self.good(*"configure alert bad /bin/true meta timeout=77s".split())
+        stored = self.content().replace('"77s"', '"2x"')
+        with open(self.path, "w", encoding="utf-8") as file:
+            file.write(stored)
+        self.assertIn('"bad": timeout=2x', self.run_tool("configure", "verify").stderr)
+        done = self.run_tool("configure", "verify", "--format", "json")
+        self.assertRegex(done.stdout + done.stderr, r'"object": ?"bad"')
+
     def test_called_as_crm_it_is_the_same(self):
         link = f"{self.folder}/crm"
         os.symlink(PROGRAM, link)

@@ -1167,13 +1167,29 @@ fencing_check(struct verify *verify, const struct mu_doc_element *topology)
     }
 }
 
+/* A value check knows no object: in a statement, the position of the word says enough. */
+static void
+values_check(struct verify *verify, enum mu_kind kind, struct mu_doc_element *object)
+{
+    struct mu_report *report = verify->report;
+    const char *id = mu_doc_get(object, "id");
+    size_t first = report->count;
+
+    verify->is_wrong |= mu_values_check(report, kind, object) < 0;
+    for (size_t i = first; id && i < report->count; i++) {
+        report->items[i].object = mu_arena_strdup(report->arena, id);
+        report->items[i].text =
+            mu_text_make(report->arena, "\"%.80s\": %s", id, report->items[i].text);
+    }
+}
+
 static void
 object_check(struct verify *verify, struct mu_doc_element *object)
 {
     enum mu_kind kind = mu_kinds_of(object);
 
     verify->is_wrong |= mu_refs_check(&verify->workspace, object) < 0;
-    verify->is_wrong |= mu_values_check(verify->report, kind, object) < 0;
+    values_check(verify, kind, object);
     sets_check(verify, object);
     kept_check(verify, object);
     utilization_check(verify, object);
