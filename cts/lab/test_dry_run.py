@@ -224,6 +224,24 @@ class DryRun(LabTest):
         self.assertEqual([one["task"] for one in answer["plan"]["actions"]
                           if one["resource"] == "a"][0], "stop")
 
+    def test_a_restart_shows_the_start(self):
+        node = self.status()["resources"][0]["nodes"][0]
+        shown = self.tool("resource", "restart", "a", "--dry-run").stdout
+        self.assertRegex(shown, f"(?s)stop +a on {node}.*start +a on {node}")
+        self.assertNotRegex(shown, "(?m)^a stays stopped")
+        answer = json.loads(self.tool("resource", "restart", "a", "--dry-run",
+                                      "--format", "json").stdout)
+        self.assertIn(("start", "a"), [(one["task"], one["resource"])
+                                       for one in answer["next_plan"]["actions"]])
+
+    def test_a_cleanup_starts_nothing_that_runs(self):
+        self.lab.muster("node1", "--wait", "resource", "fail", "a")
+        self.addCleanup(self.lab.muster, "node1", "--wait", "resource", "cleanup", "a")
+        for word in ("cleanup", "refresh"):
+            shown = self.tool("resource", word, "a", "--dry-run").stdout
+            self.assertIn("- history of a on", shown)
+            self.assertIn("the cluster would do nothing", shown)
+
 
 if __name__ == "__main__":
     run_tests()

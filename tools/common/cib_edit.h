@@ -39,6 +39,9 @@ struct mu_cib_edit {
     bool is_silent;   /* Commit without a word on success. */
     const char *revision; /* That a commit to the cluster has made, or null. */
     struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
+    /* For a preview: the cluster returns to this configuration by itself once the plan
+     * has run. Null if the change lasts. */
+    const struct mu_config *reverts_to;
 
     /* Only for Pacemaker's commands on a file, see cib_file.h. */
     struct mu_doc *stored; /* What the file holds. */

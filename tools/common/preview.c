@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "crm/crm.h"
 #include "doc/doc_stream.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
 #include "sched/sched.h"
 #include "show/show.h"
@@ -17,6 +18,7 @@
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
 #include "whatif/downtime.h"
+#include "whatif/inject.h"
 #include "whatif/oscillation.h"
 
 enum { HEAD_SIZE = 256 };
@@ -45,59 +47,6 @@ struct change {
     struct paragraphs new;
     MU_VEC(struct difference) differences;
 };
-
-int
-mu_preview_show(const struct mu_cib_edit *edit)
-{
-    struct mu_tool *tool = edit->tool;
-    struct mu_span before = mu_cib_edit_before(edit);
-    struct mu_text_buffer text;
-    struct mu_snapshot *snapshot = NULL;
-    const struct mu_plan *plan;
-    json_t *answer = NULL;
-    const char *alarm;
-    int code;
-
-    mu_text_buffer_init(&text, &tool->arena);
-    code = mu_preview_diff(tool, before, mu_cib_edit_after(edit), &text);
-    if (!code && edit->has_status) {
-        code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
-    }
-    if (code) {
-        return code;
-    }
-    if (tool->is_json) {
-        answer = json_pack("{s:s}", "difference", text.data ? text.data : "");
-    } else if (!text.data) {
-        mu_text_buffer_add(&text, "the configuration stays as it is\n");
-    }
-    if (edit->has_status) {
-        mu_cib_edit_warn_partial(tool);
-        plan = mu_snapshot_plan_change(tool, snapshot, before);
-        alarm = mu_audit_run_alarm(tool, before, snapshot);
-        if (answer) {
-            (void)json_object_set_new(answer, "plan",
-                                      mu_preview_plan_json(&tool->arena,
-                                                           snapshot, plan));
-            (void)json_object_set_new(answer, "alarm",
-                                      alarm ? json_string(alarm)
-                                            : json_null());
-        } else {
-            mu_preview_plan(tool, snapshot, plan, &text);
-            if (alarm) {
-                mu_table_paint(tool->is_color, MU_TABLE_RED, alarm, &text);
-                mu_text_buffer_add(&text, "\n");
-            }
-        }
-    }
-    if (answer) {
-        mu_tool_print_json(answer);
-        json_decref(answer);
-    } else {
-        mu_output_print(text.data);
-    }
-    return MU_TOOL_OK;
-}
 
 static enum mu_doc_stream_choice
 keep_configuration(void *context, const struct mu_doc_stream_tag *tag)
@@ -483,9 +432,10 @@ write_downtimes(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
     }
 }
 
-void
-mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
-                const struct mu_plan *plan, struct mu_text_buffer *text)
+/* The heading begins with 'when'. */
+static void
+write_actions(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan, const char *when, struct mu_text_buffer *text)
 {
     struct mu_table table = {.arena = text->arena,
                              .columns_count = 3,
@@ -495,7 +445,6 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     const struct mu_why why = {text->arena, snapshot, plan};
     struct mu_why_waits waits = mu_why_waits_look(&why);
     bool *is_done = mu_arena_new(text->arena, bool, plan->actions_count + 1);
-    const char *restless = mu_oscillation_predict(text->arena, snapshot, plan);
     uint32_t left = plan->actions_count;
     bool is_moving = true;
 
@@ -521,11 +470,19 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
             }
         }
     }
-    mu_text_buffer_add(text, "%s\n",
+    mu_text_buffer_add(text, "%s%s\n", when,
                        table.rows.count > 0 ? "the cluster would then:"
                                             : "the cluster would do nothing");
     mu_table_write(&table, text);
-    write_downtimes(snapshot, plan, text);
+}
+
+/* What stays stopped, and the warnings. */
+static void
+write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+              struct mu_text_buffer *text)
+{
+    const char *restless = mu_oscillation_predict(text->arena, snapshot, plan);
+
     for (uint32_t i = 0; i < plan->after_count; i++) {
         const struct mu_plan_placement *one = &plan->after[i];
 
@@ -541,6 +498,94 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     if (restless) {
         mu_text_buffer_add(text, "warning: %s\n", restless);
     }
+}
+
+void
+mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
+                const struct mu_plan *plan, struct mu_text_buffer *text)
+{
+    write_actions(tool, snapshot, plan, "", text);
+    write_downtimes(snapshot, plan, text);
+    write_outcome(snapshot, plan, text);
+}
+
+/* Adds 'plan', and the plan that follows when the cluster reverts the change, to 'answer'
+ * or, if that is null, to 'text'. */
+static void
+add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
+          const struct mu_plan *plan, json_t *answer, struct mu_text_buffer *text)
+{
+    struct mu_arena *arena = &edit->tool->arena;
+    struct mu_snapshot *later = NULL;
+    const struct mu_plan *next = NULL;
+
+    if (edit->reverts_to) {
+        later = mu_inject_plan(arena, snapshot, plan);
+        later->config = edit->reverts_to;
+        next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
+    }
+    if (answer) {
+        (void)json_object_set_new(answer, "plan", mu_preview_plan_json(arena, snapshot, plan));
+        if (next) {
+            (void)json_object_set_new(answer, "next_plan",
+                                      mu_preview_plan_json(arena, later, next));
+        }
+    } else if (next) {
+        write_actions(edit->tool, snapshot, plan, "", text);
+        write_actions(edit->tool, later, next, "with that done, the change is reverted, and ",
+                      text);
+        write_outcome(later, next, text);
+    } else {
+        mu_preview_plan(edit->tool, snapshot, plan, text);
+    }
+}
+
+int
+mu_preview_show(const struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_span before = mu_cib_edit_before(edit);
+    struct mu_text_buffer text;
+    struct mu_snapshot *snapshot = NULL;
+    const struct mu_plan *plan;
+    json_t *answer = NULL;
+    const char *alarm;
+    int code;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    code = mu_preview_diff(tool, before, mu_cib_edit_after(edit), &text);
+    if (!code && edit->has_status) {
+        code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
+    }
+    if (code) {
+        return code;
+    }
+    if (tool->is_json) {
+        answer = json_pack("{s:s}", "difference", text.data ? text.data : "");
+    } else if (!text.data) {
+        mu_text_buffer_add(&text, "the configuration stays as it is\n");
+    }
+    if (edit->has_status) {
+        mu_cib_edit_warn_partial(tool);
+        plan = mu_snapshot_plan_change(tool, snapshot, before);
+        alarm = mu_audit_run_alarm(tool, before, snapshot);
+        add_plans(edit, snapshot, plan, answer, &text);
+        if (answer) {
+            (void)json_object_set_new(answer, "alarm",
+                                      alarm ? json_string(alarm)
+                                            : json_null());
+        } else if (alarm) {
+            mu_table_paint(tool->is_color, MU_TABLE_RED, alarm, &text);
+            mu_text_buffer_add(&text, "\n");
+        }
+    }
+    if (answer) {
+        mu_tool_print_json(answer);
+        json_decref(answer);
+    } else {
+        mu_output_print(text.data);
+    }
+    return MU_TOOL_OK;
 }
 
 static const char *

@@ -8,6 +8,7 @@
 #include "explain/annotate.h"
 #include "model/failcount.h"
 #include "replica/state_dump.h"
+#include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 #include "tools/common/snapshot.h"
@@ -127,6 +128,78 @@ tell(const struct mu_status *before, const struct mu_status *after,
     tell_tickets(before, after, text);
 }
 
+/* Whether the newest operation has succeeded, so that the history tells the state. */
+static bool
+is_state_known(const struct mu_status_resource *resource)
+{
+    int32_t failure = newest_failure(resource);
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (!resource->ops[i].is_failure && resource->ops[i].call_id > failure) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct mu_status_resource
+without_failures(struct mu_arena *arena, struct mu_status_resource resource)
+{
+    struct mu_status_op *ops = mu_arena_new(arena, struct mu_status_op, resource.ops_count);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < resource.ops_count; i++) {
+        if (!resource.ops[i].is_failure) {
+            ops[count++] = resource.ops[i];
+        }
+    }
+    resource.ops = ops;
+    resource.ops_count = count;
+    return resource;
+}
+
+/* Gives 'after' back the deleted histories that tell a state. Both are sorted by id. */
+static void
+probe_node(struct mu_arena *arena, const struct mu_status_node *before,
+           struct mu_status_node *after)
+{
+    struct mu_status_resource *all = mu_arena_new(
+        arena, struct mu_status_resource, before->resources_count + after->resources_count + 1);
+    uint32_t count = 0;
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; i < before->resources_count; i++) {
+        const struct mu_status_resource *was = &before->resources[i];
+
+        if (at < after->resources_count && strcmp(after->resources[at].id, was->id) == 0) {
+            all[count++] = after->resources[at++];
+        } else if (is_state_known(was)) {
+            all[count++] = without_failures(arena, *was);
+        }
+    }
+    after->resources = all;
+    after->resources_count = count;
+}
+
+/* Returns 'after' as it is once the probes that follow a cleanup have found each resource
+ * in its last known state. The scheduler alone would take all of them for stopped. */
+static const struct mu_snapshot *
+probed(struct mu_arena *arena, const struct mu_status *before,
+       const struct mu_snapshot *after)
+{
+    struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
+    struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
+    struct mu_status_node *nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*nodes));
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        probe_node(arena, &before->nodes[i], &nodes[i]);
+    }
+    status->nodes = nodes;
+    snapshot->status = status;
+    return snapshot;
+}
+
 static void
 show(struct mu_tool *tool, const struct mu_snapshot *snapshot,
      struct mu_text_buffer *text)
@@ -186,6 +259,13 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
     mu_text_buffer_init(&text, arena);
     tell(before->status, after->status, &text);
+    if (mu_field_is(request, "request", "cleanup") ||
+        mu_field_is(request, "request", "refresh")) {
+        after = probed(arena, before->status, after);
+        if (text.data && !tool->is_json) {
+            mu_text_buffer_add(&text, "if probes confirm the last known state, ");
+        }
+    }
     show(tool, after, &text);
     return MU_TOOL_OK;
 }
