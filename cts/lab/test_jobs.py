@@ -190,6 +190,8 @@ class Options(JobTest):
                                  "true")[0]["runs"], [])
         self.assertTrue(preview("hold", number)[0]["held"])
         self.assertFalse(self.jobs("show", number)["held"])
+        cancelled, = preview("cancel", number)
+        self.assertEqual((cancelled["state"], cancelled["parts"]["cancelled"]), ("ended", 9))
         self.good("job", "cancel", number)
         self.assertEqual(self.tool("job", "wait", number).returncode, 125)
         self.assertEqual(places(preview("retry", number)[0]), places(told))

@@ -131,11 +131,13 @@ mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entr
 {
     struct mu_apply apply = {.state = state,
                              .scratch = scratch,
+                             .sender_id = entry->node_id,
                              .sender_incarnation = entry->incarnation};
     struct mu_job_entry wanted = *entry;
     const struct mu_outcome *answer;
 
-    wanted.request = entry->request ? entry->request : 1; /* Else nobody hears. */
+    /* Without a number nobody hears; with a used one the entry counts as a repetition. */
+    wanted.request = entry->request ? entry->request : state->jobs.decided + 1;
     (void)mu_body_encode(scratch, mu_job_entry_visit, &wanted); /* No text is null now. */
     others_settle(state, scratch);
     mu_apply_jobs(&apply, &(struct mu_body_jobs){&wanted, 1});

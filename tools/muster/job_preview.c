@@ -27,6 +27,27 @@ own_credentials(void)
     return own;
 }
 
+/* Ends the runs of job 'id' that were told to stop, as their nodes would. */
+static void
+runs_end(struct mu_tool *tool, struct mu_state *state, uint64_t id)
+{
+    uint32_t count = state->jobs.runs_count;
+    const struct mu_job_run *runs =
+        count > 0 ? mu_arena_copy(&tool->arena, state->jobs.runs, count * sizeof(*runs)) : NULL;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (runs[i].job == id && runs[i].stop != MU_JOB_STOP_NONE) {
+            const struct mu_job_entry end = {.type = MU_JOB_ENTRY_END,
+                                             .number = runs[i].number,
+                                             .node_id = runs[i].node_id,
+                                             .how = MU_JOB_STOPPED};
+            struct mu_job_answer answer = mu_state_dump_change_job(state, &end, &tool->arena);
+
+            (void)answer; /* If refused, the run is shown as it is. */
+        }
+    }
+}
+
 /* Returns an exit code; '*ret_id' is the job that it is about. */
 static int
 request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
@@ -46,7 +67,11 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
     }
     answer = mu_state_dump_change_job(state, &entry, &tool->arena);
     *ret_id = entry.type == MU_JOB_ENTRY_SUBMIT ? answer.id : entry.id;
-    return answer.error < 0 ? mu_tool_fail(tool, "%s", answer.text) : MU_TOOL_OK;
+    if (answer.error < 0) {
+        return mu_tool_fail(tool, "%s", answer.text);
+    }
+    runs_end(tool, state, *ret_id);
+    return MU_TOOL_OK;
 }
 
 /* All jobs once everything runs for which there is room; a new reference. */
