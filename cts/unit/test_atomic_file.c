@@ -14,6 +14,18 @@
 static char directory[] = "/tmp/muster-atomic-XXXXXX";
 static struct mu_atomic_file file;
 static char syncs[8];
+static int chown_error;
+
+/* Replaces the C library's. Fails with 'chown_error' if that is set. */
+int
+fchown(int fd, uid_t owner, gid_t group)
+{
+    if (chown_error) {
+        errno = chown_error;
+        return -1;
+    }
+    return fchownat(fd, "", owner, group, AT_EMPTY_PATH);
+}
 
 /* Replaces the C library's. Records 'd' for a directory and 'f' for a file, in upper
  * case if the rename has happened. */
@@ -134,6 +146,20 @@ START_TEST(owner_is_required_or_optional)
 }
 END_TEST
 
+START_TEST(any_failure_to_set_the_owner_is_eperm)
+{
+    static const int errors[] = {EINVAL, EACCES, EOPNOTSUPP, ENOSYS};
+    const struct mu_atomic_file_owner owner = {0};
+
+    ck_assert_int_eq(replace("old"), 0);
+    file.owner = &owner;
+    chown_error = errors[_i];
+    ck_assert_int_eq(replace("changed"), -EPERM);
+    chown_error = 0;
+    ck_assert_str_eq(content(), "old");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -149,6 +175,7 @@ main(void)
     tcase_add_test(cases, failure_keeps_the_old_file);
     tcase_add_test(cases, link_with_the_temporary_name_is_not_followed);
     tcase_add_test(cases, owner_is_required_or_optional);
+    tcase_add_loop_test(cases, any_failure_to_set_the_owner_is_eperm, 0, 4);
     suite_add_tcase(suite, cases);
     srunner_run_all(runner, CK_NORMAL);
     failed_count = srunner_ntests_failed(runner);

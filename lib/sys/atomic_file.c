@@ -44,8 +44,10 @@ temporary_fill(const struct mu_atomic_file *file, int fd, struct mu_span content
     const struct mu_atomic_file_owner *owner = file->owner;
     int error = 0;
 
-    if ((owner && fchown(fd, owner->uid, owner->gid) < 0 && !owner->is_optional) ||
-        fchmod(fd, file->mode) < 0) {
+    if (owner && fchown(fd, owner->uid, owner->gid) < 0 && !owner->is_optional) {
+        return -EPERM; /* File systems differ in how they refuse. */
+    }
+    if (fchmod(fd, file->mode) < 0) {
         return -errno;
     }
     if (file->header) {

@@ -40,7 +40,7 @@ struct mu_atomic_file {
 
 /* Replaces or creates 'file'. Returns 0 or a negative errno. After an error the old
  * file is intact and no temporary file is left, unless only the sync of the directory
- * failed. */
+ * failed. Any failure to set a required owner is -EPERM. */
 MU_NODISCARD int mu_atomic_file_replace(const struct mu_atomic_file *file,
                                         struct mu_span content);
 

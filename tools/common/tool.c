@@ -390,8 +390,7 @@ mu_tool_write_file(const char *path, const char *text, size_t size)
         file.owner = &owner;
     }
     error = mu_atomic_file_replace(&file, content);
-    /* The errors of chown(2); EINVAL is for an owner outside the user namespace. */
-    if (file.owner && (error == -EPERM || error == -EINVAL)) {
+    if (file.owner && error == -EPERM) { /* The owner cannot be kept. */
         error = write_over(file.name, content);
     }
     free(target);
