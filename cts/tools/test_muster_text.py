@@ -5,6 +5,7 @@ refused with a message that names the place."""
 
 import gzip
 import os
+import re
 import subprocess
 import sys
 
@@ -442,6 +443,19 @@ class TextTest(OnFile):
         done = self.run_tool("simulate", path)
         self.assertEqual(done.returncode, 0)
         self.assertIn('"attributes"', done.stderr)
+
+    def test_simulate_handles_every_event_without_nodes(self) -> None:
+        self.write("cib.xml", re.sub("<nodes>.*</nodes>", "<nodes/>", self.start))
+        self.load(f"primitive a {DUMMY}")
+        for event in ("fail a", "fail a start", "fail a:0 stop"):
+            self.refused("simulate", *event.split(), code=1, holds="the CIB has no nodes")
+        for event in ("node-down", "node-up", "standby", "online", "fence-fail"):
+            self.refused("simulate", event, "alpha", code=1, holds="alpha")
+        self.refused("simulate", "fail", "a@alpha", code=1, holds="alpha")
+        self.refused("simulate", "ticket", "t", "grant", code=1, holds="ticket")
+        for event in ("time +2h", "quorum yes", "quorum no",
+                      f"config {self.path}"):
+            self.good("simulate", *event.split())
 
     def test_a_change_leaves_link_owner_and_mode_of_the_file(self):
         link = f"{self.folder}/link.xml"

@@ -329,6 +329,11 @@ place_find(struct mu_simulation *simulation, const char *word,
                                   "in it and fails",
                             id);
     }
+    if (simulation->snapshot->status->nodes_count == 0) {
+        return mu_tool_fail(tool, "%s: cannot fail, because the CIB has no nodes; "
+                                  "simulate with a CIB that has nodes and their status",
+                            id);
+    }
     ret_place->history = id;
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *one = &plan->before[i];
