@@ -25,6 +25,25 @@ jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
     }
 }
 
+/* Returns whether the client's roles remove the job from the answer to "jobs". A request
+ * for such a job is answered as if it did not exist. */
+static bool
+is_hidden(struct mu_api *api, const struct mu_api_call *call, json_int_t id)
+{
+    const struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
+    json_t *answer;
+    bool result;
+
+    if (!view || call->credentials->is_job_only || id <= 0) {
+        return false;
+    }
+    answer = mu_show_jobs(mu_api_state(api), &(struct mu_show_jobs_call){.id = id},
+                          api->host.wall_ms(api->host.context), &api->scratch);
+    result = mu_acl_view_hides(view, json_array_get(json_object_get(answer, "jobs"), 0));
+    json_decref(answer);
+    return result;
+}
+
 static void
 refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
 {
@@ -152,9 +171,11 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
         return;
     }
     if (!job || !mu_authorize_is_job_owner(call->credentials, job)) {
-        mu_api_access_refuse(api, call->client, job ? -EACCES : -ENOENT,
-                             job ? "what a job prints is for its owner and root"
-                                 : unknown_job);
+        bool is_known = job && !is_hidden(api, call, id);
+
+        mu_api_access_refuse(api, call->client, is_known ? -EACCES : -ENOENT,
+                             is_known ? "what a job prints is for its owner and root"
+                                      : unknown_job);
         return;
     }
     number = part <= UINT32_MAX ? run_find(&state->jobs, job->id, (uint32_t)part, &node_id)
@@ -199,8 +220,10 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond_not_ready(api, call->client);
         return;
     }
-    answer = mu_show_jobs(state, &jobs, api->host.wall_ms(api->host.context),
-                          &api->scratch);
+    answer = is_hidden(api, call, jobs.id)
+                 ? NULL
+                 : mu_show_jobs(state, &jobs, api->host.wall_ms(api->host.context),
+                                &api->scratch);
     if (answer) {
         jobs_respond(api, call, answer);
     } else {
@@ -220,7 +243,8 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
         refuse_not_ready(api, call);
         return;
     }
-    if (!job || (call->credentials->is_job_only && !mu_authorize_is_job_owner(call->credentials, job))) {
+    if (!job || is_hidden(api, call, id) ||
+        (call->credentials->is_job_only && !mu_authorize_is_job_owner(call->credentials, job))) {
         mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
         return;
     }

@@ -9,6 +9,8 @@
  *
  * Invariant: who cannot be judged sees nothing. */
 
+#include <jansson.h>
+
 #include "base/index.h"
 #include "base/vec.h"
 #include "doc/doc.h"
@@ -54,6 +56,9 @@ mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
 /* Tells whether all of an answer or an event may be told. */
 bool mu_acl_view_is_clear(const struct mu_acl_view *view, const char *text,
                           size_t size);
+
+/* Returns whether mu_acl_view_cut() removes 'item' from a list. */
+bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
 
 /* Returns what of an answer or an event may be told, on the heap; null: nothing. */
 char *mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,

@@ -167,6 +167,12 @@ is_about_hidden(const struct mu_acl_view *view, const json_t *part)
     return is_hidden_event(view, part);
 }
 
+bool
+mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item)
+{
+    return !view->is_open && (!view->cib || is_about_hidden(view, item));
+}
+
 /* Exit reasons can quote any parameter, and attributes can be named after a resource. */
 static void
 status_clean(const struct mu_acl_view *view, struct mu_doc *doc)
