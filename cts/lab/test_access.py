@@ -408,11 +408,55 @@ class NarrowRole(Views):
             self.assertIn(expected, answers[-1])
         self.assertNotRegex("".join(answers), "node1|vault|ha_cluster_pacemaker_resources")
         self.assertIn("ha_cluster_pacemaker_resources", self.printed("bert", "metrics"))
+        self.check_no_plan_from_hidden_status()
+        self.check_changes_need_no_status()
+        self.check_hidden_job_is_unknown()
         answer = self.printed("eve", "--format", "json", "resource", "restart", "web")
         self.assertTrue(json.loads(answer)[0]["restarted"])
         self.printed("eve", "-w", "resource", "stop", "web")
         self.assertIn("is NOT running", self.printed("eve", "resource", "locate", "web"))
         self.assertIn("does not run", self.as_user("eve", "resource", "restart", "web").stderr)
+
+    def check_no_plan_from_hidden_status(self) -> None:
+        for line in ("simulate", "simulate fail web", "why web", "audit", "resource ban web"):
+            done = self.as_user("eve", *line.split())
+            self.assertEqual((done.returncode, done.stdout), (1, ""), line)
+            self.assertIn("read access to /cib/configuration/nodes and /cib/status", done.stderr)
+        for verb in ("stop", "restart"):
+            self.assertRegex(self.as_user("eve", "--dry-run", "resource", verb, "web").stdout,
+                             r"(?s)\+ .*the effect on the cluster is unknown[^\n]*\n$")
+        answer = json.loads(self.as_user("eve", "--format", "json", "--dry-run", "resource",
+                                         "stop", "web").stdout)
+        self.assertEqual((answer["plan"], answer["status_hidden"]), (None, True))
+        pcmk = self.pcmk_directory()
+        for line in ("muster status --classic", "muster status --format xml", f"{pcmk}/crm_mon -1r",
+                     f"{pcmk}/crm_resource --locate -r web", f"{pcmk}/crm_simulate -L"):
+            done = self.run_as("eve", *line.split())
+            self.assertEqual(done.returncode, 0, (line, done.stderr))
+            self.assertIn("is unknown here", done.stderr, line)
+            self.assertNotIn("your roles", done.stdout, line)
+
+    def check_changes_need_no_status(self) -> None:
+        self.load("role editor write xpath:/cib/configuration\nacl_target carl editor\n")
+        for line in ("resource move web node1 --stay", "maintenance start resource web"):
+            before = self.configuration()
+            done = self.as_user("carl", *line.split())
+            self.assertEqual(done.returncode, 0, (line, done.stderr))
+            self.assertIn("the effect on the cluster is unknown", done.stdout + done.stderr)
+            self.assertNotEqual(self.configuration(), before, line)
+        self.printed("carl", "maintenance", "stop", "resource", "web")
+        self.settle()
+
+    def check_hidden_job_is_unknown(self) -> None:
+        for resource in ("web", "vault"):
+            self.good("job", "submit", "--with", resource, "--wait", "--", "true")
+        self.printed("eve", "api", "job-wait", "id=1")
+        self.printed("anna", "api", "job-wait", "id=2")
+        for request in ("job-wait", "jobs", "job-output"):
+            hidden, missing = (self.as_user("eve", "api", request, f"id={number}")
+                               for number in (2, 99))
+            self.assertIn("no such job", hidden.stdout + hidden.stderr, request)
+            self.assertEqual((hidden.stdout, hidden.stderr), (missing.stdout, missing.stderr))
 
 
 class ChangedRole(Views):

@@ -140,6 +140,7 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     edit->base = mu_arena_strdup(&tool->arena, mu_field_text(result, "base"));
     edit->has_status = with_status;
     tool->is_partial = mu_field_is_true(result, "partial");
+    tool->is_status_hidden = mu_field_is_true(result, "status_hidden");
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
                                    mu_cib_edit_before(edit));
     if (mu_doc_parse(span_of(edit->before, edit->before_size), &edit->doc,

@@ -12,6 +12,7 @@
 #include "tools/common/client.h"
 #include "tools/common/output.h"
 #include "tools/common/read_cib.h"
+#include "tools/common/snapshot.h"
 
 static int make(struct mu_tool *tool, const char *thing, struct mu_span xml,
                 struct mu_classic_origin *origin, struct mu_classic *classic);
@@ -142,11 +143,8 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
         return mu_tool_fail(tool, "musterd gave no configuration; see: muster "
                                   "version");
     }
-    if (json_is_true(json_object_get(answer, "status_hidden")) && !tool->is_peer) {
-        mu_tool_warn(tool, "your roles hide /cib/status or a part of it, so the state "
-                           "of nodes and resources is unknown here; see \"muster "
-                           "resource status\"");
-    }
+    tool->is_status_hidden = json_is_true(json_object_get(answer, "status_hidden"));
+    mu_snapshot_warn_hidden(tool);
     origin.is_live = true;
     origin.fencing = json_object_get(answer, "fencing");
     code = make(tool, "musterd's answer",

@@ -554,7 +554,7 @@ mu_preview_show(const struct mu_cib_edit *edit)
 
     mu_text_buffer_init(&text, &tool->arena);
     code = mu_preview_diff(tool, before, mu_cib_edit_after(edit), &text);
-    if (!code && edit->has_status) {
+    if (!code && edit->has_status && !tool->is_status_hidden) {
         code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
     }
     if (code) {
@@ -565,7 +565,14 @@ mu_preview_show(const struct mu_cib_edit *edit)
     } else if (!text.data) {
         mu_text_buffer_add(&text, "the configuration stays as it is\n");
     }
-    if (edit->has_status) {
+    if (edit->has_status && tool->is_status_hidden) {
+        mu_text_buffer_add(&text, MU_PREVIEW_UNKNOWN "\n");
+        if (answer) {
+            (void)json_object_set_new(answer, "plan", json_null());
+            (void)json_object_set_new(answer, "alarm", json_null());
+            (void)json_object_set_new(answer, "status_hidden", json_true());
+        }
+    } else if (edit->has_status) {
         mu_cib_edit_warn_partial(tool);
         plan = mu_snapshot_plan_change(tool, snapshot, before);
         alarm = mu_audit_run_alarm(tool, before, snapshot);

@@ -18,6 +18,10 @@
  * follow. Returns an exit code. */
 MU_NODISCARD int mu_preview_show(const struct mu_cib_edit *edit);
 
+/* Replaces the plan for a change if ACLs hide the status. */
+#define MU_PREVIEW_UNKNOWN \
+    "the effect on the cluster is unknown: your roles hide /cib/status or a part of it"
+
 /* Appends the difference of the objects of two <cib>s to 'text', "- " and
  * "+ " in front of lines. Returns an exit code. */
 MU_NODISCARD int mu_preview_diff(struct mu_tool *tool, struct mu_span before,

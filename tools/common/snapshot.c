@@ -21,6 +21,28 @@
 enum { TIMEOUT_MS = 30000 };
 #define STATE_SIZE_MAX ((size_t)1 << 31)
 
+void
+mu_snapshot_warn_hidden(const struct mu_tool *tool)
+{
+    if (tool->is_status_hidden) {
+        mu_tool_warn(tool, "your roles hide /cib/status or a part of it, so the state "
+                           "of nodes and resources is unknown here; see \"muster "
+                           "resource status\"");
+    }
+}
+
+int
+mu_snapshot_require_status(const struct mu_tool *tool)
+{
+    if (tool->is_status_hidden && !tool->is_peer) {
+        return mu_tool_fail(tool, "cannot tell what the cluster would do: your roles hide "
+                                  "/cib/status or a part of it; ask root for read access "
+                                  "to /cib/configuration/nodes and /cib/status");
+    }
+    mu_snapshot_warn_hidden(tool);
+    return MU_TOOL_OK;
+}
+
 static int
 read_cib(struct mu_tool *tool, const char *thing, const char *text, size_t size,
          const struct mu_snapshot **ret_snapshot)
@@ -72,12 +94,16 @@ get_cib(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot)
     struct mu_cib_edit edit;
     int code = mu_cib_edit_open(tool, true, &edit);
 
+    if (code) {
+        return code;
+    }
+    code = mu_snapshot_require_status(tool);
     if (!code) {
         mu_cib_edit_prune(&edit);
         code = read_cib(tool, "the configuration", edit.before,
                         edit.before_size, ret_snapshot);
-        mu_cib_edit_close(&edit);
     }
+    mu_cib_edit_close(&edit);
     return code;
 }
 
@@ -234,6 +260,9 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
     if (snapshot) {
         *ret_snapshot = mu_arena_copy(&tool->arena, snapshot, sizeof(*snapshot));
         return MU_TOOL_OK;
+    }
+    if (mu_snapshot_require_status(tool)) {
+        return MU_TOOL_FAILED;
     }
     mu_text_buffer_init(&text, &tool->arena);
     if (tool->is_partial) {

@@ -16,6 +16,15 @@ struct mu_doc;
 struct mu_plan;
 struct mu_state;
 
+/* Warns that the state of nodes and resources is unknown, if ACLs hide the status of the
+ * CIB that was read. */
+void mu_snapshot_warn_hidden(const struct mu_tool *tool);
+
+/* Refuses to plan from a CIB whose status ACLs hide: every resource would appear to be
+ * stopped. Pacemaker's commands keep their output and exit code, and only warn. Returns
+ * an exit code. The functions below that read a CIB call it. */
+MU_NODISCARD int mu_snapshot_require_status(const struct mu_tool *tool);
+
 /* Gets it onto the tool's arena. Returns an exit code, and says itself what is
  * wrong. */
 MU_NODISCARD int mu_snapshot_get(struct mu_tool *tool,

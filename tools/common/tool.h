@@ -62,6 +62,7 @@ struct mu_tool {
     bool is_peer;        /* A command of Pacemaker's, which programs call. */
     bool is_refused;     /* Set when the daemon refuses this user. */
     bool is_partial;     /* Set when ACLs hide a part of the cluster's CIB. */
+    bool is_status_hidden; /* Set when that part includes status that a plan needs. */
     int64_t timeout_ms;  /* --timeout; -1: not given. */
     int rest_count;      /* So many of the words came after "--". */
     unsigned width;      /* Columns of the terminal. */

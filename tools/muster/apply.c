@@ -124,8 +124,13 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
     struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
     const char *alarm;
-    int code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
+    int code;
 
+    if (tool->is_status_hidden) {
+        mu_tool_warn(tool, MU_PREVIEW_UNKNOWN);
+        return MU_TOOL_OK;
+    }
+    code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
     if (code) {
         return code;
     }

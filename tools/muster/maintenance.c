@@ -176,13 +176,18 @@ static int
 look_at_end(struct mu_tool *tool, const struct mu_doc *cib,
             const struct maintenance *maintenance, const char **ret_text)
 {
-    struct mu_doc *later = mu_doc_copy(cib);
+    struct mu_doc *later;
     struct mu_text_buffer text;
     struct mu_forecast foresee;
     struct mu_report report;
     int64_t when_ms = mu_tool_now_ms();
     int code;
 
+    if (tool->is_status_hidden) {
+        *ret_text = MU_PREVIEW_UNKNOWN "\n";
+        return MU_TOOL_OK;
+    }
+    later = mu_doc_copy(cib);
     mu_report_init(&report, &tool->arena);
     code = stop(tool, later, maintenance, &report);
     if (maintenance->until &&

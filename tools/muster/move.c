@@ -16,6 +16,7 @@
 #include "tools/common/forecast.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
+#include "tools/common/preview.h"
 #include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
 
@@ -266,7 +267,11 @@ change(struct mu_cib_edit *edit, void *context)
     }
     mu_diagnostic_report(tool, NULL, "", &report, code != 0);
     if (!code && is_live && place->kind == PLACE_MOVE) {
-        code = judge(edit, place);
+        if (!tool->is_status_hidden) {
+            code = judge(edit, place);
+        } else if (!tool->is_dry_run) {
+            mu_tool_warn(tool, MU_PREVIEW_UNKNOWN);
+        }
     }
     if (!code && place->is_once && place->is_there) {
         mu_doc_free(edit->doc); /* There is nothing to be done. */

@@ -10,6 +10,7 @@
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/output.h"
+#include "tools/common/snapshot.h"
 #include "tools/common/table.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/job_look.h"
@@ -202,6 +203,11 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_cib_edit_open(tool, true, &edit);
     if (code) {
+        return code;
+    }
+    code = mu_snapshot_require_status(tool);
+    if (code) {
+        mu_cib_edit_close(&edit);
         return code;
     }
     mu_cib_edit_prune(&edit);

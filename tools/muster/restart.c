@@ -92,9 +92,11 @@ static int
 change(struct mu_cib_edit *edit, void *context)
 {
     const struct restart *restart = context;
-    struct mu_forecast before;
+    struct mu_forecast before = {0};
     struct mu_report report;
-    int code = mu_forecast_make(edit->tool, edit->doc, &before);
+    int code = edit->tool->is_status_hidden
+                   ? MU_TOOL_OK
+                   : mu_forecast_make(edit->tool, edit->doc, &before);
 
     mu_report_init(&report, &edit->tool->arena);
     for (int i = 0; i < restart->count && !code; i++) {
@@ -109,7 +111,7 @@ change(struct mu_cib_edit *edit, void *context)
     if (code) {
         return code;
     }
-    edit->reverts_to = before.snapshot->config;
+    edit->reverts_to = before.snapshot ? before.snapshot->config : NULL;
     return edit->tool->is_partial ? check_by_status(edit->tool, restart)
                                   : check_by_plan(edit, restart, &before);
 }

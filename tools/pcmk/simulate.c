@@ -18,6 +18,7 @@
 #include "tools/common/classic_run.h"
 #include "tools/common/output.h"
 #include "tools/common/read_cib.h"
+#include "tools/common/snapshot.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/inject.h"
 #include "tools/pcmk/pcmk.h"
@@ -538,6 +539,7 @@ cluster_read(struct run *run)
                                           mu_cib_file_text(code))
                    : mu_pcmk_exit_of(code);
     }
+    mu_snapshot_warn_hidden(run->tool);
     run->simulation.doc = mu_doc_copy(edit.doc);
     run->is_filtered = edit.seen != NULL;
     mu_cib_edit_close(&edit);
