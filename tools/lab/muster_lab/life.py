@@ -121,7 +121,7 @@ def stage_fence_agent(places):
     target = f"{places.disk}/own/usr/sbin/fence_lab"
     here = os.path.dirname(os.path.realpath(__file__))
     source = next((path for path in (
-        f"{here}/../../agents/fence/fence_lab",
+        f"{here}/../../../agents/fence/fence_lab",
         f"{here}/../../../sbin/fence_lab") if os.path.exists(path)), None)
     if os.path.exists("/usr/sbin/fence_lab") or not source:
         return None
