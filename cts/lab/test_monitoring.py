@@ -10,12 +10,14 @@ import re
 import shutil
 import sys
 import time
+from datetime import datetime
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from lab import DUMMY, SKIPPED, LabError, LabTest, run_tests  # noqa: E402
 
+STARTED = math.floor(time.time())
 CONFIGURATION = f"""\
 primitive power stonith:fence_lab op monitor interval=60s
 primitive web {DUMMY} op monitor interval=1s meta migration-threshold=3
@@ -120,9 +122,12 @@ class Monitoring(LabTest):
                             " --web.listen-address=127.0.0.1:9100")
 
     def test_healthy_and_broken(self):
-        before = math.floor(time.time())
         self.good("configure", "load", "update", "-", text=CONFIGURATION)
-        changed = Between(before * 1000, time.time() * 1000)
+        # A change has the time of the cluster's last tick, which can be a second old.
+        newest = max(one["at"] for one in
+                     json.loads(self.good("revisions", "--format", "json"))["revisions"])
+        changed = math.floor(datetime.fromisoformat(newest).timestamp()) * 1000
+        self.assertTrue(STARTED * 1000 <= changed <= time.time() * 1000, newest)
         self.settle()
         self.start_servers()
         duration = Between(0, 1200)
