@@ -189,24 +189,29 @@ class Adopt(unittest.TestCase):
         self.assertIn("manages this", self.machines[0].run(command))
 
     def assert_undone(self, configuration):
-        first = self.machines[0]
-        self.assertEqual(first.run("crm configure show"), configuration)
-        for verb, expected in (("is-active", ["active", "inactive"]),
-                               ("is-enabled", ["enabled", "disabled"])):
-            self.assertEqual(first.run(f"systemctl {verb} pacemaker musterd", check=False)
-                             .replace("failed", "inactive").split(), expected)
+        self.assertEqual(self.machines[0].run("crm configure show"), configuration)
+        for machine in self.machines:
+            states = machine.run("systemctl is-active pacemaker musterd muster-adopt;"
+                                 " systemctl is-enabled pacemaker musterd", check=False)
+            self.assertEqual(states.replace("failed", "inactive").split(),
+                             ["active", "inactive", "inactive", "enabled", "disabled"])
 
     def fail_and_cancel(self):
-        """A failure is undone at once, and half a change by the opposite command."""
+        """A failure on any node is undone at once, and half a change by the opposite command."""
         first = self.machines[0]
         configuration = first.run("crm configure show")
-        first.write(BROKEN_UNIT, "[Service]\nExecStartPre=/bin/false\nRestart=no\n")
-        first.run("systemctl daemon-reload")
-        self.assertIn("Pacemaker manages this cluster as before",
-                      first.run("! muster cluster adopt --yes 2>&1"))
-        self.assert_undone(configuration)
-        os.unlink(first.path(BROKEN_UNIT))
-        first.run("systemctl daemon-reload && muster cluster adopt --yes")
+        for index in (0, len(self.machines) - 1):
+            broken = self.machines[index]
+            broken.write(BROKEN_UNIT, "[Service]\nExecStartPre=/bin/false\nRestart=no\n")
+            broken.run("systemctl daemon-reload")
+            for machine in self.machines[:index]:
+                machine.run("muster cluster adopt --yes")
+            self.assertIn("Pacemaker manages this cluster as before",
+                          broken.run("! muster cluster adopt --yes 2>&1", timeout=400))
+            self.assert_undone(configuration)
+            os.unlink(broken.path(BROKEN_UNIT))
+            broken.run("systemctl daemon-reload")
+        first.run("muster cluster adopt --yes")
         self.assertIn("no service was touched", first.run("muster cluster adopt --back --yes"))
         self.assert_undone(configuration)
 

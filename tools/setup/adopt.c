@@ -6,9 +6,9 @@
  * switches its units. The last node gives the CIB to the new manager, which
  * might not accept one before it has a majority.
  *
- * Invariant: a failure on a node restores that node, and the cluster if no
- * other node has changed. From every other state, the same command continues
- * and the command for the opposite direction returns. */
+ * Invariant: a failure restores the cluster if every node that has changed has
+ * its follower (followers.h). From every other state, the same command
+ * continues and the command for the opposite direction returns. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,13 +17,19 @@
 #include "base/text.h"
 #include "tools/common/arguments.h"
 #include "tools/common/output.h"
+#include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
-enum { START_MS = 180000, REJOIN_MS = 45000, PAUSE_US = 300000 };
+enum {
+    START_MS = 180000,
+    REJOIN_MS = 45000,
+    FOLLOW_MS = 24 * 3600 * 1000,
+    PAUSE_US = 300000,
+};
 
 /* A manager as the destination of a change. */
 struct side {
@@ -38,9 +44,11 @@ struct adopt {
     struct side from;
     struct side to;
     const char *retired; /* Where the earlier state of 'to' is; or null. */
+    size_t changed_count; /* Other nodes that no longer run 'from'. */
     bool is_first;       /* This run has begun the handover. */
     bool is_retired;     /* This run has retired the earlier state of 'to'. */
     bool is_switching;   /* This run has touched the units. */
+    bool is_cancelling;  /* 'from' never had the configuration. */
     bool is_ending;      /* The maintenance might be over. */
 };
 
@@ -75,6 +83,26 @@ state_find(const struct mu_doc *cib, const char *node)
     return NULL;
 }
 
+static bool
+is_member(const struct mu_doc *cib, const char *node)
+{
+    const struct mu_doc_element *state = state_find(cib, node);
+
+    return state && is_yes(mu_doc_get(state, "in_ccm")) &&
+           is_yes(mu_doc_get(state, "crmd"));
+}
+
+static size_t
+absent_count(const struct adopt *adopt, const struct mu_doc *cib)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
+        count += !is_member(cib, adopt->machine.conf.nodes[i].name);
+    }
+    return count;
+}
+
 /* The nodes of corosync.conf that take part, or those that do not, but for this
  * one, with commas between them. */
 static const char *
@@ -86,11 +114,9 @@ others_find(const struct adopt *adopt, const struct mu_doc *cib, bool are_there)
     mu_text_buffer_add(&text, "%s", "");
     for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
         const char *name = adopt->machine.conf.nodes[i].name;
-        const struct mu_doc_element *state = state_find(cib, name);
-        bool is_there = state && is_yes(mu_doc_get(state, "in_ccm")) &&
-                        is_yes(mu_doc_get(state, "crmd"));
 
-        if (is_there == are_there && strcmp(name, adopt->machine.name) != 0) {
+        if (is_member(cib, name) == are_there &&
+            strcmp(name, adopt->machine.name) != 0) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                name);
         }
@@ -317,6 +343,7 @@ finish(struct adopt *adopt, bool checks_plan)
     }
     if (!code) {
         (void)unlink(adopt->to.saved_cib);
+        mu_followers_send(to, MU_FOLLOWERS_EXIT);
     }
     return code;
 }
@@ -368,6 +395,9 @@ arrive(struct adopt *adopt, const char *left)
     } else if (left && !*left) {
         code = timeout_fail(adopt, absent);
     } else {
+        if (!adopt->is_cancelling) {
+            mu_followers_start(adopt->tool, &adopt->to.manager);
+        }
         mu_output_format("%s runs here, services run on, and the cluster is in "
                          "maintenance until all nodes have changed.\n"
                          "Now run on %s:\n  %s\n",
@@ -405,32 +435,37 @@ reversed(const struct adopt *adopt)
                           .to = adopt->from};
 }
 
-/* Ends the handover that this run has begun, in the old manager. */
+/* Returns the other nodes to the old manager, and ends the handover there. */
 static int
 cluster_restore(const struct adopt *adopt)
 {
     struct adopt back = reversed(adopt);
     enum progress progress = PROGRESS_COMPLETE;
     const char *absent = "";
+    bool is_restarted = adopt->is_switching || adopt->changed_count > 0;
     int code = MU_TOOL_OK;
 
     /* A manager that was restarted on all nodes has lost its tickets. */
     (void)rename(adopt->to.saved_cib, adopt->from.saved_cib);
-    if (adopt->is_switching) {
+    if (adopt->changed_count > 0) {
+        mu_output_format("The other nodes return to %s.\n",
+                         adopt->from.manager.name);
+        mu_followers_send(&adopt->to.manager, MU_FOLLOWERS_RETURN);
+    }
+    if (is_restarted) {
         code = progress_wait(&back, START_MS, &progress, &absent);
     }
     if (!code && progress < PROGRESS_COMPLETE) {
         code = timeout_fail(&back, absent);
     }
-    return code ? code : finish(&back, adopt->is_switching);
+    return code ? code : finish(&back, is_restarted);
 }
 
 static int
-undo(const struct adopt *adopt)
+undo(const struct adopt *adopt, bool is_whole)
 {
     int code = MU_TOOL_OK;
 
-    mu_setup_machine_ignore_signals();
     if (adopt->is_switching) {
         code = unit_restore(adopt, &adopt->to, false);
     }
@@ -441,7 +476,7 @@ undo(const struct adopt *adopt)
     if (!code && adopt->is_switching) {
         code = unit_restore(adopt, &adopt->from, true);
     }
-    if (!code && adopt->is_first) {
+    if (!code && is_whole) {
         code = cluster_restore(adopt);
     }
     if (code) {
@@ -449,9 +484,54 @@ undo(const struct adopt *adopt)
     }
     (void)unlink(adopt->to.saved_cib);
     mu_output_format("%s manages this %s as before.\n",
-                     adopt->from.manager.name,
-                     adopt->is_first ? "cluster" : "node");
-    return adopt->is_first ? MU_TOOL_FAILED : remedy_print(adopt);
+                     adopt->from.manager.name, is_whole ? "cluster" : "node");
+    return is_whole ? MU_TOOL_FAILED : remedy_print(adopt);
+}
+
+/* Restores as much as possible. 'is_last': no other node runs the old manager. */
+static int
+failure_handle(const struct adopt *adopt, bool is_last)
+{
+    if (adopt->is_ending) {
+        return remedy_print(adopt);
+    }
+    mu_setup_machine_ignore_signals();
+    if (adopt->changed_count == 0 ||
+        mu_followers_count(&adopt->to.manager) == adopt->changed_count) {
+        return undo(adopt, true);
+    }
+    /* The last of several nodes would gain nothing by returning alone. */
+    return is_last && mu_setup_manager_is_active(&adopt->to.manager)
+               ? remedy_print(adopt)
+               : undo(adopt, false);
+}
+
+/* Runs on a node that has changed, until the handover is over. */
+static int
+follow(const struct adopt *adopt)
+{
+    enum mu_followers_order order =
+        mu_followers_receive(&adopt->to.manager, FOLLOW_MS);
+    const char *absent = "";
+
+    if (order == MU_FOLLOWERS_EXIT) {
+        (void)unlink(adopt->to.saved_cib);
+    }
+    /* Stopping a manager that is out of maintenance would stop services. */
+    if (order != MU_FOLLOWERS_RETURN ||
+        access(adopt->to.saved_cib, F_OK) != 0 ||
+        progress_get(adopt, &absent) == PROGRESS_DONE) {
+        return MU_TOOL_OK;
+    }
+    mu_setup_machine_ignore_signals();
+    mu_output_format("The change failed on another node; returning to %s.\n",
+                     adopt->from.manager.name);
+    if (unit_restore(adopt, &adopt->to, false) ||
+        unit_restore(adopt, &adopt->from, true)) {
+        return remedy_print(adopt);
+    }
+    (void)rename(adopt->to.saved_cib, adopt->from.saved_cib);
+    return MU_TOOL_OK;
 }
 
 /* ---- The ways ------------------------------------------------------------ */
@@ -526,10 +606,11 @@ change(struct adopt *adopt, const struct mu_doc *cib)
     const char *left = "";
     int code = check(adopt, cib);
 
-    if (code) {
-        return code;
-    }
     adopt->is_first = !mu_handover_is_marked(cib);
+    if (code) {
+        return adopt->is_first ? code : remedy_print(adopt);
+    }
+    adopt->changed_count = absent_count(adopt, cib);
     plan_print(adopt);
     if (adopt->is_first && adopt->to.manager.is_ours) {
         mu_output_line("Members of the group haclient keep their access; see "
@@ -542,19 +623,15 @@ change(struct adopt *adopt, const struct mu_doc *cib)
     if (code) {
         return code;
     }
+    mu_followers_stop();
     if (node_switch(adopt, cib, &left)) {
-        return undo(adopt);
+        return failure_handle(adopt, false);
     }
-    if (!arrive(adopt, left)) {
-        old_log_rotate(adopt);
-        return MU_TOOL_OK;
+    if (arrive(adopt, left)) {
+        return failure_handle(adopt, !*left);
     }
-    /* The last of several nodes would gain nothing by returning alone. */
-    return !adopt->is_ending &&
-                   (adopt->is_first || *left ||
-                    !mu_setup_manager_is_active(&adopt->to.manager))
-               ? undo(adopt)
-               : remedy_print(adopt);
+    old_log_rotate(adopt);
+    return MU_TOOL_OK;
 }
 
 /* Returns a node that has changed to a manager without a configuration. The
@@ -575,6 +652,8 @@ cancel(struct adopt *adopt, const struct mu_doc *cib)
     if (code) {
         return code;
     }
+    adopt->is_cancelling = true;
+    mu_followers_stop();
     if (unit_restore(adopt, &adopt->from, false) ||
         unit_restore(adopt, &adopt->to, true)) {
         return remedy_print(adopt);
@@ -612,6 +691,7 @@ resume(struct adopt *adopt)
         mu_output_format("The change to %s would continue.\n", to->name);
         return MU_TOOL_OK;
     }
+    mu_followers_stop();
     return (!is_active && unit_change(adopt, &adopt->to, "enable")) ||
                    arrive(adopt, *absent ? absent : NULL)
                ? remedy_print(adopt)
@@ -671,5 +751,13 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
                                   "\"muster cluster init\"");
     }
     code = mu_setup_machine_check_ours(&adopt.machine, &adopt.machine.conf);
-    return code ? code : run(&adopt);
+    if (code) {
+        return code;
+    }
+    if (!mu_arguments_has(tool, "--follower")) {
+        return run(&adopt);
+    }
+    return tool->is_dry_run
+               ? mu_tool_usage(tool, "--follower does not support --dry-run")
+               : follow(&adopt);
 }
