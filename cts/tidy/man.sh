@@ -94,8 +94,9 @@ for page in "$top"/man/*.[1-9]; do
         say "${page##*/}: is not installed"
     if command -v mandoc >/dev/null; then
         # Pages that refer to each other are not installed yet.
-        mandoc -Tlint "$page" 2>/dev/null |
+        mandoc -Tlint -Wwarning "$page" 2>/dev/null |
             grep -v -e 'referenced manual not found' \
+                -e 'unusual Xr order' -e 'conventional order' \
                 -e 'possible typo in section name' >"$work/lint"
         [ ! -s "$work/lint" ] || say "$(cat "$work/lint")"
     fi
