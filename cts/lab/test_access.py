@@ -459,6 +459,35 @@ class NarrowRole(Views):
             self.assertEqual((hidden.stdout, hidden.stderr), (missing.stdout, missing.stderr))
 
 
+class HiddenJob(Views):
+    def test_requests_do_not_reveal_it(self) -> None:
+        self.load(CONFIGURATION + "role most write xpath:/cib deny ref:vault\n"
+                  "acl_target eve most\nacl_target carl look\n")
+        for resource in ("web", "vault"):
+            self.good("job", "submit", "--with", resource, "--hold", "--", "true")
+        self.assertIn("belongs to root", self.as_user("eve", "job", "cancel", "1").stderr)
+        for line in ("job cancel {}", "job submit --after {} -- true"):
+            hidden, missing = (self.as_user("eve", *line.format(number).split())
+                               for number in (2, 99))
+            self.assertIn("no such job", hidden.stderr, line)
+            self.assertEqual((hidden.stdout, hidden.stderr), (missing.stdout, missing.stderr))
+        self.check_waiting_clients_are_authorized_again()
+
+    def check_waiting_clients_are_authorized_again(self) -> None:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waits = {name: pool.submit(self.as_user, name, "--timeout", "30", "api", "job-wait", job)
+                     for name, job in (("anna", "id=2"), ("carl", "id=2"), ("eve", "id=1"))}
+            self.assertFalse(concurrent.futures.wait(waits.values(), timeout=2).done)
+            self.load("acl_target carl most\n")
+            self.good("configure", "delete", "eve")
+            for name, refusal in (("carl", "no such job"), ("eve", "may not see anything")):
+                done = waits[name].result()
+                self.assertIn(refusal, done.stdout + done.stderr, name)
+            self.assertFalse(waits["anna"].done())
+            self.good("job", "cancel", "2")
+            self.assertEqual(waits["anna"].result().returncode, 0)
+
+
 class ChangedRole(Views):
     def test_metrics_follow_changes_after_a_refusal(self):
         def scrape():

@@ -52,8 +52,8 @@ mu_api_access_forget(struct mu_api_access *access, uint64_t client)
     }
 }
 
-static const struct mu_api_credentials *
-client_find(const struct mu_api_access *access, uint64_t client)
+const struct mu_api_credentials *
+mu_api_access_find(const struct mu_api_access *access, uint64_t client)
 {
     for (uint32_t i = 0; i < access->clients_count; i++) {
         if (access->clients[i].id == client) {
@@ -67,7 +67,7 @@ bool
 mu_api_access_remember(struct mu_api_access *access, uint64_t client,
                        const struct mu_api_credentials *credentials)
 {
-    if (client_find(access, client)) {
+    if (mu_api_access_find(access, client)) {
         return true;
     }
     if (access->clients_count == access->clients_capacity) {
@@ -99,7 +99,7 @@ mu_api_access_client(struct mu_api *api, const struct mu_api_credentials *who)
 static struct mu_acl_view *
 limits_of(struct mu_api *api, uint64_t client)
 {
-    const struct mu_api_credentials *who = client_find(api->access, client);
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, client);
 
     return who ? mu_api_access_client(api, who).view : NULL;
 }

@@ -104,6 +104,35 @@ submit(struct mu_api *api, const struct mu_api_call *call,
     api->waiters[api->waiters_count - 1].is_job = true;
 }
 
+/* Returns whether job 'id' is missing, or hidden and not the client's own. The cluster
+ * knows no roles, and its refusal would distinguish the two. */
+static bool
+is_unknown(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
+{
+    const struct mu_job *job = mu_job_table_find(&mu_api_state(api)->jobs, id);
+
+    return !job || (!mu_authorize_is_job_owner(call->credentials, job) &&
+                    is_hidden(api, call, (json_int_t)id));
+}
+
+/* Returns whether the client's roles hide anything, and 'entry' refers to an unknown job. */
+static bool
+names_unknown_job(struct mu_api *api, const struct mu_api_call *call,
+                  const struct mu_job_entry *entry)
+{
+    const struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
+
+    if (!view || view->is_open || view->is_reader || call->credentials->is_job_only) {
+        return false;
+    }
+    for (uint32_t i = 0; i < entry->job.after_count; i++) {
+        if (is_unknown(api, call, entry->job.after[i])) {
+            return true;
+        }
+    }
+    return entry->type == MU_JOB_ENTRY_WORD && is_unknown(api, call, entry->id);
+}
+
 /* A submission, or a word about a job. */
 void
 mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
@@ -121,6 +150,8 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
     }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
+    } else if (names_unknown_job(api, call, &entry)) {
+        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
     } else {
         submit(api, call, &entry);
     }
@@ -231,30 +262,39 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
+/* Answers "job-wait" if the job has ended or the client cannot see it. Returns false if the
+ * client has to wait. */
+static bool
+answer_wait(struct mu_api *api, const struct mu_api_call *call, const struct mu_job *job)
+{
+    if (!job || is_hidden(api, call, (json_int_t)job->id) ||
+        (call->credentials->is_job_only && !mu_authorize_is_job_owner(call->credentials, job))) {
+        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
+        return true;
+    }
+    if (job->ended_ms) {
+        mu_api_access_tell(api, call->client, json_object());
+    }
+    return job->ended_ms != 0;
+}
+
 void
 mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
 {
     json_int_t id = json_integer_value(json_object_get(call->request, "id"));
     const struct mu_state *state = state_for_job(api, id);
-    const struct mu_job *job =
-        state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id) : NULL;
 
     if (!state) {
         refuse_not_ready(api, call);
         return;
     }
-    if (!job || is_hidden(api, call, id) ||
-        (call->credentials->is_job_only && !mu_authorize_is_job_owner(call->credentials, job))) {
-        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
-        return;
-    }
-    if (job->ended_ms) {
-        mu_api_access_tell(api, call->client, json_object());
+    if (answer_wait(api, call, id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id) : NULL)) {
         return;
     }
     for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
         if (api->job_waiters[i].client == 0) {
-            api->job_waiters[i] = (struct mu_api_job_waiter){call->client, job->id};
+            api->job_waiters[i] =
+                (struct mu_api_job_waiter){call->client, (uint64_t)id, state->config_index};
             return;
         }
     }
@@ -263,25 +303,41 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
                          "\"jobs\"");
 }
 
+/* Returns false, and refuses the request, if a waiting client may no longer send it. */
+static bool
+is_still_authorized(struct mu_api *api, const struct mu_api_call *call)
+{
+    static const struct mu_request_kind kind = {.name = "job-wait", .is_job = true};
+    const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
+    struct mu_errbuf err = {.text = ""};
+    int rc = mu_authorize_request(&client, &kind, NULL, &err);
+
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    }
+    return rc == 0;
+}
+
 void
 mu_api_job_changed(struct mu_api *api)
 {
     const struct mu_state *state = mu_api_state(api);
 
     for (size_t i = 0; state && i < MU_API_JOB_WAITERS_COUNT; i++) {
-        struct mu_api_job_waiter waiter = api->job_waiters[i];
+        struct mu_api_job_waiter *waiter = &api->job_waiters[i];
+        struct mu_api_call call = {.client = waiter->client};
         const struct mu_job *job =
-            waiter.client ? mu_job_table_find(&state->jobs, waiter.job) : NULL;
+            call.client ? mu_job_table_find(&state->jobs, waiter->job) : NULL;
 
-        if (waiter.client == 0 || (job && !job->ended_ms) ||
-            !state_for_job(api, (json_int_t)waiter.job)) {
+        /* Evaluating roles is expensive, and only a new configuration changes them. */
+        if (call.client == 0 || !state_for_job(api, (json_int_t)waiter->job) ||
+            (job && !job->ended_ms && waiter->config_index == state->config_index)) {
             continue;
         }
-        api->job_waiters[i].client = 0;
-        if (job) {
-            mu_api_access_tell(api, waiter.client, json_object());
-        } else {
-            mu_api_access_refuse(api, waiter.client, -ENOENT, unknown_job);
+        waiter->config_index = state->config_index;
+        call.credentials = mu_api_access_find(api->access, call.client);
+        if (!call.credentials || !is_still_authorized(api, &call) || answer_wait(api, &call, job)) {
+            waiter->client = 0;
         }
     }
 }

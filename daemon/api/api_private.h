@@ -32,6 +32,7 @@ struct mu_api_waiter {
 struct mu_api_job_waiter {
     uint64_t client; /* 0: the slot is free. */
     uint64_t job;
+    uint64_t config_index; /* Of the configuration whose roles let it see the job. */
 };
 
 /* Each holds one of the daemon's few connections; further clients poll. */
@@ -137,6 +138,10 @@ void mu_api_access_forget(struct mu_api_access *access, uint64_t client);
 /* Keeps the credentials for later responses and events. Returns false without memory. */
 bool mu_api_access_remember(struct mu_api_access *access, uint64_t client,
                             const struct mu_api_credentials *credentials);
+
+/* Returns the credentials of 'client', or null if it has sent no known request. */
+const struct mu_api_credentials *mu_api_access_find(const struct mu_api_access *access,
+                                                    uint64_t client);
 
 /* Returns what restricts 'who' now; valid until the next text is sent to any client. */
 struct mu_authorize_client mu_api_access_client(struct mu_api *api,
