@@ -435,6 +435,10 @@ class NarrowRole(Views):
             self.assertEqual(done.returncode, 0, (line, done.stderr))
             self.assertIn("is unknown here", done.stderr, line)
             self.assertNotIn("your roles", done.stdout, line)
+        for line in ("resource operations", "resource operations web", "cibstatus show",
+                     "cibstatus save /tmp/status.xml", "site ticket show east"):
+            self.assertIn("is unknown here", self.as_user("eve", *line.split()).stderr, line)
+            self.assertNotIn("your roles", self.as_user("anna", *line.split()).stderr, line)
 
     def check_changes_need_no_status(self) -> None:
         self.load("role editor write xpath:/cib/configuration\nacl_target carl editor\n")

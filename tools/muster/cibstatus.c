@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "tools/common/output.h"
+#include "tools/common/snapshot.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
 #include "tools/muster/shadow.h"
@@ -84,6 +85,7 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    mu_snapshot_warn_hidden(tool);
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit.doc, &text);
     mu_cib_edit_close(&edit);
@@ -131,6 +133,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
             mu_doc_first_named(mu_doc_root(edit.doc), "status");
         struct mu_text_buffer text;
 
+        mu_snapshot_warn_hidden(tool);
         mu_text_buffer_init(&text, &tool->arena);
         if (status) {
             mu_doc_write_pretty(status, 0, &text);

@@ -9,6 +9,7 @@
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
+#include "tools/common/snapshot.h"
 #include "tools/muster/commands.h"
 
 static const char *
@@ -138,6 +139,10 @@ show_tickets(struct mu_tool *tool, const char *ticket)
         }
     }
     mu_cib_edit_close(&edit);
+    mu_snapshot_warn_hidden(tool);
+    if (tool->is_status_hidden) {
+        return mu_tool_fail(tool, "the state of ticket \"%s\" is not visible", ticket);
+    }
     return mu_tool_fail(tool,
                         "%s: this ticket was never granted; grant it "
                         "with: muster site ticket grant %s",

@@ -10,6 +10,7 @@
 #include "crm/values.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/output.h"
+#include "tools/common/snapshot.h"
 #include "tools/muster/commands.h"
 
 static json_t *
@@ -48,6 +49,7 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    mu_snapshot_warn_hidden(tool);
     operations = json_array();
     root = mu_doc_root(edit.doc);
     for (const struct mu_doc_element *one = root; one;
@@ -81,8 +83,9 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     mu_cib_edit_close(&edit);
     if (count == 0 && argc > 0) {
         json_decref(operations);
-        return mu_tool_fail(tool, "%s: nothing has been done with it yet",
-                            argv[0]);
+        return mu_tool_fail(tool, "%s: %s", argv[0],
+                            tool->is_status_hidden ? "no operation is visible"
+                                                   : "nothing has been done with it yet");
     }
     (void)mu_tool_answer(tool, json_pack("{s:o}", "operations", operations));
     return MU_TOOL_OK;
