@@ -78,6 +78,19 @@ class TextTest(OnFile):
                 self.load_refused(f"primitive a {DUMMY}\nclone c a meta {meta}\n",
                                   holds)
 
+    def test_invalid_timeouts_in_xml_are_reported_once(self):
+        pair = '<{0}_attributes id="{1}"><nvpair id="{1}-1" name="{2}" value="soon"/></{0}_attributes>'
+        warnings = self.load(
+            '<configuration><resources><primitive id="power" class="stonith" type="fence_dummy">'
+            + pair.format("instance", "p", "pcmk_off_timeout")
+            + '</primitive></resources><alerts><alert id="mail" path="/bin/true">'
+            + pair.format("meta", "m", "timeout") + "</alert></alerts></configuration>\n")
+        verify, check = self.run_tool("configure", "verify"), self.run_tool("check")
+        self.assertEqual((verify.returncode, check.returncode), (1, 4))
+        for output in (warnings, verify.stderr, check.stdout):
+            for fault in ('"power": pcmk_off_timeout=soon', '"mail": timeout=soon'):
+                self.assertEqual(output.count(fault), 1, output)
+
     def test_what_is_not_run_yet_is_said(self):
         said = self.load(
             '<resources><primitive id="far" class="ocf" provider="pacemaker" '

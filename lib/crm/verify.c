@@ -485,18 +485,11 @@ device_params_check(struct verify *verify,
                                                        : NULL;
              pair; pair = mu_doc_next(pair)) {
             const char *name = mu_doc_get(pair, "name");
-            const char *value = name ? mu_doc_get(pair, "value") : NULL;
-            const char *fault =
-                value ? mu_device_judge(&verify->arena, name, value) : NULL;
 
             pair_effect_check(verify, id, MU_SCOPE_DEVICE, pair);
             if (name && strncmp(name, "pcmk_", 5) == 0 &&
                 !mu_option_find(MU_SCOPE_DEVICE, name)) {
                 unknown_option(verify, id, MU_SCOPE_DEVICE, name);
-            } else if (fault) {
-                mu_report_warning(verify->report, NULL, id,
-                                  "\"%.80s\": %.80s=%.80s %s", id, name, value,
-                                  fault);
             }
         }
     }
