@@ -200,6 +200,17 @@ class Options(OnFile):
         self.assertEqual(self.run_tool("status", "--classic").stderr, "")
         self.assertEqual(self.run_tool("--utc", "-f", "-", text="node show\n").stderr, "")
 
+    def test_options_of_changes_warn_only_where_they_have_no_effect(self) -> None:
+        for line, option, name in (("node show", "-w", "--wait"), ("ra classes", "-F", "--force"),
+                                   ("configure access", "-v", "--full"),
+                                   ("status", "--message=why", "--message")):
+            plain, done = (self.run_tool(*line.split(), *more) for more in ([], [option, option]))
+            self.assertEqual((done.returncode, done.stdout), (plain.returncode, plain.stdout))
+            self.assertEqual(done.stderr.count(f'"{name}" has no effect on "{line}"'), 1, line)
+        for line in ("-F -w node show", "node show --full", "configure show -v", "why --full",
+                     "ra info Dummy --full", "node standby alpha -F -w -v -m why"):
+            self.assertNotIn("no effect", self.run_tool(*line.split()).stderr, line)
+
     def test_apply_compares_the_revision_of_a_file(self) -> None:
         path = self.write("new.crm", "property stonith-enabled=false\n")
         self.refused("apply", path, "--if-revision", "0.6", code=5, holds="0.7, not 0.6")

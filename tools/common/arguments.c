@@ -112,7 +112,7 @@ record(struct mu_tool *tool, const struct mu_tool_option *option, char **argv, i
     struct mu_tool_given *given = mu_vec_add(&tool->arena, &tool->given);
     bool is_on = false;
 
-    given->option = option;
+    *given = (struct mu_tool_given){.option = option};
     if (option->kind != MU_ARGUMENT_FLAG) {
         given->text = equals ? equals + 1 : *at + 1 < end ? argv[++*at] : NULL;
     } else if (equals && (mu_text_parse_bool(equals + 1, &is_on) || !is_on)) {
@@ -179,6 +179,7 @@ mu_arguments_parse_common(struct mu_tool *tool, int *argc, char **argv)
         if (option) {
             record(tool, option, argv, &i, *argc);
             store(tool, &tool->given.items[tool->given.count - 1]);
+            tool->given.items[tool->given.count - 1].is_leading = count == 0;
         } else if (!is_over && strcmp(argv[i], "--") == 0) {
             is_over = true;
             tool->rest_count = *argc - 1 - i;

@@ -45,7 +45,11 @@ struct mu_tool_given {
     const struct mu_tool_option *option;
     const char *text; /* Null for a flag. */
     int64_t number;   /* Of a NUMBER or a DURATION. */
+    bool is_leading;  /* A common option before the first word of the command. */
 };
+
+/* The common options that only changes obey, unless a command's row says otherwise. */
+#define MU_ARGUMENTS_CHANGE_OPTIONS "--force --full --message --wait"
 
 /* The options that every command accepts. */
 extern const struct mu_tool_option mu_arguments_common[];

@@ -98,6 +98,7 @@ struct mu_tool_command {
     const char *datum;   /* Handed to 'run' in the tool, or null. */
     bool has_no_preview; /* It changes files, and no cluster: --dry-run is refused. */
     bool is_read_only;   /* It changes nothing, so it needs no --dry-run. */
+    const char *ignored; /* Common options without effect, or null; see command.def. */
 };
 
 /* Says "PROGRAM COMMAND: THING: REASON; NEXT" and returns FAILED. 'format' is

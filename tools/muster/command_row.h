@@ -20,6 +20,8 @@
     {name, letter, MU_ARGUMENT_##kind, value, help, 0}
 #define COMMON(name, help) {name, NULL, MU_ARGUMENT_COMMON, NULL, help, 0}
 #define FORMAT(format, help) {"--format", NULL, MU_ARGUMENT_FORMAT, format, help, 0}
+#define IGNORES(names) .ignored = (names)
+#define IGNORES_ALL IGNORES(MU_ARGUMENTS_CHANGE_OPTIONS)
 #define HINTS(...) .hints = (const char *const[]){__VA_ARGS__, NULL}
 
 #endif /* MU_TOOLS_MUSTER_COMMAND_ROW_H */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "model/names.h"
 #include "tools/common/arguments.h"
 #include "tools/common/node_spelling.h"
 #include "tools/common/output.h"
@@ -202,16 +203,37 @@ list_commands_with(struct mu_tool *tool, const char *name)
     return list;
 }
 
-/* A common option without help works only where a row declares it. Release 0.2 accepts it
- * everywhere, so an error would break scripts. */
+/* crmsh takes these options before any command, and wrapper scripts always pass them. */
+static bool
+is_crmsh_global(const struct mu_tool_given *given)
+{
+    return given->is_leading && mu_names_is_among(given->option->name, "--force --wait");
+}
+
+/* Release 0.2 accepts the common options everywhere, so an error would break scripts. */
 static void
 warn_of_ignored_options(struct mu_tool *tool, const struct mu_tool_command *command)
 {
+    const char *ignored = command->ignored        ? command->ignored
+                          : command->is_read_only ? MU_ARGUMENTS_CHANGE_OPTIONS
+                                                  : "";
+
     for (const struct mu_tool_option *one = mu_arguments_common; one->name; one++) {
-        if (!one->help && mu_arguments_has(tool, one->name) &&
-            !mu_arguments_find(command->options, one->name)) {
+        bool is_given = false;
+
+        for (size_t i = 0; i < tool->given.count; i++) {
+            is_given |=
+                tool->given.items[i].option == one && !is_crmsh_global(&tool->given.items[i]);
+        }
+        if (!is_given || mu_arguments_find(command->options, one->name)) {
+            continue;
+        }
+        if (!one->help) { /* It works only where a row declares it. */
             mu_tool_warn(tool, "option \"%s\" has no effect on this command; use it with %s",
                          one->name, list_commands_with(tool, one->name));
+        } else if (mu_names_is_among(one->name, ignored)) {
+            mu_tool_warn(tool, "option \"%s\" has no effect on \"%s\"; omit it", one->name,
+                         command->name);
         }
     }
 }
