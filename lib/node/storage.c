@@ -117,25 +117,11 @@ steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
 }
 
 static void
-ids_visit(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
-{
-    mu_archive_count(archive, count);
-    if (*count > MU_MEMBERS_COUNT_MAX) {
-        mu_assert(archive->reader);
-        archive->reader->has_failed = true;
-        *count = 0;
-    }
-    for (uint32_t i = 0; i < *count; i++) {
-        mu_archive_u32(archive, &ids[i]);
-    }
-}
-
-static void
 kept_visit(struct mu_archive *archive, struct kept *kept)
 {
     mu_state_visit_kept(archive, kept->state);
     if (mu_archive_more(archive, kept->down_count > 0)) {
-        ids_visit(archive, kept->down_ids, &kept->down_count);
+        mu_body_ids(archive, kept->down_ids, &kept->down_count);
         mu_archive_u32(archive, &kept->ring.node);
         mu_archive_u64(archive, &kept->ring.seq);
         mu_archive_text(archive, &kept->boot_id);
@@ -148,7 +134,7 @@ promise_visit(struct mu_archive *archive, struct promise *promise)
     mu_archive_u64(archive, &promise->epoch);
     mu_archive_u64(archive, &promise->covered_epoch);
     mu_archive_u64(archive, &promise->covered_index);
-    ids_visit(archive, promise->ids, &promise->count);
+    mu_body_ids(archive, promise->ids, &promise->count);
     mu_archive_span(archive, &promise->kept);
 }
 

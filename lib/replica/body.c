@@ -18,8 +18,8 @@ mu_body_zone(struct mu_archive *archive, struct mu_zone *zone)
     }
 }
 
-static void
-visit_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
+void
+mu_body_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
 {
     mu_archive_count(archive, count);
     if (*count > MU_MEMBERS_COUNT_MAX) {
@@ -63,7 +63,7 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
     mu_archive_u64(archive, &body->digest_low);
     mu_archive_u64(archive, &body->state_index);
     mu_archive_u64(archive, &body->promised_epoch);
-    visit_ids(archive, body->promised_ids, &body->promised_count);
+    mu_body_ids(archive, body->promised_ids, &body->promised_count);
     mu_archive_u64(archive, &body->durable_epoch);
     mu_archive_u64(archive, &body->durable_index);
     mu_archive_bool(archive, &body->is_damaged);

@@ -210,6 +210,9 @@ void mu_body_parts(struct mu_archive *archive, struct mu_state_parts *parts);
 /* Visits a time zone; shared with the state. */
 void mu_body_zone(struct mu_archive *archive, struct mu_zone *zone);
 
+/* Visits at most MU_MEMBERS_COUNT_MAX node ids; a longer list fails the reader. */
+void mu_body_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count);
+
 /* Visits one action of a plan; shared with the state. */
 void mu_body_action(struct mu_archive *archive, struct mu_state_action *action);
 

@@ -316,19 +316,6 @@ visit_request(struct mu_archive *archive, struct mu_state_request *request)
 }
 
 static void
-visit_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
-{
-    mu_archive_count(archive, count);
-    if (*count > MU_MEMBERS_COUNT_MAX) {
-        archive->reader->has_failed = true;
-        *count = 0;
-    }
-    for (uint32_t i = 0; i < *count; i++) {
-        mu_archive_u32(archive, &ids[i]);
-    }
-}
-
-static void
 visit_proposal(struct mu_archive *archive, struct mu_state_proposal *proposal)
 {
     mu_archive_bool(archive, &proposal->is_present);
@@ -339,8 +326,8 @@ visit_proposal(struct mu_archive *archive, struct mu_state_proposal *proposal)
     mu_archive_u64(archive, &proposal->index);
     mu_archive_u64(archive, &proposal->origin_incarnation);
     mu_archive_u64(archive, &proposal->request);
-    visit_ids(archive, proposal->acked, &proposal->acked_count);
-    visit_ids(archive, proposal->refused, &proposal->refused_count);
+    mu_body_ids(archive, proposal->acked, &proposal->acked_count);
+    mu_body_ids(archive, proposal->refused, &proposal->refused_count);
     mu_archive_text(archive, &proposal->refusal);
     mu_archive_span(archive, &proposal->xml);
     mu_archive_span(archive, &proposal->former);
@@ -438,7 +425,7 @@ visit_appendix(struct mu_archive *archive, struct mu_state *state)
     struct mu_state_proposal *proposal = &state->proposal;
     uint32_t ignored;
 
-    visit_ids(archive, proposal->asked, &proposal->asked_count);
+    mu_body_ids(archive, proposal->asked, &proposal->asked_count);
     mu_archive_u32(archive, &proposal->needed_count);
     mu_archive_bool(archive, &proposal->is_refused);
     mu_body_zone(archive, &state->zone);
