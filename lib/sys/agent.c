@@ -135,13 +135,10 @@ params_set(struct mu_agent_env *env, const struct mu_agent_context *context,
     return 0;
 }
 
-int
-mu_agent_ocf_command(const struct mu_agent_context *context,
-                     struct mu_agent_command *ret_command,
-                     struct mu_errbuf *err)
+static int
+command_make(const struct mu_agent_context *context, const char *action, bool is_ocf,
+             struct mu_agent_command *ret_command, struct mu_errbuf *err)
 {
-    const struct mu_exec_request *request = context->request;
-    struct mu_arena *arena = context->arena;
     struct mu_agent_env env;
     char *path;
     char **argv;
@@ -151,18 +148,29 @@ mu_agent_ocf_command(const struct mu_agent_context *context,
         return rc;
     }
     mu_agent_env_init(&env, context, environ, "pacemaker-execd");
-    mu_agent_env_put_ocf(&env, context);
-    rc = params_set(&env, context, err);
-    if (rc < 0) {
-        return rc;
+    if (is_ocf) {
+        mu_agent_env_put_ocf(&env, context);
+        rc = params_set(&env, context, err);
+        if (rc < 0) {
+            return rc;
+        }
     }
-    argv = mu_arena_new(arena, char *, 3);
+    argv = mu_arena_new(context->arena, char *, 3);
     argv[0] = path;
-    argv[1] = mu_text_make(arena, "%s",
-                           context->action ? context->action : request->op.name);
+    argv[1] = mu_arena_strdup(context->arena, action);
     *ret_command = (struct mu_agent_command){
         .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
     return 0;
+}
+
+int
+mu_agent_ocf_command(const struct mu_agent_context *context,
+                     struct mu_agent_command *ret_command,
+                     struct mu_errbuf *err)
+{
+    const char *action = context->action ? context->action : context->request->op.name;
+
+    return command_make(context, action, true, ret_command, err);
 }
 
 int
@@ -170,23 +178,8 @@ mu_agent_lsb_command(const struct mu_agent_context *context,
                      struct mu_agent_command *ret_command,
                      struct mu_errbuf *err)
 {
-    const struct mu_exec_request *request = context->request;
-    struct mu_arena *arena = context->arena;
-    struct mu_agent_env env;
-    char *path;
-    char **argv;
-    int rc = mu_agent_program(context, &path, err);
+    const char *name = context->request->op.name;
 
-    if (rc < 0) {
-        return rc;
-    }
-    mu_agent_env_init(&env, context, environ, "pacemaker-execd");
-    argv = mu_arena_new(arena, char *, 3);
-    argv[0] = path;
-    argv[1] = mu_text_make(
-        arena, "%s",
-        strcmp(request->op.name, "monitor") == 0 ? "status" : request->op.name);
-    *ret_command = (struct mu_agent_command){
-        .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
-    return 0;
+    return command_make(context, strcmp(name, "monitor") == 0 ? "status" : name, false,
+                        ret_command, err);
 }
