@@ -80,6 +80,9 @@ forbid() {
     fi
 }
 forbid daemon lib tools agents
+if grep -rnE --include='*.[ch]' '^# *include *"daemon/' daemon/web | grep -v '"daemon/web/' >&2; then
+    complain "daemon/web: is a client, and may include only its own headers from daemon"
+fi
 forbid tools lib daemon agents
 forbid 'replica|node|show' lib/sys lib/client daemon/exec daemon/web
 exit $status

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fail when the product bypasses lib/sys or lib/client, or a client uses the daemon's code.
+"""Fail when the product bypasses lib/sys or lib/client.
 
 Exceptions are in system_calls.allow. Usage: system_calls.py; srcdir as make sets it.
 """
@@ -36,22 +36,13 @@ RULES = {
     "frames": Rule(calls(r"mu_frame_\w+"),
                    ("lib/sys/frame.", "lib/client/connection.c", "daemon/api/"),
                    "use client/connection.h"),
-    "daemon": Rule(r'#include "daemon/(?!web/)[^"]*"',
-                   ("daemon/",), "clients include only lib/ and their own headers"),
 }
 
 
 def without_text(source: str) -> str:
-    """Blank out comments and literals; keep line numbers and #include lines."""
-    tokens = r'''(#include "[^"]*")|/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*\''''
-    return re.sub(tokens, lambda found: found[1] or "\n" * found[0].count("\n"), source,
-                  flags=re.S)
-
-
-def is_owner(name: str, path: str) -> bool:
-    if name == "daemon" and path.startswith("daemon/web/"):
-        return False  # The web server is a client.
-    return path.startswith(RULES[name].owners)
+    """Blank out comments and literals; keep line numbers."""
+    tokens = r'''/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*\''''
+    return re.sub(tokens, lambda found: "\n" * found[0].count("\n"), source, flags=re.S)
 
 
 def main() -> int:
@@ -65,7 +56,7 @@ def main() -> int:
         path = str(file.relative_to(top))
         code = without_text(file.read_text())
         for name, rule in RULES.items():
-            for found in () if is_owner(name, path) else re.finditer(rule.pattern, code):
+            for found in () if path.startswith(rule.owners) else re.finditer(rule.pattern, code):
                 unused.discard((path, name))
                 if (path, name) not in allowed:
                     line = code.count("\n", 0, found.start()) + 1
