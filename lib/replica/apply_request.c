@@ -129,9 +129,53 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     return mu_state_forget(state, &filter) > 0;
 }
 
-/* Cleans up 'resource' (MU_CONFIG_NONE: all) on 'node'; returns whether a row changed. */
+/* Tells whether a cleanup of 'resource' (empty: all) covers the history 'id'. Of a removed
+ * resource only the name is left, with or without an instance number. */
 static bool
-cleanup_node(struct mu_apply *apply, struct mu_state_node *node, uint32_t resource,
+is_covered(const struct mu_config *config, const char *id, const char *resource)
+{
+    size_t length = strlen(resource);
+    uint32_t at;
+
+    if (length == 0) {
+        return true;
+    }
+    at = mu_config_find_resource(config, resource);
+    if (at != MU_CONFIG_NONE) {
+        return mu_apply_belongs_to(config, id, at);
+    }
+    return strncmp(id, resource, length) == 0 && (!id[length] || id[length] == ':');
+}
+
+/* Tells whether 'resource' is configured, or was removed and has left a history. */
+static bool
+is_known(const struct mu_state *state, const char *resource)
+{
+    if (!state->config) {
+        return false;
+    }
+    if (mu_config_find_resource(state->config, resource) != MU_CONFIG_NONE) {
+        return true;
+    }
+    if (mu_state_level(state) < MU_FEATURE_CLEANUP_REMOVED) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node_history *history =
+            mu_state_node_history(state, state->nodes[i].id);
+
+        for (uint32_t j = 0; j < history->count; j++) {
+            if (is_covered(state->config, history->rows[j].op.resource, resource)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Cleans up 'resource' (empty: all) on 'node'; returns whether a row changed. */
+static bool
+cleanup_node(struct mu_apply *apply, struct mu_state_node *node, const char *resource,
              bool is_all)
 {
     const struct mu_state *state = apply->state;
@@ -143,8 +187,7 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, uint32_t resour
         const struct mu_state_history *row = &history->rows[i];
         bool is_move = *row->migrate_target != '\0';
 
-        if ((resource == MU_CONFIG_NONE ||
-             mu_apply_belongs_to(state->config, row->op.resource, resource)) &&
+        if (is_covered(state->config, row->op.resource, resource) &&
             cleanup_one(apply, node, row->op.resource, is_all)) {
             /* Its rows were those from 'i' on. After a move all replicas start over. */
             i = is_move ? 0 : i;
@@ -157,8 +200,7 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, uint32_t resour
 }
 
 static bool
-counts_clear(struct mu_state *state, struct mu_state_node *node,
-             const struct mu_config *config, uint32_t resource)
+counts_clear(struct mu_state *state, struct mu_state_node *node, const char *resource)
 {
     bool is_changed = false;
     uint32_t i = 0;
@@ -171,8 +213,7 @@ counts_clear(struct mu_state *state, struct mu_state_node *node,
         if (mu_failcount_read(name, &key) && key.op &&
             mu_text_format(id, sizeof(id), "%.*s", (int)key.resource_length,
                            key.resource) &&
-            (resource == MU_CONFIG_NONE ||
-             mu_apply_belongs_to(config, id, resource))) {
+            is_covered(state->config, id, resource)) {
             is_changed |= mu_state_set_attribute(state, node, name, NULL);
         } else {
             i++;
@@ -183,7 +224,7 @@ counts_clear(struct mu_state *state, struct mu_state_node *node,
 
 static bool
 locks_clear(struct mu_state *state, const struct mu_state_node *node,
-            uint32_t resource)
+            const char *resource)
 {
     bool is_changed = false;
     uint32_t i = 0;
@@ -192,7 +233,7 @@ locks_clear(struct mu_state *state, const struct mu_state_node *node,
         const struct mu_state_lock *lock = &state->locks[i];
 
         if (lock->node_id == node->id &&
-            mu_apply_belongs_to(state->config, lock->resource, resource)) {
+            is_covered(state->config, lock->resource, resource)) {
             is_changed |=
                 mu_state_end_locks(state, node->id, lock->resource);
         } else {
@@ -246,8 +287,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
            struct mu_errbuf *err)
 {
     struct mu_state *state = apply->state;
-    const struct mu_config *config = state->config;
-    uint32_t resource = MU_CONFIG_NONE;
+    const char *resource = body->resource;
     bool is_changed = false;
     int r;
 
@@ -259,14 +299,9 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (r < 0) {
         return r;
     }
-    if (*body->resource) {
-        resource = config ? mu_config_find_resource(config, body->resource)
-                          : MU_CONFIG_NONE;
-        if (resource == MU_CONFIG_NONE) {
-            mu_errbuf_set(err, "resource \"%s\": there is no such resource",
-                          body->resource);
-            return -ENOENT;
-        }
+    if (*resource && !is_known(state, resource)) {
+        mu_errbuf_set(err, "resource \"%s\": there is no such resource", resource);
+        return -ENOENT;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
@@ -275,7 +310,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
             continue;
         }
         is_changed |= cleanup_node(apply, node, resource, body->is_all);
-        is_changed |= counts_clear(state, node, config, resource);
+        is_changed |= counts_clear(state, node, resource);
         /* A refresh of everything is no word against a lock. */
         if (body->is_all && *body->node && *body->resource) {
             is_changed |= locks_clear(state, node, resource);

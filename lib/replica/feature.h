@@ -42,6 +42,8 @@ enum {
     MU_FEATURE_JOB_TRANSFER = 8,
     /* A configuration cannot grow beyond MU_NODES_COUNT_MAX nodes. */
     MU_FEATURE_NODE_LIMIT = 8,
+    /* A cleanup can name a removed resource. */
+    MU_FEATURE_CLEANUP_REMOVED = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
