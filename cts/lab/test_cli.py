@@ -415,8 +415,11 @@ class Cli(LabTest):
             "cibadmin", "-Q", "--xpath", "//rsc_location[@id='drbd-fence']",
             node="node3"))
         self.settle()
-        self.assertEqual(self.call("crmadmin", "-t", "2000ms", "-S", "node3"),
-                         "Controller on node3 in state S_IDLE: ok\n")
+        coordinator = self.call("crmadmin", "-D", "-q").strip()
+        self.assertEqual(self.call("crmadmin", "-t", "2000ms", "-S", coordinator),
+                         f"Controller on {coordinator} in state S_IDLE: ok\n")
+        other = next(node for node in self.lab.nodes if node != coordinator)
+        self.assertEqual(self.call("crmadmin", "-q", "-S", other), "S_NOT_DC\n")
         self.call("crmadmin", "-S", "nowhere", code=105)
 
     def test_who_leaves_a_promoted_role_to_nobody_hears_so_before(self):
@@ -497,9 +500,14 @@ class Cli(LabTest):
                               "granted"), "false\n")
         call("crm_ticket", "-t", "site", "-a")
         shown = call("stonith_admin", "-H", "*", "--output-as", "xml")
-        self.assertIn("<fence_history", shown)
+        self.assertIn('<list name="fencing history"', shown)
         self.assertNotIn('extended-status="pending"', shown)
         call("stonith_admin", "--reboot", "node2", code=1)
+
+    def test_cleanup_takes_all_units_and_knows_its_resources(self):
+        self.define("a")
+        self.call("crm_resource", "--cleanup", "-r", "a", "-n", "monitor", "-I", "2d")
+        self.call("crm_resource", "--cleanup", "-r", "nosuch", code=105)
 
     def test_maintenance_leaves_everything_alone(self):
         self.define("a")

@@ -56,12 +56,13 @@ class Daemon(socketserver.ThreadingUnixStreamServer):
         self.asked = []
         self.ahead_s = 1  # Of our clock.
         self.cib = None
+        self.is_member = True  # The local node.
 
     def answer(self, asked):
         self.asked.append(asked["request"])
         if asked["request"] == "nodes":
             return {"local": "alpha", "id": 1, "quorate": True, "nodes": [
-                {"id": 1, "name": "alpha", "member": True, "attributes": {
+                {"id": 1, "name": "alpha", "member": self.is_member, "attributes": {
                     "fail-count-web#monitor_10000": "2",
                     "fail-count-web#start_0": "1"}},
                 {"id": 2, "name": "beta", "member": False, "attributes": {}}]}
@@ -136,6 +137,72 @@ class Commands(unittest.TestCase):
                              "--tolerance", tolerance)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual(self.daemon.asked.count("fence"), count)
+
+    def output(self, *words):
+        done = self.call(*words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def test_only_a_successful_fencing_is_the_last_one(self):
+        """The expected texts are those of Pacemaker 2.1.5 with its own fencer."""
+        self.enterContext(unittest.mock.patch.dict(os.environ, TZ="UTC"))
+        self.daemon.fence("alpha", 1798280000, "on")
+        self.daemon.fence("beta", 1798280371)
+        self.daemon.fencing[-1]["by"] = "alpha"
+        for node in "alpha", "beta":
+            self.daemon.fencing.append({"target": node, "action": "off", "state": "retrying",
+                                        "asked": "2026-12-26T11:00:00Z", "reason": "<no>"})
+        self.assertEqual(self.output("stonith_admin", "--last", "alpha"),
+                         "Node alpha has never been fenced\n")
+        self.assertEqual(self.output("stonith_admin", "--last", "beta"),
+                         "Node beta last fenced at: Sat Dec 26 10:19:31 2026\n")
+        self.assertIn('<last-fenced target="beta" when="2026-12-26 10:19:31Z"/>',
+                      self.output("stonith_admin", "--last", "beta", "--output-as=xml"))
+        self.assertEqual(self.output("stonith_admin", "-H", "beta", "-q"),
+                         "1798280371\n0 events found\n")
+        self.assertEqual(self.output("stonith_admin", "-H", "BETA").splitlines(), [
+            "turning off of beta pending (<no>): client=musterd, origin=",
+            "reboot of beta successful: delegate=alpha, client=musterd, origin=alpha, "
+            "last-successful='2026-12-26 10:19:31Z'",
+            "2 events found"])
+        events = ET.fromstring(self.output("stonith_admin", "-VH", "*", "--output-as=xml"))
+        self.assertEqual([(one.get("status"), one.get("extended-status"))
+                          for one in events.findall("list/fence_event")],
+                         [("pending", "pending")] * 2 + [("success", None)] * 2)
+
+    def test_fence_devices_are_listed_and_counted(self):
+        self.daemon.cib = (CIB % "web").replace("</resources>", """
+            <primitive id="power" class="stonith" type="fence_x"><instance_attributes id="i">
+            <nvpair id="n" name="pcmk_host_list" value="beta"/></instance_attributes></primitive>
+            </resources>""")
+        for words in ("-L",), ("-l", "beta"):
+            self.assertEqual(self.output("stonith_admin", *words), "power\n1 fence device found\n")
+            answer = ET.fromstring(self.output("stonith_admin", *words, "--output-as=xml"))
+            self.assertEqual([item.text for item in answer.findall("list/item")], ["power"])
+        self.assertEqual(self.output("stonith_admin", "-l", "alpha"), "0 fence devices found\n")
+
+    def test_a_node_that_waits_for_its_peer_is_not_lost(self):
+        self.daemon.is_member = False
+        self.assertEqual(self.output("crm_node", "-l"), "1 alpha member\n2 beta lost\n")
+        self.assertEqual(self.output("crm_node", "-p"), "alpha \n")
+
+    def test_a_running_cluster_has_a_feature_set(self):
+        self.daemon.cib = (CIB % "web").replace(
+            "<nodes/>", '<nodes><node id="1" uname="alpha"/></nodes>').replace(
+            "<status/>", '<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" '
+                         'join="member" expected="member"/></status>')
+        self.assertIn("online, feature set 3.16.1", self.output("crm_mon", "-1R"))
+
+    def test_a_missing_daemon_is_reported_in_the_requested_format(self):
+        os.unlink(f"{self.folder}/socket")
+        for words in ("crm_mon",), ("crmadmin", "-D"), ("stonith_admin", "-L"):
+            done = self.call(*words, "--output-as=xml")
+            self.assertEqual(done.returncode, 102)
+            self.assertIn("Connection to cluster failed",
+                          ET.fromstring(done.stdout).findtext("status[@code='102']/errors/error"))
+        done = self.call("crm_mon", "--simple-status")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("CLUSTER CRIT", done.stderr)
 
     def test_failures_are_those_of_the_operation(self):
         for words, count in ((), 3), (("-n", "start"), 1), (("-I", "10s"), 2):

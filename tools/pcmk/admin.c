@@ -166,6 +166,26 @@ print_nodes(struct mu_tool *tool, const struct call *call)
     return MU_PCMK_OK;
 }
 
+/* Names the state of a node that answers. Only the DC is idle or in a transition. */
+static int
+state_find(struct mu_tool *tool, const char *node, const char **ret_state)
+{
+    json_t *nodes;
+    int code = mu_pcmk_nodes(tool, &nodes);
+    const char *coordinator = mu_field_text(nodes, "coordinator");
+    bool is_idle = false;
+
+    if (!code && coordinator && mu_text_casecmp(coordinator, node) == 0) {
+        tool->timeout_ms = 1;
+        code = mu_pcmk_exit_of(mu_client_wait_idle(tool, &is_idle));
+        *ret_state = is_idle ? "S_IDLE" : "S_TRANSITION_ENGINE";
+    } else {
+        *ret_state = coordinator ? "S_NOT_DC" : "S_PENDING";
+    }
+    json_decref(nodes);
+    return code;
+}
+
 /* The node itself must answer: what others believe may be a moment old. */
 static int
 print_state(struct mu_tool *tool, const struct call *call)
@@ -174,7 +194,7 @@ print_state(struct mu_tool *tool, const struct call *call)
     struct mu_connection *ipc;
     json_t *machines = NULL;
     const json_t *machine;
-    bool is_idle = false;
+    const char *state = NULL;
     int code = mu_client_open(tool, &ipc);
 
     if (code) {
@@ -191,12 +211,9 @@ print_state(struct mu_tool *tool, const struct call *call)
             machine ? "the node does not answer"
                     : "there is no node of that name");
     } else {
-        tool->timeout_ms = 1;
-        code = mu_pcmk_exit_of(mu_client_wait_idle(tool, &is_idle));
+        code = state_find(tool, node, &state);
     }
     if (!code) {
-        const char *state = is_idle ? "S_IDLE" : "S_TRANSITION_ENGINE";
-
         answer_print(tool, "crmd",
                      (const char *[]){"node_name", node, "state", state,
                                       "result", "ok", NULL},

@@ -498,25 +498,3 @@ mu_pcmk_cibadmin_run(struct mu_tool *tool, int argc, char **argv)
     mu_doc_free(input);
     return code;
 }
-
-int
-mu_pcmk_cibadmin_print_ids(struct mu_tool *tool, const char *xpath)
-{
-    struct mu_doc_path found = {.count = 0};
-    struct mu_cib_edit edit;
-    int code = mu_cib_edit_open(tool, false, &edit);
-
-    if (code) {
-        return mu_pcmk_exit_of(code);
-    }
-    code = mu_doc_path_find(edit.doc, xpath, &tool->arena, &found, NULL)
-               ? MU_PCMK_USAGE
-               : MU_PCMK_OK;
-    for (size_t i = 0; i < found.count; i++) {
-        const char *id = mu_doc_get(found.items[i], "id");
-
-        (void)puts(id ? id : "?");
-    }
-    mu_cib_edit_close(&edit);
-    return code;
-}

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "model/cib_update.h"
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -488,7 +489,10 @@ mu_classic_feature_set(const struct mu_classic *classic, uint32_t node)
         classic->snapshot->status->nodes[node].is_remote) {
         return NULL;
     }
-    return value ? value : "<3.15.1";
+    if (value) {
+        return value;
+    }
+    return classic->origin.is_live ? MU_CIB_UPDATE_FEATURE_SET : "<3.15.1";
 }
 
 const char *

@@ -145,7 +145,7 @@ mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
     json_t *nodes = NULL;
 
     if (!code && call.interval &&
-        mu_text_parse_duration(call.interval, &interval_ms)) {
+        mu_text_parse_user_duration(call.interval, &interval_ms)) {
         mu_pcmk_result_complain(tool,
                                 "warning: Unrecognized interval, using 0");
         call.interval = "0";

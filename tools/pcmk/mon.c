@@ -136,6 +136,23 @@ help(void)
     return MU_PCMK_OK;
 }
 
+/* Monitoring reads the exit code of --simple-status, and programs the XML. */
+static int
+disconnected_report(struct mu_tool *tool, const struct mu_classic_call *call)
+{
+    enum { NAGIOS_CRITICAL = 2 };
+
+    if (call->is_line) {
+        return mu_pcmk_result_error(tool, NAGIOS_CRITICAL,
+                                    "CLUSTER CRIT: Connection to cluster failed");
+    }
+    if (call->is_xml && !call->output) {
+        mu_pcmk_result_select("xml", call->view.is_legacy_xml);
+        mu_pcmk_result_begin(tool);
+    }
+    return MU_PCMK_NOT_CONNECTED;
+}
+
 int
 mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -172,6 +189,9 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
                               "itself use: muster status --watch\n");
     }
     code = mu_classic_run(tool, &call);
+    if (code == MU_TOOL_NO_DAEMON) {
+        return disconnected_report(tool, &call);
+    }
     if (mu_cib_file_text(code)) {
         mu_pcmk_result_complain(tool, "Could not connect to the CIB: %s",
                                 mu_cib_file_text(code));

@@ -91,7 +91,9 @@ list(const json_t *nodes, bool is_partition)
     json_array_foreach(json_object_get(nodes, "nodes"), i, one)
     {
         const char *name = mu_field_text(one, "name");
-        bool is_member = mu_field_is_true(one, "member");
+        /* This node is in its own partition while it waits for the others, too. */
+        bool is_member = mu_field_is_true(one, "member") ||
+                         mu_field_number(one, "id") == mu_field_number(nodes, "id");
 
         if (!is_partition) {
             (void)printf("%lld %s %s\n", (long long)mu_field_number(one, "id"),

@@ -108,10 +108,6 @@ int mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
 int mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
                             const char *options, int64_t timeout_ms);
 
-/* Prints the ids of the elements of the configuration that 'xpath' names, one a
- * line. Returns an exit code. */
-int mu_pcmk_cibadmin_print_ids(struct mu_tool *tool, const char *xpath);
-
 /* Has the cluster forget what 'top', an element of its status, tells. Returns an
  * exit code. */
 int mu_pcmk_strike(struct mu_tool *tool, const struct mu_doc_element *top);

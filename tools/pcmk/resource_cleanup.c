@@ -138,7 +138,7 @@ operations_clean(struct mu_pcmk_look *look, const struct mu_tree_item *top)
     int code = MU_PCMK_OK;
 
     if (look->call->interval &&
-        mu_text_parse_duration(look->call->interval, &interval_ms)) {
+        mu_text_parse_user_duration(look->call->interval, &interval_ms)) {
         return mu_pcmk_look_fail(look, MU_PCMK_USAGE,
                                  "Invalid interval '%s'; expected a duration "
                                  "such as 10s",
@@ -179,6 +179,10 @@ mu_pcmk_cleanup_run(struct mu_pcmk_look *look)
                 ? operations_clean(look, item)
                 : request_send(look, call->what == 'C' ? "cleanup" : "refresh",
                                item ? item->id : call->resource, look->node);
+    }
+    if (code == MU_PCMK_ERROR && call->resource && !item) {
+        return mu_pcmk_look_fail(look, MU_PCMK_NOT_THERE, "Resource '%s' not found",
+                                 call->resource);
     }
     if (code) {
         return code;

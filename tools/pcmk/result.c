@@ -120,6 +120,9 @@ frame_close(struct mu_tool *tool, int code)
     if (!result.is_framed) {
         return code;
     }
+    if (code == MU_PCMK_NOT_CONNECTED && !result.errors.data && !result.is_legacy) {
+        mu_pcmk_result_error(tool, code, "Connection to cluster failed");
+    }
     result.is_framed = false;
     if (result.is_legacy) {
         (void)puts("</crm_mon>");

@@ -10,14 +10,15 @@
 
 #include "base/text.h"
 #include "base/time.h"
-#include "doc/doc.h"
 #include "model/device.h"
+#include "model/names.h"
 #include "tools/common/agents.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
 #include "tools/common/snapshot.h"
+#include "tools/pcmk/classic.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -32,6 +33,7 @@ struct call {
     const char *agent;
     const char *options; /* NAME=VALUE, a line each; or null. */
     bool is_cleanup; /* Of the history. */
+    bool is_quiet;
     int64_t timeout_ms;
     int64_t tolerance_ms; /* A fencing that is no older will do. */
 };
@@ -60,31 +62,38 @@ const struct option mu_pcmk_stonith_options[] = {
     {NULL, 0, NULL, 0},
 };
 
-/* Devices that may switch a node. */
-static int
-list_devices_for(struct mu_tool *tool, const char *node)
+static void
+devices_print(struct mu_tool *tool, const struct mu_pcmk_list *list)
 {
+    mu_pcmk_list_print(tool, list);
+    mu_pcmk_result_info(tool, "%zu fence device%s found", list->items.count,
+                        list->items.count == 1 ? "" : "s");
+}
+
+/* Lists the enabled devices that can fence 'node', or all for null. */
+static int
+devices_list(struct mu_tool *tool, const char *node)
+{
+    struct mu_pcmk_list list = {.title = "Registered fence devices", .label = "device"};
     const struct mu_snapshot *snapshot;
-    unsigned count = 0;
     int code = mu_pcmk_exit_of(mu_snapshot_get(tool, &snapshot));
 
-    for (uint32_t i = 0; !code && i < snapshot->config->resources_count; i++) {
+    if (code) {
+        return code;
+    }
+    for (uint32_t i = 0; i < snapshot->config->resources_count; i++) {
         const struct mu_params_context context = {.config = snapshot->config,
                                                   .resource = i,
                                                   .now_ms = snapshot->now_ms};
         const char *port;
 
         if (mu_device_is_enabled(snapshot->config, i) &&
-            mu_device_knows(&tool->arena, &context, node, &port)) {
-            mu_output_line(snapshot->config->resources[i].id);
-            count++;
+            (!node || mu_device_knows(&tool->arena, &context, node, &port))) {
+            *mu_vec_add(&tool->arena, &list.items) = snapshot->config->resources[i].id;
         }
     }
-    if (!code && count == 0) {
-        (void)fprintf(stderr, "stonith_admin: no device can fence %s\n", node);
-        code = MU_PCMK_NOT_THERE;
-    }
-    return code;
+    devices_print(tool, &list);
+    return MU_PCMK_OK;
 }
 
 /* Past fencings, of one node or all. */
@@ -152,15 +161,13 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
         case 'c':
             call->is_cleanup = true;
             break;
-        case 't':
-            if (mu_text_parse_user_duration(optarg, &call->timeout_ms) < 0) {
-                (void)fprintf(stderr, "stonith_admin: \"%s\": is no time\n",
-                              optarg);
-                return MU_PCMK_USAGE;
-            }
+        case 'q':
+            call->is_quiet = true;
             break;
+        case 't':
         case LONG_TOLERANCE:
-            if (mu_text_parse_user_duration(optarg, &call->tolerance_ms) < 0) {
+            if (mu_text_parse_user_duration(optarg, c == 't' ? &call->timeout_ms
+                                                             : &call->tolerance_ms) < 0) {
                 (void)fprintf(stderr, "stonith_admin: \"%s\": is no time\n",
                               optarg);
                 return MU_PCMK_USAGE;
@@ -325,86 +332,145 @@ fence(struct mu_tool *tool, const struct call *call)
     return code ? code : wait_since(tool, call, now_ms - CLOCKS_MS);
 }
 
-/* Devices as they are configured: every node may ask for each. */
-static int
-list_devices(struct mu_tool *tool)
+static bool
+is_about(const json_t *one, const char *node)
 {
-    return mu_pcmk_cibadmin_print_ids(tool, "//primitive[@class='stonith']");
+    const char *target = mu_field_text(one, "target");
+
+    return target && mu_field_text(one, "action") &&
+           (strcmp(node, "*") == 0 || mu_text_casecmp(node, target) == 0);
+}
+
+/* Returns the successful fencing of 'node' ("*": of any) that ended last, or null. */
+static const json_t *
+last_success(const json_t *fencing, const char *node)
+{
+    const json_t *found = NULL;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(fencing, i, one)
+    {
+        if (is_about(one, node) && !mu_field_is(one, "action", "on") &&
+            mu_field_is(one, "state", "done") &&
+            (!found || time_ms(one, "ended") >= time_ms(found, "ended"))) {
+            found = one;
+        }
+    }
+    return found;
+}
+
+/* A fencing that is retried is pending, with the reason why its last attempt failed. */
+static void
+event_add(struct mu_text_buffer *text, const json_t *one)
+{
+    const char *status = outcome(one);
+    const char *action = mu_field_text(one, "action");
+    const char *target = mu_field_text(one, "target");
+    const char *reason = mu_field_text(one, "reason");
+    const char *by = mu_field_text(one, "by");
+    bool is_pending = strcmp(status, "pending") == 0;
+    const char *delegate = is_pending ? NULL : by;
+    const char *ended =
+        is_pending ? NULL : mu_classic_words_utc(text->arena, time_ms(one, "ended"));
+
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_add(
+            text, 2, "fence_event",
+            (const char *[]){"action", action, "target", target, "client", "musterd",
+                             "origin", by ? by : "", "status", status, "extended-status",
+                             is_pending ? status : NULL, "exit-reason", reason,
+                             "delegate", delegate, "completed", ended, NULL},
+            NULL);
+        return;
+    }
+    mu_text_buffer_add(text, "%s%s of %s %s",
+                       mu_names_is_among(action, "on off") ? "turning " : "", action, target,
+                       strcmp(status, "success") == 0 ? "successful" : status);
+    if (reason) {
+        mu_text_buffer_add(text, " (%s)", reason);
+    }
+    mu_text_buffer_add(text, ": ");
+    if (delegate) {
+        mu_text_buffer_add(text, "delegate=%s, ", delegate);
+    }
+    mu_text_buffer_add(text, "client=musterd, origin=%s", by ? by : "");
+    if (ended) {
+        mu_text_buffer_add(text, ", %s='%s'",
+                           mu_pcmk_result_verbosity() > 0 ? "completed" : "last-successful",
+                           ended);
+    }
+    mu_text_buffer_add(text, "\n");
+}
+
+/* Prints the last successful fencing, with --verbose all, newest first. Pending ones are
+ * always shown: ocf:pacemaker:controld fails while DLM waits for a fencing that it does
+ * not find here. */
+static void
+history_print(struct mu_tool *tool, const struct call *call, const json_t *fencing)
+{
+    const json_t *last = last_success(fencing, call->node);
+    bool is_xml = mu_pcmk_result_wants_xml();
+    struct mu_text_buffer text;
+    size_t count = 0;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    for (size_t i = json_array_size(fencing); i-- > 0 && (is_xml || !call->is_quiet);) {
+        const json_t *one = json_array_get(fencing, i);
+
+        if (is_about(one, call->node) && (one == last || mu_pcmk_result_verbosity() > 0 ||
+                                          strcmp(outcome(one), "pending") == 0)) {
+            event_add(&text, one);
+            count++;
+        }
+    }
+    if (is_xml) {
+        mu_output_xml(mu_pcmk_xml_wrap(
+            &tool->arena, 1, "list",
+            (const char *[]){"name", "fencing history", "count",
+                             mu_text_make(&tool->arena, "%zu", count), NULL},
+            text.data));
+        return;
+    }
+    if (call->is_quiet && last) {
+        mu_text_buffer_add(&text, "%lld\n", (long long)(time_ms(last, "ended") / 1000));
+    }
+    mu_output_print(text.data);
+    mu_pcmk_result_info(tool, "%zu event%s found", count, count == 1 ? "" : "s");
 }
 
 static void
-write_xml(const json_t *one)
+last_print(struct mu_tool *tool, const char *node, const json_t *last)
 {
-    const char *by = mu_field_text(one, "by");
-    const char *ended = mu_field_text(one, "ended");
-    const char *word = outcome(one);
+    int64_t ended_ms = time_ms(last, "ended");
 
-    /* Names of nodes and actions need no escaping; nothing else is told. */
-    (void)printf("    <fence_event status=\"%s\" extended-status=\"%s\" "
-                 "action=\"%s\" target=\"%s\" client=\"musterd\" "
-                 "origin=\"%s\" delegate=\"%s\"%s%s%s/>\n",
-                 strcmp(word, "success") == 0 ? "success" : word, word,
-                 mu_field_text(one, "action"), mu_field_text(one, "target"),
-                 by ? by : "", by ? by : "", ended ? " completed=\"" : "",
-                 ended ? ended : "", ended ? "\"" : "");
-}
-
-static void
-write_text(const json_t *one)
-{
-    const char *by = mu_field_text(one, "by");
-    const char *ended = mu_field_text(one, "ended");
-    const char *word = outcome(one);
-
-    (void)printf("%s was %s to %s node %s on behalf of musterd from %s%s%s\n",
-                 by ? by : "nobody",
-                 strcmp(word, "success") == 0   ? "able"
-                 : strcmp(word, "pending") == 0 ? "asked"
-                                                : "not able",
-                 mu_field_text(one, "action"), mu_field_text(one, "target"),
-                 by ? by : "nobody", ended ? " at " : "", ended ? ended : "");
+    if (!last) {
+        mu_pcmk_result_info(tool, "Node %s has never been fenced", node);
+    } else if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_print(tool, "last-fenced",
+                             (const char *[]){"target", node, "when",
+                                              mu_classic_words_utc(&tool->arena, ended_ms),
+                                              NULL},
+                             NULL);
+    } else {
+        mu_pcmk_result_info(tool, "Node %s last fenced at: %s", node,
+                            mu_classic_words_time(&tool->arena, ended_ms));
+    }
 }
 
 static int
 history(struct mu_tool *tool, const struct call *call)
 {
-    bool is_xml = mu_pcmk_result_wants_xml();
     json_t *fencing;
-    const json_t *one;
-    size_t i;
     int code = fencing_of(tool, &fencing);
 
-    if (code) {
-        return code;
-    }
-    if (is_xml) {
-        struct mu_text_buffer text;
-
-        mu_text_buffer_init(&text, &tool->arena);
-        mu_pcmk_result_open(&text, 1, "fence_history",
-                            (const char *[]){"target", call->node, NULL});
-        mu_output_xml(text.data);
-        (void)puts("");
-    }
-    json_array_foreach(fencing, i, one)
-    {
-        const char *target = mu_field_text(one, "target");
-
-        if (!target ||
-            (strcmp(call->node, "*") != 0 && strcmp(call->node, target) != 0)) {
-            continue;
-        }
-        if (is_xml) {
-            write_xml(one);
-        } else {
-            write_text(one);
-        }
-    }
-    if (is_xml) {
-        (void)puts("  </fence_history>");
+    if (!code && call->what == 'h') {
+        last_print(tool, call->node, last_success(fencing, call->node));
+    } else if (!code) {
+        history_print(tool, call, fencing);
     }
     json_decref(fencing);
-    return MU_PCMK_OK;
+    return code;
 }
 
 static int
@@ -417,9 +483,7 @@ agents_list(struct mu_tool *tool)
     for (size_t i = 0; i < types.count; i++) {
         *mu_vec_add(&tool->arena, &list.items) = types.names[i];
     }
-    mu_pcmk_list_print(tool, &list);
-    mu_pcmk_result_info(tool, "%zu fence device%s found", types.count,
-                        types.count == 1 ? "" : "s");
+    devices_print(tool, &list);
     return MU_PCMK_OK;
 }
 
@@ -454,9 +518,9 @@ mu_pcmk_stonith_run(struct mu_tool *tool, int argc, char **argv)
         return mu_pcmk_exit_of(mu_request_send(
             tool, "confirm", (const char *[]){"node", call.node, NULL}));
     case 'L':
-        return list_devices(tool);
+        return devices_list(tool, NULL);
     case 'l':
-        return list_devices_for(tool, call.node);
+        return devices_list(tool, call.node);
     case 'I':
         return agents_list(tool);
     case 'M':
@@ -466,7 +530,8 @@ mu_pcmk_stonith_run(struct mu_tool *tool, int argc, char **argv)
                                        call.options ? call.options : "",
                                        call.timeout_ms);
     default:
-        return call.is_cleanup ? forget(tool, &call) : history(tool, &call);
+        return call.is_cleanup && call.what == 'H' ? forget(tool, &call)
+                                                   : history(tool, &call);
     }
 }
 
