@@ -97,6 +97,15 @@ way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
     return true;
 }
 
+/* Returns whether 'node' might run resources that no daemon can probe. */
+static bool
+cannot_probe(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return mu_state_is_left_alone(node) ||
+           (node->state == MU_NODE_STATE_UNCLEAN &&
+            mu_state_level(state) >= MU_FEATURE_UNCLEAN_HISTORY);
+}
+
 /* Forgets one resource on one node, so that it is looked at again; only its failure
  * while it is being changed or looked at. */
 static bool
@@ -112,7 +121,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         return false;
     }
     /* Nobody is there who would look again what runs on. */
-    if (mu_state_is_left_alone(node) &&
+    if (cannot_probe(state, node) &&
         mu_safety_hold(state, node, resource) != MU_HOLD_NO) {
         return false;
     }

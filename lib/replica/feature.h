@@ -44,6 +44,8 @@ enum {
     MU_FEATURE_NODE_LIMIT = 8,
     /* A cleanup can name a removed resource. */
     MU_FEATURE_CLEANUP_REMOVED = 8,
+    /* A cleanup keeps the history of what might run on an unclean node. */
+    MU_FEATURE_UNCLEAN_HISTORY = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
