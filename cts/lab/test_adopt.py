@@ -31,7 +31,7 @@ http { server { listen 80; location / { return 200 "here\\n"; } } }
 """
 ADDRESS = "192.0.2.100"
 CONFIGURATION = f"""
-property no-quorum-policy=stop enable-acl=true maintenance-mode=false
+property dc-deadtime=5s no-quorum-policy=stop enable-acl=true maintenance-mode=false
 primitive address ocf:heartbeat:IPaddr2 params ip={ADDRESS} cidr_netmask=24 \
  op monitor interval=10s
 primitive nginx ocf:heartbeat:nginx params configfile=/etc/nginx/test.conf \
@@ -114,11 +114,15 @@ while True:
 """
 
 
-class Adopt(unittest.TestCase):
+class PacemakerTest(unittest.TestCase):
+    """Booted machines on which Pacemaker runs and Muster is installed."""
+
+    names = NAMES
+
     def setUp(self):
         self.network = test_setup.Network()
         self.addCleanup(self.network.end)
-        self.machines = [self.boot(name, number) for number, name in enumerate(NAMES, 1)]
+        self.machines = [self.boot(name, number) for number, name in enumerate(self.names, 1)]
 
     def boot(self, name, number):
         machine = test_systemd.Machine()
@@ -130,7 +134,8 @@ class Adopt(unittest.TestCase):
         conf = test_systemd.COROSYNC
         start, end = conf.index(" node {"), conf.index("}\nquorum")
         machine.write("etc/corosync/corosync.conf", conf[:start] + "".join(
-            NODE.format(*each) for each in enumerate(NAMES, 1)) + conf[end:])
+            NODE.format(*each) for each in enumerate(self.names, 1)) + conf[end:].replace(
+                "votequorum\n", f"votequorum\n two_node: {int(len(self.names) == 2)}\n"))
         machine.write("etc/hostname", f"{name}\n")
         machine.write("etc/nginx/test.conf", WEB)
         for path, text in (("usr/sbin/fence_recorder", FENCE_AGENT),
@@ -150,6 +155,33 @@ class Adopt(unittest.TestCase):
             machine.run("dpkg -i /muster.deb", timeout=600)
         return machine
 
+
+class TwoNodes(PacemakerTest):
+    names = NAMES[:2]
+
+    def test_failure_half_way_is_recovered_by_pacemaker(self):
+        alpha, beta = self.machines
+        runs = "pgrep -fx '/bin/sleep 54321'"
+        alpha.wait("crm_mon -1 | grep -F 'Online: [ alpha beta ]'", "Pacemaker runs")
+        alpha.run("crm configure property stonith-enabled=false dc-deadtime=5s && crm configure"
+                  " primitive job ocf:heartbeat:anything params binfile=/bin/sleep"
+                  " cmdline_options=54321 op monitor interval=10s"
+                  " && crm configure location job-here job 100: beta && crm_resource --wait")
+        alpha.run("muster cluster adopt --yes")
+        beta.run(f"kill $({runs})")
+        self.assertIn("Pacemaker manages this cluster as before",
+                      beta.run("! muster cluster adopt --yes 2>&1", timeout=400))
+        beta.wait(runs, "the service is recovered")
+
+        alpha.run("crm_resource --cleanup && crm_resource --wait && muster cluster adopt --yes")
+        alpha.end()
+        beta.wait("! corosync-quorumtool -l | grep alpha", "the loss is detected")
+        self.assertIn('node "alpha" is down', beta.run("! muster cluster adopt --yes 2>&1"))
+        self.assertIn("as before", beta.run("muster cluster adopt --back --yes"))
+        self.assertNotIn("maintenance-mode", beta.run("crm configure show"))
+
+
+class Adopt(PacemakerTest):
     def clients(self):
         """One that reads and one that writes, and the file that ends the latter."""
         inside = ["nsenter", "-t", str(self.network.process.pid), "-n"]
@@ -212,7 +244,7 @@ class Adopt(unittest.TestCase):
             os.unlink(broken.path(BROKEN_UNIT))
             broken.run("systemctl daemon-reload")
         first.run("muster cluster adopt --yes")
-        self.assertIn("no service was touched", first.run("muster cluster adopt --back --yes"))
+        self.assertIn("as before", first.run("muster cluster adopt --back --yes"))
         self.assert_undone(configuration)
 
     def assert_access(self, programs):

@@ -21,6 +21,7 @@
 #include "tools/setup/handover.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
+#include "tools/setup/peers.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
@@ -48,7 +49,7 @@ struct adopt {
     bool is_first;       /* This run has begun the handover. */
     bool is_retired;     /* This run has retired the earlier state of 'to'. */
     bool is_switching;   /* This run has touched the units. */
-    bool is_cancelling;  /* 'from' never had the configuration. */
+    bool is_returning;   /* 'to' managed the cluster before the handover. */
     bool is_ending;      /* The maintenance might be over. */
 };
 
@@ -58,6 +59,21 @@ enum progress {
     PROGRESS_COMPLETE, /* It runs on all nodes; the handover is not finished. */
     PROGRESS_DONE,
 };
+
+/* Exists on a node that has returned, or is returning, from an unfinished change. */
+static const char returning_file[] = MU_HANDOVER_DIRECTORY "/returning";
+
+/* Turns this node's part of the change around: the saved CIB is now meant for
+ * 'origin'. A manager that was restarted on all nodes has lost its tickets. */
+static void
+return_start(const struct side *abandoned, const struct side *origin)
+{
+    (void)rename(abandoned->saved_cib, origin->saved_cib);
+    /* Without the file, the return only makes the checks of a new change. */
+    if (mu_tool_write_file(returning_file, "", 0)) {
+        (void)unlink(returning_file);
+    }
+}
 
 /* Newer versions write since when instead of yes. */
 static bool
@@ -92,6 +108,12 @@ is_member(const struct mu_doc *cib, const char *node)
            is_yes(mu_doc_get(state, "crmd"));
 }
 
+static bool
+is_down(const struct mu_ringconf_node *node)
+{
+    return node->id != 0 && !mu_setup_peers_is_member(node->id);
+}
+
 static size_t
 absent_count(const struct adopt *adopt, const struct mu_doc *cib)
 {
@@ -103,8 +125,9 @@ absent_count(const struct adopt *adopt, const struct mu_doc *cib)
     return count;
 }
 
-/* The nodes of corosync.conf that take part, or those that do not, but for this
- * one, with commas between them. */
+/* Returns the other nodes of corosync.conf that take part, or those that do not,
+ * separated by commas. A return does not wait for nodes that are down: their
+ * manager has the mark or no configuration, and the old one fences them. */
 static const char *
 others_find(const struct adopt *adopt, const struct mu_doc *cib, bool are_there)
 {
@@ -113,10 +136,12 @@ others_find(const struct adopt *adopt, const struct mu_doc *cib, bool are_there)
     mu_text_buffer_init(&text, &adopt->tool->arena);
     mu_text_buffer_add(&text, "%s", "");
     for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
-        const char *name = adopt->machine.conf.nodes[i].name;
+        const struct mu_ringconf_node *node = &adopt->machine.conf.nodes[i];
+        const char *name = node->name;
 
         if (is_member(cib, name) == are_there &&
-            strcmp(name, adopt->machine.name) != 0) {
+            strcmp(name, adopt->machine.name) != 0 &&
+            !(adopt->is_returning && is_down(node))) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                name);
         }
@@ -178,6 +203,21 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
         return mu_tool_fail(tool,
                             "sbd watches %s here, and would reset this "
                             "machine; see muster-setup(7), STORAGE",
+                            adopt->from.manager.name);
+    }
+    for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
+        if (is_down(&adopt->machine.conf.nodes[i])) {
+            return mu_tool_fail(tool,
+                                "node \"%s\" is down, and all nodes must take "
+                                "part; boot it first",
+                                adopt->machine.conf.nodes[i].name);
+        }
+    }
+    /* Until then it does not know which nodes have changed. */
+    if (!is_member(cib, adopt->machine.name)) {
+        return mu_tool_fail(tool,
+                            "%s is still starting on this node; try again when "
+                            "it shows the node as online",
                             adopt->from.manager.name);
     }
     if (mu_handover_is_marked(cib)) {
@@ -323,7 +363,7 @@ saved_read(const struct adopt *adopt, struct mu_doc **ret_cib)
 
 /* Finishes the handover to a manager that runs on all nodes. */
 static int
-finish(struct adopt *adopt, bool checks_plan)
+finish(struct adopt *adopt, bool is_restarted)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
     struct mu_doc *saved = NULL;
@@ -333,7 +373,10 @@ finish(struct adopt *adopt, bool checks_plan)
         code = mu_handover_carry(adopt->tool, to, saved);
     }
     mu_doc_free(saved);
-    if (!code && checks_plan) {
+    /* Nothing may keep the old manager from recovering what has failed since. */
+    if (!code && is_restarted && adopt->is_returning) {
+        mu_handover_wait_probes(adopt->tool, to);
+    } else if (!code && is_restarted) {
         code = mu_handover_check_end(adopt->tool, to);
     }
     if (!code) {
@@ -343,6 +386,7 @@ finish(struct adopt *adopt, bool checks_plan)
     }
     if (!code) {
         (void)unlink(adopt->to.saved_cib);
+        (void)unlink(returning_file);
         mu_followers_send(to, MU_FOLLOWERS_EXIT);
     }
     return code;
@@ -387,7 +431,9 @@ arrive(struct adopt *adopt, const char *left)
         mu_output_format("%s manages this cluster.\n", name);
     } else if (progress == PROGRESS_COMPLETE && !(left && *left)) {
         code = finish(adopt, true);
-        if (!code) {
+        if (!code && adopt->is_returning) {
+            mu_output_format("%s manages this cluster as before.\n", name);
+        } else if (!code) {
             mu_output_format("%s manages this cluster now; %s.\n", name,
                              adopt->tool->is_forced ? "the maintenance is over"
                                                     : "no service was touched");
@@ -395,7 +441,7 @@ arrive(struct adopt *adopt, const char *left)
     } else if (left && !*left) {
         code = timeout_fail(adopt, absent);
     } else {
-        if (!adopt->is_cancelling) {
+        if (!adopt->is_returning) {
             mu_followers_start(adopt->tool, &adopt->to.manager);
         }
         mu_output_format("%s runs here, services run on, and the cluster is in "
@@ -418,9 +464,9 @@ remedy_print(const struct adopt *adopt)
 {
     mu_tool_warn(adopt->tool,
                  "the cluster is still in maintenance, so no service is "
-                 "recovered; to change to %s, run \"%s\" here again, then on "
-                 "the nodes that it names; to return to %s, run \"%s\" in the "
-                 "same way",
+                 "recovered; to have %s manage it, run \"%s\" here again, then "
+                 "on the nodes that it names; for %s, run \"%s\" in the same "
+                 "way",
                  adopt->to.manager.name, adopt->to.command,
                  adopt->from.manager.name, adopt->from.command);
     return MU_TOOL_FAILED;
@@ -432,7 +478,8 @@ reversed(const struct adopt *adopt)
     return (struct adopt){.tool = adopt->tool,
                           .machine = adopt->machine,
                           .from = adopt->to,
-                          .to = adopt->from};
+                          .to = adopt->from,
+                          .is_returning = true};
 }
 
 /* Returns the other nodes to the old manager, and ends the handover there. */
@@ -445,8 +492,7 @@ cluster_restore(const struct adopt *adopt)
     bool is_restarted = adopt->is_switching || adopt->changed_count > 0;
     int code = MU_TOOL_OK;
 
-    /* A manager that was restarted on all nodes has lost its tickets. */
-    (void)rename(adopt->to.saved_cib, adopt->from.saved_cib);
+    return_start(&adopt->to, &adopt->from);
     if (adopt->changed_count > 0) {
         mu_output_format("The other nodes return to %s.\n",
                          adopt->from.manager.name);
@@ -530,7 +576,7 @@ follow(const struct adopt *adopt)
         unit_restore(adopt, &adopt->from, true)) {
         return remedy_print(adopt);
     }
-    (void)rename(adopt->to.saved_cib, adopt->from.saved_cib);
+    return_start(&adopt->to, &adopt->from);
     return MU_TOOL_OK;
 }
 
@@ -547,6 +593,7 @@ node_switch(struct adopt *adopt, const struct mu_doc *before,
     /* These can be left from an earlier change. */
     (void)unlink(adopt->from.saved_cib);
     (void)unlink(adopt->to.saved_cib);
+    (void)unlink(returning_file);
     code = mu_handover_begin(tool, &adopt->from.manager, before);
     if (!code) {
         code = mu_setup_manager_cib(tool, &adopt->from.manager, &cib);
@@ -623,7 +670,7 @@ change(struct adopt *adopt, const struct mu_doc *cib)
     if (code) {
         return code;
     }
-    mu_followers_stop();
+    (void)mu_followers_stop();
     if (node_switch(adopt, cib, &left)) {
         return failure_handle(adopt, false);
     }
@@ -652,13 +699,13 @@ cancel(struct adopt *adopt, const struct mu_doc *cib)
     if (code) {
         return code;
     }
-    adopt->is_cancelling = true;
-    mu_followers_stop();
+    adopt->is_returning = true;
+    (void)mu_followers_stop();
     if (unit_restore(adopt, &adopt->from, false) ||
         unit_restore(adopt, &adopt->to, true)) {
         return remedy_print(adopt);
     }
-    (void)rename(adopt->from.saved_cib, adopt->to.saved_cib);
+    return_start(&adopt->from, &adopt->to);
     return arrive(adopt, left && *left ? left : NULL) ? remedy_print(adopt)
                                                       : MU_TOOL_OK;
 }
@@ -673,8 +720,12 @@ resume(struct adopt *adopt)
     struct mu_doc *cib =
         is_active ? mu_setup_manager_try_cib(adopt->tool, to) : NULL;
     bool is_marked = cib && mu_handover_is_marked(cib);
-    const char *absent = cib ? others_find(adopt, cib, false) : "";
+    bool is_silent = is_active && !cib;
+    const char *absent;
 
+    /* A node without a saved CIB has never left the manager that has the mark. */
+    adopt->is_returning = !is_saved || access(returning_file, F_OK) == 0;
+    absent = cib ? others_find(adopt, cib, false) : "";
     mu_doc_free(cib);
     if (!is_saved && !is_active) {
         return mu_tool_fail(adopt->tool,
@@ -691,7 +742,10 @@ resume(struct adopt *adopt)
         mu_output_format("The change to %s would continue.\n", to->name);
         return MU_TOOL_OK;
     }
-    mu_followers_stop();
+    /* The follower exits when the last node has changed. */
+    if (mu_followers_stop() && is_silent) {
+        absent = "the other nodes";
+    }
     return (!is_active && unit_change(adopt, &adopt->to, "enable")) ||
                    arrive(adopt, *absent ? absent : NULL)
                ? remedy_print(adopt)

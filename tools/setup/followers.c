@@ -122,11 +122,12 @@ mu_followers_start(struct mu_tool *tool, const struct mu_setup_manager *to)
     }
 }
 
-void
+bool
 mu_followers_stop(void)
 {
-    (void)mu_setup_machine_run((const char *[]){"systemctl", "stop", UNIT, NULL},
-                               true);
+    /* A transient unit that has exited is unknown, which fails the stop. */
+    return mu_setup_machine_run((const char *[]){"systemctl", "stop", UNIT, NULL},
+                                true) == 0;
 }
 
 size_t

@@ -10,6 +10,7 @@
  * group. The group is named after the new manager, so a follower never obeys a
  * handover in the opposite direction. */
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -24,8 +25,8 @@ enum mu_followers_order {
 /* Starts this node's follower as a transient unit; warns if that fails. */
 void mu_followers_start(struct mu_tool *tool, const struct mu_setup_manager *to);
 
-/* Stops this node's follower, if there is one. */
-void mu_followers_stop(void);
+/* Stops this node's follower. Returns whether there was one. */
+bool mu_followers_stop(void);
 
 /* Returns the number of other nodes that have a follower. */
 size_t mu_followers_count(const struct mu_setup_manager *to);

@@ -317,6 +317,15 @@ mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to)
     return code;
 }
 
+void
+mu_handover_wait_probes(struct mu_tool *tool, const struct mu_setup_manager *to)
+{
+    /* In maintenance, Pacemaker never counts as idle while a resource is failed. */
+    (void)mu_setup_manager_run(
+        tool, to, (const char *[]){"crm_resource", "--wait", "--timeout=15", NULL},
+        NULL);
+}
+
 /* ---- Maintenance --------------------------------------------------------- */
 
 /* Writes what is known of a node for as long as it runs as a set of the node.

@@ -52,6 +52,10 @@ MU_NODISCARD int mu_handover_carry(struct mu_tool *tool,
 MU_NODISCARD int mu_handover_check_end(struct mu_tool *tool,
                                        const struct mu_setup_manager *to);
 
+/* Gives 'to' a short time to finish its probes. */
+void mu_handover_wait_probes(struct mu_tool *tool,
+                             const struct mu_setup_manager *to);
+
 /* Removes the mark, which ends the maintenance. Returns an exit code. */
 MU_NODISCARD int mu_handover_end(struct mu_tool *tool,
                                  const struct mu_setup_manager *to);
