@@ -562,6 +562,53 @@ START_TEST(repeated_failures_are_one_incident)
 }
 END_TEST
 
+static const char *const web_id = "web";
+static const struct mu_alert_stand unresolved_stand = {.unresolved = &web_id,
+                                                       .unresolved_count = 1};
+
+START_TEST(maintenance_neither_begins_nor_ends_an_incident)
+{
+    incident_setup(OURS, "enabled", "true");
+    ck_assert_uint_eq(after(100, &unresolved_stand), 0);
+    ck_assert_uint_eq(after(100, &down_stand), 1);
+    ck_assert_uint_eq(after(100, &unresolved_stand), 0);
+    ck_assert_uint_eq(after(3600000, &unresolved_stand), 0);
+    ck_assert_uint_eq(after(100, &down_stand), 0);
+    ck_assert_uint_eq(after(100, &idle_stand), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_report("service:web", "end", "critical");
+}
+END_TEST
+
+START_TEST(a_failure_lasts_while_its_resource_is_blocked)
+{
+    incident_setup(OURS, "enabled", "true");
+    fail_monitor();
+    ck_assert_uint_eq(after(100, &unresolved_stand), 1);
+    ck_assert_uint_eq(after(3600000, &unresolved_stand), 0);
+    ck_assert_uint_eq(after(100, &idle_stand), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_report("failure:web", "end", "warning");
+}
+END_TEST
+
+START_TEST(a_lost_node_without_a_fence_device_is_critical)
+{
+    const struct mu_alert_stand bare = {.lacks_fence_device = true};
+
+    incident_setup(OURS, "min-severity", "critical");
+    ck_assert_uint_eq(after(100, &bare), 0);
+    set_node(OTHER, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(after(100, &bare), 1);
+    assert_report("fencing:them", "begin", "critical");
+    ck_assert_uint_eq(after(3600000, &bare), 0);
+    set_node(OTHER, MU_NODE_STATE_DOWN);
+    ck_assert_uint_eq(after(100, &bare), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &bare), 1);
+    assert_report("fencing:them", "end", "critical");
+}
+END_TEST
+
 START_TEST(a_cluster_that_stays_busy_reports_in_time)
 {
     incident_setup(OURS, "enabled", "true");
@@ -684,6 +731,9 @@ main(void)
     tcase_add_test(tcase, a_member_of_release_0_2_is_no_sender);
     tcase_add_test(tcase, a_lesser_fault_outlasts_its_incident);
     tcase_add_test(tcase, repeated_failures_are_one_incident);
+    tcase_add_test(tcase, maintenance_neither_begins_nor_ends_an_incident);
+    tcase_add_test(tcase, a_failure_lasts_while_its_resource_is_blocked);
+    tcase_add_test(tcase, a_lost_node_without_a_fence_device_is_critical);
     tcase_add_test(tcase, a_cluster_that_stays_busy_reports_in_time);
     tcase_add_test(tcase, every_event_is_available_on_request);
     tcase_add_test(tcase, an_exit_reason_is_sent_without_secrets);

@@ -465,6 +465,34 @@ START_TEST(copies_of_which_none_is_promoted_are_a_problem)
 }
 END_TEST
 
+START_TEST(what_is_down_and_unmanaged_is_unresolved)
+{
+    struct mu_alert_stand stand;
+
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    place("db", "db:0", 0, 0, NULL);
+    before[1].role = after[1].role = MU_ROLE_UNPROMOTED;
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).unresolved_count, 0);
+    before[0].is_managed = after[0].is_managed = false;
+    before[1].is_managed = after[1].is_managed = false;
+    stand = mu_show_stand(&sight, &arena);
+    ck_assert_uint_eq(stand.down_count + stand.vacant_count, 0);
+    ck_assert_uint_eq(stand.unresolved_count, 2);
+    ck_assert_str_eq(stand.unresolved[0], "web");
+    ck_assert_str_eq(stand.unresolved[1], "db-clone");
+}
+END_TEST
+
+START_TEST(no_fence_device_is_a_hazard_once_there_are_resources)
+{
+    plan.lacks_fence_device = true;
+    ck_assert(mu_show_stand(&sight, &arena).lacks_fence_device);
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).hazards_count, 0);
+    place("web", NULL, 0, 0, NULL);
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).hazards_count, 1);
+}
+END_TEST
+
 /* It runs until it is stopped, and the configuration says nothing of it any more. */
 START_TEST(what_is_no_longer_configured_is_shown)
 {
@@ -864,6 +892,8 @@ main(void)
     tcase_add_test(tcase, what_the_plan_brings_up_is_no_problem);
     tcase_add_test(tcase, a_node_that_hears_nothing_says_so);
     tcase_add_test(tcase, copies_of_which_none_is_promoted_are_a_problem);
+    tcase_add_test(tcase, what_is_down_and_unmanaged_is_unresolved);
+    tcase_add_test(tcase, no_fence_device_is_a_hazard_once_there_are_resources);
     tcase_add_test(tcase, what_is_no_longer_configured_is_shown);
     tcase_add_test(tcase, stopped_by_will_is_no_problem);
     tcase_add_test(tcase,

@@ -65,6 +65,11 @@ struct mu_alert_stand {
     uint32_t down_count;
     const struct mu_alert_down *retried; /* Down until a failure-timeout expires. */
     uint32_t retried_count;
+    /* Ids of resources that are not well, and that the cluster leaves alone: blocked, or
+     * unmanaged. That begins no incident, but an open one is not over. */
+    const char *const *unresolved;
+    uint32_t unresolved_count;
+    bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     const struct mu_alert_hazard *hazards;
     uint32_t hazards_count;
     const char *survives; /* In words; null: not known. */

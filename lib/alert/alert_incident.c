@@ -201,6 +201,35 @@ find_fencing(struct update *update)
     }
 }
 
+/* Without a device no fencing is tried, so none fails; recovery waits all the same. */
+static void
+find_unfenceable(struct update *update)
+{
+    const struct mu_state *state = update->input->state;
+
+    if (!update->stand->lacks_fence_device || !has_quorum(state)) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_alert_fault *fault =
+            node->state == MU_NODE_STATE_UNCLEAN
+                ? raise_fault(update, MU_ALERT_FAULT_FENCING, node->name)
+                : NULL;
+
+        if (fault) {
+            const char *text = mu_text_make(update->scratch,
+                                            "%s cannot be fenced, so its resources are not "
+                                            "recovered: no fence device is configured",
+                                            node->name);
+            const struct mu_pair facts[] = {{"desc", text}, {"node", node->name}};
+
+            describe(update, fault, text,
+                     (struct mu_alert_event){.facts = facts, .facts_count = 2});
+        }
+    }
+}
+
 /* A probe that finds a resource running, or not installed, has not failed. */
 static bool
 is_failure(const struct mu_state_history *row)
@@ -278,17 +307,36 @@ find_services(struct update *update)
     }
 }
 
+/* 'instance' is the id of a resource, perhaps with the number of a clone instance. */
+static bool
+is_instance_of(const char *instance, const char *resource)
+{
+    size_t length = strcspn(instance, ":");
+
+    return strncmp(resource, instance, length) == 0 && !resource[length];
+}
+
+static bool
+is_unresolved(const struct mu_alert_stand *stand, const char *resource)
+{
+    for (uint32_t i = 0; i < stand->unresolved_count; i++) {
+        if (is_instance_of(resource, stand->unresolved[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_down(const struct update *update, const char *resource)
 {
     const struct mu_alert_incidents *all = update->incidents;
-    size_t length = strcspn(resource, ":");
 
     for (uint32_t i = 0; i < all->faults_count; i++) {
         const struct mu_alert_fault *one = &all->faults[i];
 
         if (one->type == MU_ALERT_FAULT_SERVICE && one->cleared.ms == INT64_MAX &&
-            strncmp(one->subject, resource, length) == 0 && !one->subject[length]) {
+            is_instance_of(resource, one->subject)) {
             return true;
         }
     }
@@ -296,7 +344,7 @@ is_down(const struct update *update, const char *resource)
 }
 
 /* A lost node is back when it takes part again; a failure is over when its resource is
- * not down and no promotion is outstanding. */
+ * neither down nor unresolved, and no promotion is outstanding. */
 static bool
 lasts(const struct update *update, const struct mu_alert_fault *fault)
 {
@@ -306,7 +354,11 @@ lasts(const struct update *update, const struct mu_alert_fault *fault)
         return !has_quorum(update->input->state);
     }
     if (fault->type == MU_ALERT_FAULT_OPERATION) {
-        return update->stand->vacant_count > 0 || is_down(update, fault->subject);
+        return update->stand->vacant_count > 0 || is_down(update, fault->subject) ||
+               is_unresolved(update->stand, fault->subject);
+    }
+    if (fault->type == MU_ALERT_FAULT_SERVICE) {
+        return is_unresolved(update->stand, fault->subject);
     }
     node = fault->type == MU_ALERT_FAULT_NODE
                ? mu_state_find_node_by_name(update->input->state, fault->subject)
@@ -325,6 +377,7 @@ find_faults(struct update *update)
     }
     find_membership(update);
     find_fencing(update);
+    find_unfenceable(update);
     find_failures(update);
     find_services(update);
     for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {

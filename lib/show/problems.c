@@ -1015,6 +1015,53 @@ stand_vacant(const struct report *report, struct mu_alert_stand *stand)
     stand->vacant_count = (uint32_t)vacant.count;
 }
 
+/* Whether 'clone' has no promoted instance, and gets none because it is unmanaged. */
+static bool
+is_left_unpromoted(const struct report *report, const struct mu_tree_item *clone)
+{
+    bool is_managed = clone->is_managed;
+
+    if (clone->kind != MU_RESOURCE_CLONE || !clone->is_promotable ||
+        clone->target == MU_ROLE_STOPPED || clone->target == MU_ROLE_UNPROMOTED) {
+        return false;
+    }
+    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+        const struct mu_tree_item *one = report->tree->instances[i];
+
+        if (is_within(one, clone)) {
+            if (one->role == MU_ROLE_PROMOTED) {
+                return false;
+            }
+            is_managed = is_managed && one->is_managed;
+        }
+    }
+    return !is_managed;
+}
+
+static void
+stand_unresolved(const struct report *report, struct mu_alert_stand *stand)
+{
+    const struct mu_tree *tree = report->tree;
+    MU_VEC(const char *) ids = {0};
+
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        const struct mu_tree_item *one = tree->instances[i];
+
+        if (one->index != MU_PLAN_NONE && (one->is_blocked || !one->is_managed) &&
+            (one->is_failed || (one->nodes_count == 0 && !is_excused(report, one)))) {
+            *mu_vec_add(report->arena, &ids) =
+                report->sight->state->config->resources[one->index].id;
+        }
+    }
+    for (size_t i = 0; i < tree->rows.count; i++) {
+        if (is_left_unpromoted(report, tree->rows.items[i])) {
+            *mu_vec_add(report->arena, &ids) = tree->rows.items[i]->id;
+        }
+    }
+    stand->unresolved = ids.items;
+    stand->unresolved_count = (uint32_t)ids.count;
+}
+
 static void
 stand_hazards(const struct report *report, struct mu_alert_stand *stand)
 {
@@ -1031,6 +1078,12 @@ stand_hazards(const struct report *report, struct mu_alert_stand *stand)
     }
     stand->hazards = hazards;
     stand->hazards_count = list.count;
+    stand->lacks_fence_device = report->sight->plan->lacks_fence_device;
+    /* A new cluster has no device yet, and nothing to lose. */
+    if (stand->lacks_fence_device && report->tree->instances_count > 0) {
+        hazards[stand->hazards_count++] = (struct mu_alert_hazard){
+            "fence device", "no node can be fenced: no fence device is configured"};
+    }
 }
 
 struct mu_alert_stand
@@ -1076,6 +1129,7 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     stand.retried = retried.items;
     stand.retried_count = (uint32_t)retried.count;
     stand_vacant(&report, &stand);
+    stand_unresolved(&report, &stand);
     stand_hazards(&report, &stand);
     return stand;
 }
