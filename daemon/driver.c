@@ -683,10 +683,12 @@ on_changed(void *user)
     }
     /* It costs a plan: once for many changes, and only where somebody is told. */
     if (state->config && state->config->alerts_count > 0) {
+        /* A node that waits to start the cluster counts its minute from the first look. */
+        bool is_busy = mu_core_get_phase(driver->core) == MU_CORE_ACTIVE &&
+                       !mu_core_is_at_rest(driver->core);
+
         arm_by(&driver->stand,
-               mu_instant_after(mu_clock_now(), mu_core_is_at_rest(driver->core)
-                                                    ? STAND_DELAY_MS
-                                                    : STAND_BUSY_MS));
+               mu_instant_after(mu_clock_now(), is_busy ? STAND_BUSY_MS : STAND_DELAY_MS));
     }
     if (trouble) {
         mu_text_format(status, sizeof(status), "%s", trouble);

@@ -228,6 +228,11 @@ alert hook {prefix}/share/muster/alerts/webhook to "http://127.0.0.1:8099/"
         self.listen("node1")
         self.lab.wait(lambda: "waiting for node2" in self.lab.run(
             "node1", "muster", "status", check=False).stdout, "node1 waits")
+        # It stores the begin of its wait, and does not put that off as a busy cluster does.
+        self.lab.wait(lambda: self.lab.run("node1", "grep", "-qs", "cannot start the cluster",
+                                           "/run/muster/alerts/.book",
+                                           check=False).returncode == 0,
+                      "node1 counts its wait", timeout_s=25)
         self.assertIn("told", self.good("alert", "test"))
         self.assertIn('{node="node1",type="member",status="unclean"} 0', self.good("metrics"))
 
