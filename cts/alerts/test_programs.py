@@ -84,13 +84,14 @@ class Programs(unittest.TestCase):
         heard = []
 
         class Server(http.server.BaseHTTPRequestHandler):
-            """Likes what comes to /good."""
+            """Accepts /good, and /busy at the second attempt."""
 
             def do_POST(self):  # pylint: disable=invalid-name
                 size = int(self.headers["Content-Length"])
                 heard.append((self.headers["Authorization"],
                               json.loads(self.rfile.read(size))))
-                self.send_response(200 if self.path == "/good" else 500)
+                self.send_response({"/good": 200, "/busy": 503 if len(heard) == 1 else 200}
+                                   .get(self.path, 404))
                 self.end_headers()
 
             def log_message(self, *_):  # pylint: disable=arguments-differ
@@ -113,6 +114,10 @@ class Programs(unittest.TestCase):
         self.assertNotIn("recipient", event)
         self.assertNotEqual(
             self.run_program("webhook", CRM_alert_recipient=f"{url}/bad").returncode, 0)
+        heard.clear()
+        done = self.run_program("webhook", CRM_alert_recipient=f"{url}/busy")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual([event["text"] for _, event in heard], [SENTENCE] * 2)
 
 
 if __name__ == "__main__":
