@@ -46,6 +46,16 @@ START_TEST(role_decides)
 }
 END_TEST
 
+START_TEST(hidden_node_names_the_remedy)
+{
+    ck_assert_int_eq(judge("omega", NULL, NULL), MU_WEB_READY_UNKNOWN);
+    json_object_set_new(status, "nodes_hidden", json_true());
+    ck_assert_int_eq(judge("omega", NULL, NULL), MU_WEB_READY_NO);
+    ck_assert_ptr_nonnull(strstr(text, "give muster-web a role"));
+    ck_assert_int_eq(judge("beta", "web", NULL), MU_WEB_READY_YES);
+}
+END_TEST
+
 /* A group serves when all of it runs there. */
 START_TEST(group_is_whole)
 {
@@ -158,6 +168,7 @@ main(void)
 
     tcase_add_checked_fixture(ready, setup, teardown);
     tcase_add_test(ready, role_decides);
+    tcase_add_test(ready, hidden_node_names_the_remedy);
     tcase_add_test(ready, group_is_whole);
     tcase_add_test(ready, doubt_is_no);
     tcase_add_test(ready, mistakes_are_told);

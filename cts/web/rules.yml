@@ -159,3 +159,16 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: 'a reports no metrics; check musterd and muster-web there.'
+  - name: a role hides the status from muster-web
+    interval: 1m
+    input_series:
+      - {series: 'muster_health{instance="a"}', values: '0x10'}
+      - {series: 'muster_health{instance="b"}', values: '0x10'}
+      - {series: 'ha_cluster_corosync_quorate{instance="b"}', values: '0x10'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MusterMetricsIncomplete
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a reports no state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'

@@ -72,3 +72,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} reports no metrics; check musterd and muster-web there.'
+      - alert: MusterMetricsIncomplete
+        expr: muster_health unless ha_cluster_corosync_quorate
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} reports no state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'

@@ -124,6 +124,12 @@ mu_web_ready_judge(const json_t *status,
                        "role is one of started, promoted, unpromoted");
         return MU_WEB_READY_WRONG;
     }
+    if (!node && json_is_true(json_object_get(status, "nodes_hidden"))) {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
+                       "the node is unknown, or the roles of muster-web hide it; "
+                       "give muster-web a role with: read xpath:/cib");
+        return MU_WEB_READY_NO;
+    }
     if (!node) {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "there is no such node");
         return MU_WEB_READY_UNKNOWN;
