@@ -21,7 +21,7 @@ dist_man_MANS =
 dist_noinst_DATA =
 dist_noinst_SCRIPTS =
 noinst_HEADERS =
-EXTRA_DIST = debian doc README COPYING .clang-format .clang-tidy .editorconfig .gitattributes .ci/run
+EXTRA_DIST = debian doc README.md COPYING .clang-format .clang-tidy .editorconfig .gitattributes .ci/run
 CLEANFILES =
 TESTS =
 INSTALL_DATA_HOOKS =
@@ -34,3 +34,4 @@ include tools/tools.am
 include cts/cts.am
 include cts/unit/daemon.am
 include man/man.am
+include doc/doc.am

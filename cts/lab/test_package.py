@@ -42,21 +42,25 @@ def first_cluster():
         "    allow_knet_handle_fallback: yes\n}\n"
 
 
+def packages_get(test_class):
+    """The packages in MUSTER_PACKAGES, or new ones that last as long as the class."""
+    packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/*.deb")
+    if packages:
+        return packages
+    if not shutil.which("dh"):
+        raise unittest.SkipTest("debhelper is not installed")
+    folder = tempfile.mkdtemp(prefix="muster-packages.")
+    test_class.addClassCleanup(shutil.rmtree, folder)
+    done = subprocess.run([f"{HERE}/../deb", folder], capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise AssertionError(done.stdout + done.stderr)
+    return glob.glob(f"{folder}/*.deb")
+
+
 class Package(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/*.deb")
-        if cls.packages:
-            return
-        if not shutil.which("dh"):
-            raise unittest.SkipTest("debhelper is not installed")
-        folder = tempfile.mkdtemp(prefix="muster-packages.")
-        cls.addClassCleanup(shutil.rmtree, folder)
-        done = subprocess.run([f"{HERE}/../deb", folder], capture_output=True, text=True,
-                              check=False)
-        if done.returncode:
-            raise AssertionError(done.stdout + done.stderr)
-        cls.packages = glob.glob(f"{folder}/*.deb")
+        cls.packages = packages_get(cls)
 
     def copy_packages(self, machine, *names):
         for name in names:
