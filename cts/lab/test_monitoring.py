@@ -170,6 +170,12 @@ class Monitoring(LabTest):
                        "MusterServiceDown pinned": 1, "MusterServiceDown stuck": 1}})
         self.check_format()
 
+        # What has failed to start everywhere is stopped, and has no status "failed".
+        self.good("configure", "primitive", "broken", DUMMY, "params", "state=/nowhere/state")
+        self.lab.wait(lambda: 'muster_resource_down{resource="broken"}' in self.good("metrics"),
+                      "broken is down")
+        self.lab.wait(lambda: self.evaluate()["Failed resources"] == [{"": 2}], "it has failed")
+
 
 if __name__ == "__main__":
     missing = [program for program in ("prometheus", "prometheus-node-exporter", "curl")
