@@ -27,7 +27,7 @@ ARGUMENTS = {
     "node drain": "alpha --dry-run", "job submit": "-- true", "configure show": "web",
     "configure get_property": "no-quorum-policy"}
 # Sample values by placeholder; "2" for the others.
-VALUES = {"TIME": "2h", "T": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
+VALUES = {"TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
           "NAME[=VALUE]": "A=b", "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
 LAB_ONLY = ("cluster ", "report ", "apply --no-wait", "node drain --deadline",

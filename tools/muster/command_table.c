@@ -19,20 +19,20 @@ const size_t mu_command_table_count =
     sizeof(mu_command_table_items) / sizeof(mu_command_table_items[0]);
 
 const struct mu_command_level mu_command_table_levels[] = {
-    {"configure", "the configuration, in the crm language"},
-    {"resource", "start, stop, move and look at resources"},
-    {"node", "standby, maintenance, fencing, attributes of nodes"},
-    {"fence", "fence devices, before they are needed"},
-    {"alert", "programs that tell people of events"},
-    {"job", "work that ends: once, and again elsewhere when its node dies"},
-    {"cluster", "the cluster as a whole"},
-    {"maintenance", "leave services alone while people work on them"},
-    {"site", "tickets of clusters at several sites"},
-    {"assist", "help with common tasks"},
-    {"cib", "shadow copies of the configuration"},
-    {"cibstatus", "a situation put together, and what would happen in it"},
-    {"options", "how the commands behave for you"},
-    {"ra", "resource agents and their parameters"},
+    {"configure", "show and edit the configuration, in crm syntax"},
+    {"resource", "start, stop, move and inspect resources"},
+    {"node", "manage nodes: standby, maintenance, fencing, attributes"},
+    {"fence", "check fence devices and show the fencing history"},
+    {"alert", "test alert agents"},
+    {"job", "submit and manage batch jobs"},
+    {"cluster", "set up, start, stop and back up the cluster"},
+    {"maintenance", "start and end maintenance mode"},
+    {"site", "manage the tickets of multi-site clusters"},
+    {"assist", "create resource templates and weak colocations"},
+    {"cib", "prepare changes in shadow copies of the configuration"},
+    {"cibstatus", "simulate events step by step in the shell"},
+    {"options", "set user preferences"},
+    {"ra", "list resource agents and their parameters"},
 };
 
 const size_t mu_command_table_levels_count =

@@ -147,18 +147,18 @@ print_level(struct mu_tool *tool, const char *level)
         }
     }
     if (!level) {
-        mu_output_format("\nLevels, each with commands of its own; see: %s help LEVEL\n",
+        mu_output_format("\nCommand levels (run \"%s help LEVEL\" for their commands):\n",
                          tool->program);
         for (size_t i = 0; i < mu_command_table_levels_count; i++) {
             mu_output_format("  %-18s %s\n", mu_command_table_levels[i].name,
                              mu_command_table_levels[i].summary);
         }
-        mu_output_format("\nOptions of all commands:\n%s"
-                         "\nWithout a command, on a terminal, it is a shell.\n",
+        mu_output_format("\nCommon options:\n%s"
+                         "\nWithout a command, an interactive shell is started.\n",
                          options_text(tool, mu_arguments_common));
     }
-    mu_output_format("\nMore on a command: %s help %s%sCOMMAND. See muster(8), and "
-                     "muster(7) for the words.\n",
+    mu_output_format("\nFor details, run \"%s help %s%sCOMMAND\" or see muster(8).\n"
+                     "For concepts and terms, see muster(7).\n",
                      tool->program, level ? level : "", level ? " " : "");
 }
 
@@ -170,7 +170,7 @@ print_command(struct mu_tool *tool, const struct mu_tool_command *command)
     mu_output_format("usage: %s %s %s\n\n%s\n", tool->program, command->name,
                      usage_text(tool, command), command->summary);
     if (command->aliases) {
-        mu_output_format("Also called: %s\n", command->aliases);
+        mu_output_format("Aliases: %s\n", command->aliases);
     }
     if (details) {
         mu_output_format("\n%s", details);
