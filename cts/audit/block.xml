@@ -32,28 +32,28 @@
 <!-- what is said:
 tolerates 1 node failure
 
-Services are lost when
-  web breaks where it runs: 1 lost
-    web: it waits for a person (on-fail=block)
-  nodes n1 and n2 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
-  nodes n1 and n3 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
-  nodes n2 and n3 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
+Resources go down if
+  resource web fails on its current node: 1 down
+    web: it is blocked until an administrator intervenes (on-fail=block)
+  nodes n1 and n2 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
+  nodes n1 and n3 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
+  nodes n2 and n3 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device power does not work
-    n1, n2, n3: nothing else can fence it: were it lost, its work would stay
-      down
+The cluster is degraded if
+  fence device power fails
+    n1, n2, n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n1 is lost: 1 moved
-    web: moved as well, though well where it is: keep it there with
-      resource-stickiness=1
-  node n2 is lost: 1 moved
+All resources remain available if
+  node n1 fails: 1 moved
+    web: moved only to rebalance the cluster; set resource-stickiness=1 to keep
+      it in place
+  node n2 fails: 1 moved
   node n1 is in maintenance: 1 moved
   node n2 is in maintenance: 1 moved
-  node n3 is lost
+  node n3 fails
   node n3 is in maintenance
 -->

@@ -35,35 +35,43 @@
 <!-- what is said:
 cannot tolerate a node failure: c is not recovered if n1 fails
 
-Services are lost when
-  node n1 is lost: 1 lost, 2 moved
-    c: no node can take it: n2: it needs memory 6 and 4 is left; n3: it needs
-      memory 6 and 4 is left
-    a: moved as well, though well where it is: keep it there with
-      resource-stickiness=1
-  node n2 is lost: 1 lost, 2 moved
-    c: no node can take it: n1: it needs memory 6 and 4 is left; n3: it needs
-      memory 6 and 4 is left
-  node n1 is in maintenance: 1 lost, 2 moved
-    c: no node can take it: n2: it needs memory 6 and 4 is left; n3: it needs
-      memory 6 and 4 is left
-  node n2 is in maintenance: 1 lost, 2 moved
-    c: no node can take it: n1: it needs memory 6 and 4 is left; n3: it needs
-      memory 6 and 4 is left
-  node n3 is lost: 1 lost, 1 moved
-    c: no node can take it: n1: it needs memory 6 and 4 is left; n2: it needs
-      memory 6 and 4 is left
-  node n3 is in maintenance: 1 lost, 1 moved
-    c: no node can take it: n1: it needs memory 6 and 4 is left; n2: it needs
-      memory 6 and 4 is left
-  c breaks where it runs: 1 lost
-    c: no node can take it: n1: it failed there fatally (migration-threshold);
-      n2: it needs memory 6 and 4 is left; n3: it needs memory 6 and 4 is left
+Resources go down if
+  node n1 fails: 1 down, 2 moved
+    c: no node can run it
+      on n2, it needs memory=6 but the free capacity is 4
+      on n3, it needs memory=6 but the free capacity is 4
+    a: moved only to rebalance the cluster; set resource-stickiness=1 to keep it
+      in place
+  node n2 fails: 1 down, 2 moved
+    c: no node can run it
+      on n1, it needs memory=6 but the free capacity is 4
+      on n3, it needs memory=6 but the free capacity is 4
+  node n1 is in maintenance: 1 down, 2 moved
+    c: no node can run it
+      on n2, it needs memory=6 but the free capacity is 4
+      on n3, it needs memory=6 but the free capacity is 4
+  node n2 is in maintenance: 1 down, 2 moved
+    c: no node can run it
+      on n1, it needs memory=6 but the free capacity is 4
+      on n3, it needs memory=6 but the free capacity is 4
+  node n3 fails: 1 down, 1 moved
+    c: no node can run it
+      on n1, it needs memory=6 but the free capacity is 4
+      on n2, it needs memory=6 but the free capacity is 4
+  node n3 is in maintenance: 1 down, 1 moved
+    c: no node can run it
+      on n1, it needs memory=6 but the free capacity is 4
+      on n2, it needs memory=6 but the free capacity is 4
+  resource c fails on its current node: 1 down
+    c: no node can run it
+      on n1, its fail count (INFINITY) has reached migration-threshold
+      on n2, it needs memory=6 but the free capacity is 4
+      on n3, it needs memory=6 but the free capacity is 4
 
-Something is less when
-  fence device power does not work
-    n1, n2, n3: nothing else can fence it: were it lost, its work would stay
-      down
+The cluster is degraded if
+  fence device power fails
+    n1, n2, n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-5 more tell nothing new; -v shows them
+5 more scenarios without new findings; use -v to show them
 -->

@@ -35,28 +35,31 @@
   </status>
 </cib>
 <!-- what is said:
-cannot tolerate a node failure: n1 cannot be fenced (no other node may run its fence device)
+cannot tolerate a node failure: n1 cannot be fenced (no other node can run its fence device)
 
-Services are lost when
-  node n1 is lost: 1 lost
-    web: n1 cannot be fenced (no other node may run its fence device)
-  nodes n2 and n3 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
+Resources go down if
+  node n1 fails: 1 down
+    web: n1 cannot be fenced (no other node can run its fence device)
+  nodes n2 and n3 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device power-n1 does not work
-    n1: nothing else can fence it: were it lost, its work would stay down
-  fence device power-n2 does not work
-    n2: nothing else can fence it: were it lost, its work would stay down
-  fence device power-n3 does not work
-    n3: nothing else can fence it: were it lost, its work would stay down
+The cluster is degraded if
+  fence device power-n1 fails
+    n1: no other device can fence this node
+      if the node fails, its resources are not recovered
+  fence device power-n2 fails
+    n2: no other device can fence this node
+      if the node fails, its resources are not recovered
+  fence device power-n3 fails
+    n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
+All resources remain available if
   node n1 is in maintenance: 1 moved
-  node n2 is lost
-  node n3 is lost
+  node n2 fails
+  node n3 fails
   node n2 is in maintenance
   node n3 is in maintenance
 
-3 more tell nothing new; -v shows them
+3 more scenarios without new findings; use -v to show them
 -->

@@ -37,39 +37,44 @@
 <!-- what is said:
 cannot tolerate a node failure: app is not recovered if n3 fails
 
-Services are lost when
-  node n3 is lost: 2 lost
-    app: colocation app-with-disk holds it with disk, which is to run nowhere
-      (on n1 location ban-disk-n1 forbids it)
-    disk: no node can take it: n1: location ban-disk-n1 forbids it; n2: location
-      ban-disk-n2 forbids it
-  disk breaks where it runs: 2 lost
-    app: colocation app-with-disk holds it with disk, which is to run nowhere
-      (on n1 location ban-disk-n1 forbids it)
-    disk: no node can take it: n1: location ban-disk-n1 forbids it; n2: location
-      ban-disk-n2 forbids it; n3: it failed there fatally (migration-threshold)
-  node n3 is in maintenance: 2 lost
-    app: colocation app-with-disk holds it with disk, which is to run nowhere
-      (on n1 location ban-disk-n1 forbids it)
-    disk: no node can take it: n1: location ban-disk-n1 forbids it; n2: location
-      ban-disk-n2 forbids it
-  app breaks where it runs: 1 lost
-    app: no node can take it: n1: colocation app-with-disk holds it with disk,
-      which is to run on n3; n2: colocation app-with-disk holds it with disk,
-      which is to run on n3; n3: it failed there fatally (migration-threshold)
-  nodes n1 and n2 are lost: 2 lost
-    app, disk: the nodes that are left have no quorum (1 of 3)
+Resources go down if
+  node n3 fails: 2 down
+    app: disk: on n1, location ban-disk-n1 forbids it
+      colocation app-with-disk keeps app with disk, which cannot run
+    disk: no node can run it
+      on n1, location ban-disk-n1 forbids it
+      on n2, location ban-disk-n2 forbids it
+  resource disk fails on its current node: 2 down
+    app: disk: on n1, location ban-disk-n1 forbids it
+      colocation app-with-disk keeps app with disk, which cannot run
+    disk: no node can run it
+      on n1, location ban-disk-n1 forbids it
+      on n2, location ban-disk-n2 forbids it
+      on n3, its fail count (INFINITY) has reached migration-threshold
+  node n3 is in maintenance: 2 down
+    app: disk: on n1, location ban-disk-n1 forbids it
+      colocation app-with-disk keeps app with disk, which cannot run
+    disk: no node can run it
+      on n1, location ban-disk-n1 forbids it
+      on n2, location ban-disk-n2 forbids it
+  resource app fails on its current node: 1 down
+    app: no node can run it
+      on n1, colocation app-with-disk keeps it with disk, which is placed on n3
+      on n2, colocation app-with-disk keeps it with disk, which is placed on n3
+      on n3, its fail count (INFINITY) has reached migration-threshold
+  nodes n1 and n2 fail: 2 down
+    app, disk: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device power does not work
-    n1, n2, n3: nothing else can fence it: were it lost, its work would stay
-      down
+The cluster is degraded if
+  fence device power fails
+    n1, n2, n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n1 is lost
-  node n2 is lost
+All resources remain available if
+  node n1 fails
+  node n2 fails
   node n1 is in maintenance
   node n2 is in maintenance
 
-2 more tell nothing new; -v shows them
+2 more scenarios without new findings; use -v to show them
 -->

@@ -38,26 +38,26 @@
 <!-- what is said:
 tolerates 1 node failure
 
-Services are lost when
-  nodes n1 and n2 are lost: 2 lost
-    a, b: the nodes that are left have no quorum (1 of 3)
-  nodes n1 and n3 are lost: 2 lost
-    a, c: the nodes that are left have no quorum (1 of 3)
-  nodes n2 and n3 are lost: 2 lost
-    b, c: the nodes that are left have no quorum (1 of 3)
+Resources go down if
+  nodes n1 and n2 fail: 2 down
+    a, b: the remaining nodes have no quorum (1 of 3 votes)
+  nodes n1 and n3 fail: 2 down
+    a, c: the remaining nodes have no quorum (1 of 3 votes)
+  nodes n2 and n3 fail: 2 down
+    b, c: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device power does not work
-    n1, n2, n3: nothing else can fence it: were it lost, its work would stay
-      down
+The cluster is degraded if
+  fence device power fails
+    n1, n2, n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n1 is lost: 1 moved
-  node n2 is lost: 1 moved
-  node n3 is lost: 1 moved
+All resources remain available if
+  node n1 fails: 1 moved
+  node n2 fails: 1 moved
+  node n3 fails: 1 moved
   node n1 is in maintenance: 1 moved
   node n2 is in maintenance: 1 moved
   node n3 is in maintenance: 1 moved
 
-3 more tell nothing new; -v shows them
+3 more scenarios without new findings; use -v to show them
 -->

@@ -35,18 +35,18 @@
 <!-- what is said:
 cannot tolerate a node failure: web is already down
 
-Recovery is not assured when
-  node n1 is lost
+Recovery is not guaranteed if
+  node n1 fails
     not tolerated: n1 cannot be fenced (no fence device is configured for it)
-  node n2 is lost
+  node n2 fails
     not tolerated: n2 cannot be fenced (no fence device is configured for it)
-  node n3 is lost
+  node n3 fails
     not tolerated: n3 cannot be fenced (no fence device is configured for it)
 
-All runs on when
+All resources remain available if
   node n1 is in maintenance
   node n2 is in maintenance
   node n3 is in maintenance
 
-3 more tell nothing new; -v shows them
+3 more scenarios without new findings; use -v to show them
 -->

@@ -36,29 +36,33 @@
 <!-- what is said:
 cannot tolerate a node failure: web is not recovered if n2 fails
 
-Services are lost when
-  node n2 is lost: 1 lost
-    web: no node can take it: n1: location ban-web-n1 forbids it; n3: location
-      ban-web-n3 forbids it
-  web breaks where it runs: 1 lost
-    web: no node can take it: n1: location ban-web-n1 forbids it; n2: it failed
-      there fatally (migration-threshold); n3: location ban-web-n3 forbids it
-  node n2 is in maintenance: 1 lost
-    web: no node can take it: n1: location ban-web-n1 forbids it; n3: location
-      ban-web-n3 forbids it
-  nodes n1 and n3 are lost: 2 lost
-    db, web: the nodes that are left have no quorum (1 of 3)
+Resources go down if
+  node n2 fails: 1 down
+    web: no node can run it
+      on n1, location ban-web-n1 forbids it
+      on n3, location ban-web-n3 forbids it
+  resource web fails on its current node: 1 down
+    web: no node can run it
+      on n1, location ban-web-n1 forbids it
+      on n2, its fail count (INFINITY) has reached migration-threshold
+      on n3, location ban-web-n3 forbids it
+  node n2 is in maintenance: 1 down
+    web: no node can run it
+      on n1, location ban-web-n1 forbids it
+      on n3, location ban-web-n3 forbids it
+  nodes n1 and n3 fail: 2 down
+    db, web: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device power does not work
-    n1, n2, n3: nothing else can fence it: were it lost, its work would stay
-      down
+The cluster is degraded if
+  fence device power fails
+    n1, n2, n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n1 is lost: 1 moved
+All resources remain available if
+  node n1 fails: 1 moved
   node n1 is in maintenance: 1 moved
-  node n3 is lost
+  node n3 fails
   node n3 is in maintenance
 
-3 more tell nothing new; -v shows them
+3 more scenarios without new findings; use -v to show them
 -->

@@ -42,36 +42,36 @@
 <!-- what is said:
 tolerates 1 node failure
 
-Services are lost when
-  nodes n1 and n2 are lost: 1 lost
-    db: it is promoted nowhere
+Resources go down if
+  nodes n1 and n2 fail: 1 down
+    db: no instance is promoted
 
-Something is less when
-  fence device power does not work
-    n1, n2, n3, n4 and 1 more: nothing else can fence it: were it lost, its work
-      would stay down
-  node n1 is lost: 1 with less
-    db: 4 of 5 run
-  node n2 is lost: 1 with less
-    db: 4 of 5 run
-  node n3 is lost: 1 with less
-    db: 4 of 5 run
-  node n4 is lost: 1 with less
-    db: 4 of 5 run
-  node n5 is lost: 1 with less
-    db: 4 of 5 run
-  db breaks where it runs: 1 with less
-    db: 4 of 5 run
-  node n1 is in maintenance: 1 with less
-    db: 4 of 5 run
-  node n2 is in maintenance: 1 with less
-    db: 4 of 5 run
-  node n3 is in maintenance: 1 with less
-    db: 4 of 5 run
-  node n4 is in maintenance: 1 with less
-    db: 4 of 5 run
-  node n5 is in maintenance: 1 with less
-    db: 4 of 5 run
+The cluster is degraded if
+  fence device power fails
+    n1, n2, n3, n4 and 1 more: no other device can fence this node
+      if the node fails, its resources are not recovered
+  node n1 fails: 1 degraded
+    db: 4 of 5 instances remain
+  node n2 fails: 1 degraded
+    db: 4 of 5 instances remain
+  node n3 fails: 1 degraded
+    db: 4 of 5 instances remain
+  node n4 fails: 1 degraded
+    db: 4 of 5 instances remain
+  node n5 fails: 1 degraded
+    db: 4 of 5 instances remain
+  resource db fails on its current node: 1 degraded
+    db: 4 of 5 instances remain
+  node n1 is in maintenance: 1 degraded
+    db: 4 of 5 instances remain
+  node n2 is in maintenance: 1 degraded
+    db: 4 of 5 instances remain
+  node n3 is in maintenance: 1 degraded
+    db: 4 of 5 instances remain
+  node n4 is in maintenance: 1 degraded
+    db: 4 of 5 instances remain
+  node n5 is in maintenance: 1 degraded
+    db: 4 of 5 instances remain
 
-9 more tell nothing new; -v shows them
+9 more scenarios without new findings; use -v to show them
 -->

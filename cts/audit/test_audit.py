@@ -39,7 +39,7 @@ def ban(path, node, *options):
 
 def alarm_test():
     """The first of two bans does no harm, the second leaves node n1 alone."""
-    alarm = "no longer survives the loss of n1: web: no node can take it"
+    alarm = "no longer survives the loss of n1: web: no node can run it"
     with tempfile.TemporaryDirectory(prefix="muster-audit-") as folder:
         path = f"{folder}/cib.xml"
         shutil.copy(f"{HERE}/quorum.xml", path)
@@ -63,14 +63,14 @@ def told(path, *words):
 def advice_test(paths):
     """With the stickiness that is advised nothing is moved that way, and nobody
     speaks of it any more."""
-    marks = {("audit",): "though well where",
-             ("check",): "resource-stickiness: the loss of node",
-             ("why",): "which is well"}
+    marks = {("audit",): "moved only to rebalance",
+             ("check",): "resource-stickiness: a failure of node",
+             ("why",): "off healthy node"}
     tried = 0
     wrong = []
     with tempfile.TemporaryDirectory(prefix="muster-audit-") as folder:
         for path in paths:
-            found = re.search(r"^ +([\w-]+)[^:\n]*: moved as well.*?"
+            found = re.search(r"^ +([\w-]+)[^:\n]*: moved only to.*?"
                               r"resource-stickiness=(\d+)",
                               said_of(path), re.S | re.M)
             if not found:

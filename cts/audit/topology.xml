@@ -40,30 +40,32 @@
 <!-- what is said:
 tolerates 1 node failure
 
-Services are lost when
-  nodes n1 and n2 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
-  nodes n1 and n3 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
-  nodes n2 and n3 are lost: 1 lost
-    web: the nodes that are left have no quorum (1 of 3)
+Resources go down if
+  nodes n1 and n2 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
+  nodes n1 and n3 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
+  nodes n2 and n3 fail: 1 down
+    web: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device ipmi does not work
-    n3: nothing else can fence it: were it lost, its work would stay down
-  fence device pdu does not work
-    n3: nothing else can fence it: were it lost, its work would stay down
+The cluster is degraded if
+  fence device ipmi fails
+    n3: no other device can fence this node
+      if the node fails, its resources are not recovered
+  fence device pdu fails
+    n3: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n1 is lost: 1 moved
-  node n3 is lost: 1 moved
-    web: moved as well, though well where it is: keep it there with
-      resource-stickiness=1
+All resources remain available if
+  node n1 fails: 1 moved
+  node n3 fails: 1 moved
+    web: moved only to rebalance the cluster; set resource-stickiness=1 to keep
+      it in place
   node n1 is in maintenance: 1 moved
   node n3 is in maintenance: 1 moved
-  node n2 is lost
-  fence device disk does not work
+  node n2 fails
+  fence device disk fails
   node n2 is in maintenance
 
-1 more tells nothing new; -v shows it
+1 more scenario without new findings; use -v to show it
 -->

@@ -29,15 +29,16 @@
 <!-- what is said:
 tolerates 1 node failure
 
-Something is less when
-  fence device power does not work
-    n1, n2: nothing else can fence it: were it lost, its work would stay down
+The cluster is degraded if
+  fence device power fails
+    n1, n2: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n2 is lost: 1 moved
+All resources remain available if
+  node n2 fails: 1 moved
   node n2 is in maintenance: 1 moved
-  node n1 is lost
+  node n1 fails
   node n1 is in maintenance
 
-1 more tells nothing new; -v shows it
+1 more scenario without new findings; use -v to show it
 -->

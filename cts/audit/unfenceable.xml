@@ -35,22 +35,23 @@
 <!-- what is said:
 cannot tolerate a node failure: n3 cannot be fenced (no fence device is configured for it)
 
-Services are lost when
-  node n3 is lost: 1 lost
+Resources go down if
+  node n3 fails: 1 down
     web: n3 cannot be fenced (no fence device is configured for it)
-  nodes n1 and n2 are lost: 2 lost
-    db, web: the nodes that are left have no quorum (1 of 3)
+  nodes n1 and n2 fail: 2 down
+    db, web: the remaining nodes have no quorum (1 of 3 votes)
 
-Something is less when
-  fence device power does not work
-    n1, n2: nothing else can fence it: were it lost, its work would stay down
+The cluster is degraded if
+  fence device power fails
+    n1, n2: no other device can fence this node
+      if the node fails, its resources are not recovered
 
-All runs on when
-  node n1 is lost: 1 moved
+All resources remain available if
+  node n1 fails: 1 moved
   node n1 is in maintenance: 1 moved
   node n3 is in maintenance: 1 moved
-  node n2 is lost
+  node n2 fails
   node n2 is in maintenance
 
-4 more tell nothing new; -v shows them
+4 more scenarios without new findings; use -v to show them
 -->

@@ -577,7 +577,7 @@ class Secrets(Users):
             done = self.run_as("carl", "muster", *words, group=VIEW_GROUP)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertNotRegex(done.stdout, "changed|reload|stop +db")
-        self.assertIn("1 of 1 nodes answered", viewer["muster check --full"])
+        self.assertIn("1 of 1 nodes responded", viewer["muster check --full"])
         self.assertIn("https://[removed]@127.0.0.1:9/[removed]",
                       viewer["muster configure show --full"])
         self.assertIn("Hidden3", viewer["muster history --full"])

@@ -57,11 +57,11 @@ class Check(CheckTest):
         report = self.findings()
         self.assertEqual(len(self.told(report, "127.9.9.9")), 1)
         self.assertEqual([one["what"] for one in
-                          self.told(report, "fencing is off")],
+                          self.told(report, "fencing is disabled")],
                          ["stonith-enabled"])
         done = self.tool("check")
         self.assertEqual(done.returncode, 4)
-        self.assertIn("fencing is off", done.stdout)
+        self.assertIn("fencing is disabled", done.stdout)
 
     def test_what_starts_at_boot_as_well_is_found(self):
         """The agent starts the same server as the unit of its package."""
@@ -70,18 +70,18 @@ class Check(CheckTest):
                      f"/lib/systemd/system/nginx.service {folder}/")
         self.configure("primitive web ocf:heartbeat:nginx\n"
                        "property stonith-enabled=false\n")
-        found = self.told(self.findings(), "nginx.service at boot")
+        found = self.told(self.findings(), "nginx.service is managed by the cluster")
         self.assertIn("node2", [node for one in found for node in one["nodes"]])
 
     def test_a_node_that_is_away_is_said_to_be_unknown(self):
         self.lab.cut("node3")
         self.lab.wait(lambda: self.lab.members("node1") == ["node1", "node2"],
                       "node3 is out")
-        self.lab.wait(lambda: self.told(self.findings(), "not in the cluster"),
+        self.lab.wait(lambda: self.told(self.findings(), "not a cluster member"),
                       "node3 is missed")
         self.lab.boot("node3")
         self.lab.wait(lambda: not self.told(self.findings(),
-                                            "not in the cluster"),
+                                            "not a cluster member"),
                       "node3 answers again")
 
 
@@ -107,7 +107,7 @@ class QuorumDevice(CheckTest):
         self.settle()
         for command in ("why app", "why node2", "why fence node2", "timeline last"):
             self.assertRegex(self.good(*command.split()), "cause.*: app failed.*stop")
-        self.assertIn("no fencing is on record", self.good("why", "node1"))
+        self.assertIn("no fencing has been recorded", self.good("why", "node1"))
 
         self.lab.cut("qnetd")
         self.lab.wait(lambda: self.told(self.findings(), "casts no vote"),

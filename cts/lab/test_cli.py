@@ -33,12 +33,12 @@ class Cli(LabTest):
     def test_status_tells_what_is_survived(self):
         self.define("web")
         self.settle()
-        self.wait_survives("survives any 1 node, no two")
+        self.wait_survives("survives any 1 node failure, but not 2")
         self.good("configure", "location", "only", "web", "-inf:", "node2")
         self.good("configure", "location", "one", "web", "-inf:", "node3")
-        self.wait_survives("does not survive the loss of node1")
+        self.wait_survives("does not survive the failure of node1")
         self.assertIn("resilience", self.good("history"))
-        self.assertIn("web: no node can take it", self.good("audit"))
+        self.assertIn("web: no node can run it", self.good("audit"))
 
     def test_what_is_configured_runs_and_every_node_tells_the_same(self):
         self.define("a", "b")
@@ -168,10 +168,10 @@ class Cli(LabTest):
         shown = self.good("configure", "primitive", "b", DUMMY, "--dry-run")
         self.assertIn("+ primitive b", shown)
         self.assertRegex(shown, r"start +b on node")
-        self.assertRegex(shown, r"b: up after at most .* \(node\d\); no "
-                                r"measurement yet of start of b")
+        self.assertRegex(shown, r"b: up after at most .* \(node\d\); "
+                                r"start of b has not been measured")
         shown = self.good("resource", "stop", "a", "--dry-run")
-        self.assertRegex(shown, r"a: down at once, and stays so")
+        self.assertRegex(shown, r"a: down immediately, and stays down")
         shown = self.good("plan", "-", text=f"primitive c {DUMMY}\n")
         self.assertIn("+ primitive c", shown)
         self.assertIn("- primitive a", shown)
@@ -219,7 +219,7 @@ class Cli(LabTest):
         self.assertIn("start of a on", self.good("history"))
         done = self.tool("why", "b")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("did you mean a?", done.stderr)
+        self.assertIn('did you mean "a"?', done.stderr)
 
     def test_report_holds_what_helps_and_no_secret(self):
         planted = "sesame-Open-1"

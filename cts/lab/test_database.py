@@ -162,7 +162,7 @@ class Database(DatabaseTest):
         second = self.wait_for_replica(first)
         third, = {*self.lab.nodes} - {first, second}
         refused = self.tool("resource", "move", "databases", third)
-        self.assertIn("score for promotion", refused.stderr)
+        self.assertIn("promotion score", refused.stderr)
         self.done("resource", "move", "databases", second)
         self.lab.wait(lambda: self.primaries() == [second],
                       f"{second} is the primary")

@@ -249,7 +249,7 @@ class Override(LabTest):
         self.good("resource", "unmanage", "a", "--wait")
         done = self.tool("node", "drain", node, "--deadline", "5s")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("a is still there: it is not managed", done.stdout)
+        self.assertIn("a is still there: it is unmanaged", done.stdout)
         self.assertIn("could not leave", done.stderr)
         self.good("resource", "manage", "a", "--wait")
 

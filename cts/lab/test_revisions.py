@@ -161,7 +161,7 @@ class Revisions(LabTest):
                               "stonith-enabled=false\n")
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stdout, r"start +c on node\d +failed, \d+ ms")
-        self.assertIn("not foreseen:", done.stdout)
+        self.assertIn("unplanned:", done.stdout)
         self.assertIn("muster rollback -1", done.stderr)
 
     def test_apply_refuses_when_somebody_was_faster(self):

@@ -30,8 +30,8 @@ SCENARIOS = os.path.abspath("cts/sched/run_sched")
 INFINITY = 1000000
 # Noted when the scores had been printed, on the way to the choice.
 LATE = {"utilization"}
-EVASIONS = ("something", "it belongs there", "a node", "acts",
-            "the best", "order's sake", "sake of order")
+EVASIONS = ("something", "assigned it there", "a node", "acts",
+            "the highest score", "required by ordering")
 NAMED = re.compile(r"\b(location|colocation|order|ticket|group|node|on|with|"
                    r"first|than|from|to)"
                    r" ([A-Za-z_][\w.:-]*)")
@@ -132,7 +132,7 @@ class Case:
         if "no other node can" in answer["sentence"] and len(possible) > 1:
             yield f"{instance}: others can: {answer['sentence']}"
         for text in (answer["sentence"], answer["reason"] or ""):
-            if "no node may run it" in text and possible:
+            if "no node can run it" in text and possible:
                 yield f"{instance}: {possible} can: {text}"
         for node in answer["nodes"]:
             if node["node"] and not node["possible"] and not node["not"] and \
@@ -147,11 +147,11 @@ class Case:
             name = re.sub(r":\d+$", "", name.rstrip(":.,"))
             if kind in KINDS and name not in self.names:
                 yield f"{kind} {name} is not in the input"
-        for name, where in re.findall(r"(\S+), which is to run on ([^\s,;]+)",
+        for name, where in re.findall(r"(\S+), which is placed on ([^\s,;]+)",
                                       text):
             if name in self.places and where not in self.places[name]:
-                yield f"{name} is not to run on {where}"
-        for name in re.findall(r"with (\S+), which runs nowhere", text):
+                yield f"{name} is not placed on {where}"
+        for name in re.findall(r"with (\S+), which cannot run", text):
             if self.places.get(name, {None}) != {None}:
                 yield f"{name} runs"
 

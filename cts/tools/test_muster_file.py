@@ -242,7 +242,7 @@ class FileTest(OnFile):
                 + '<flights><flight op_id="9" resource="web" task="stop" '
                   'node="alpha"/></flights></status>')))
         actions = self.good("simulate").partition("Actions:")[2]
-        self.assertRegex(actions, r"(?s)stop web on alpha \(under way\).*"
+        self.assertRegex(actions, r"(?s)stop web on alpha \(in progress\).*"
                                   r"start web on alpha.*monitor web on alpha")
 
     def test_a_preview_warns_of_what_would_never_end(self):
@@ -261,7 +261,7 @@ class FileTest(OnFile):
         for form in ("text", "json"):
             shown = self.good("-F", "--dry-run", "--format", form, "configure",
                               "colocation", "two", "inf:", "web", "db")
-            self.assertIn("started again and again", " ".join(shown.split()))
+            self.assertIn("restarted endlessly", " ".join(shown.split()))
 
     def test_a_preview_tells_how_long_a_healthy_service_runs_on(self):
         """A node is being fenced when a change would move what runs on another
@@ -287,8 +287,8 @@ class FileTest(OnFile):
         for words, gate in ((move, probes), (("node", "standby", "alpha"), "")):
             shown = " ".join(self.good("--dry-run", *words).split())
             self.assertRegex(shown, r"gamma \(running\).* stop web on alpha "
-                             rf"after {gate}fence gamma \(under way\) "
-                             r"\(until then it runs on\).* start web on beta", words)
+                             rf"after {gate}fence gamma \(in progress\) "
+                             r"\(keeps running until then\).* start web on beta", words)
             self.assertIn("web: down for at most 5 s", shown, words)
 
     def test_without_a_daemon_it_says_so_and_exits_three(self):

@@ -98,8 +98,8 @@ class TextTest(OnFile):
             "</resources>\n")
         self.assertIn('"far" will not be started', said)
         self.assertIn('"box" will not be started', said)
-        self.assertIn("remote nodes are not run yet", self.good("why", "far"))
-        self.assertIn("bundles are not run yet", self.good("why", "box"))
+        self.assertIn("remote nodes are not supported", self.good("why", "far"))
+        self.assertIn("bundles are not supported", self.good("why", "box"))
 
     def test_services_that_are_not_installed_are_told(self):
         for agent in ("ocf:heartbeat:nosuch", "lsb:nosuch", "systemd:nosuch",

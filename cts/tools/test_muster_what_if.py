@@ -119,10 +119,12 @@ class WhatIfTest(OnFile):
         """One sentence answers why here, why not there, and what next."""
         text = " ".join(self.good("why", "db").split())
         self.assertIn(
-            "db runs on n1 because location db-on-n1 prefers it (+100); not "
-            "on n3: location ban-db-n3 forbids it; n2 would be next (score 0)",
+            "db runs on n1 because location db-on-n1 prefers n1 (+100) not "
+            "on n3: location ban-db-n3 forbids it next choice: n2 (score 0)",
             text)
-        self.assertIn("its stickiness is 10", text)
+        self.assertIn("its stickiness on the current node is 10", text)
+        self.assertIn("(+100)\n    not on n3: location ban-db-n3 forbids it\n    next choice",
+                      self.good("why", "db"))
 
     def test_why_names_the_next_place_only_when_it_is_another(self):
         """What cannot run is not called wanted to be stopped."""
@@ -136,9 +138,9 @@ class WhatIfTest(OnFile):
         """Once in the sentence, once for all."""
         self.good("configure", "rsc_ticket", "t", "geo:", "web")
         lines = [line.split() for line in self.good("why", "web").splitlines()]
-        self.assertIn("all ticket geo is not granted (t)".split(), lines)
+        self.assertIn("all ticket geo is not granted (constraint t)".split(), lines)
         self.assertIn(["n2", "no"], lines)
-        self.assertIn("to change that: muster site ticket grant geo".split(),
+        self.assertIn("remedy: muster site ticket grant geo".split(),
                       lines)
 
     def test_why_as_json_has_every_node_with_its_reasons(self):
@@ -179,7 +181,7 @@ class WhatIfTest(OnFile):
 
     def test_why_of_what_is_not_planned_says_so(self):
         """There is no reason for what will not happen."""
-        self.assertIn("this is not planned",
+        self.assertIn('action "stop web on n2" is not planned',
                       self.bad("why", "stop", "web", "n2"))
 
     def test_a_lost_node_moves_services_and_costs_time(self):
@@ -187,8 +189,8 @@ class WhatIfTest(OnFile):
         text = self.good("simulate", "node-down", "n1")
         self.assertIn("1. node-down n1\n  reboot node n1: it is no longer "
                       "part of the cluster\n", text)
-        self.assertIn("start db on n2: it moves here from n1; node n1 is "
-                      "fenced: it is no longer part of the cluster", text)
+        self.assertIn("start db on n2: node n1 must be fenced: it is no "
+                      "longer part of the cluster\n    db moves from n1\n", text)
         self.assertIn("    db: n1 -> n2\n    web: n1 -> n2\n", text)
         self.assertIn("  Downtime:\n", text)
         self.assertLess(text.index("start db on n2"),
@@ -214,7 +216,7 @@ class WhatIfTest(OnFile):
         self.assertEqual(steps[2]["changes"][0]["to"], "n1")
         self.assertEqual(steps[3]["not_running"],
                          [{"rsc": "web",
-                           "reason": "ticket gold is not granted (web-t)"}])
+                           "reason": "ticket gold is not granted (constraint web-t)"}])
 
     def test_actions_name_what_the_agent_is_given(self):
         """Who reviews a change wants to see the address that is brought up;
@@ -247,7 +249,7 @@ class WhatIfTest(OnFile):
     def test_a_node_that_nothing_can_fence_keeps_its_work(self):
         """Without fencing nothing may be started elsewhere."""
         text = self.good("simulate", "fence-fail", "power", "node-down", "n1")
-        self.assertIn("(cannot happen: nothing that works can fence node n1)",
+        self.assertIn("(blocked: no working device can fence node n1)",
                       text)
         self.assertNotIn("n1 -> n2", text)
 
@@ -265,7 +267,7 @@ class WhatIfTest(OnFile):
         text = self.good("simulate", "config", other)
         self.assertIn("db: n1 -> n2", text)
         self.assertIn("it moves from n1 to n2 because location db-on-n1 "
-                      "prefers it (+100)", text)
+                      "prefers n2 (+100)", text)
 
     def test_a_configuration_to_try_may_be_in_the_crm_language(self):
         """All files of the other commands may be."""
@@ -278,16 +280,16 @@ class WhatIfTest(OnFile):
     def test_errors_name_the_word_and_the_nearest_one(self):
         """Nothing is printed before all words make sense."""
         for words, expected in (
-                (["nodedown", "n1"], 'word 1, "nodedown"'),
-                (["nodedown", "n1"], "did you mean node-down?"),
-                (["node-down", "n4"], "n4: there is no such node"),
-                (["node-up", "n1", "fail", "webb"], "did you mean web?"),
-                (["ticket", "gold", "revok"], "did you mean revoke?"),
-                (["ticket", "silver", "revoke"], "nothing depends on"),
-                (["time", "tomorrow"], "tomorrow: this is no time"),
-                (["fence-fail", "db"], "db: this is no fence device"),
+                (["nodedown", "n1"], 'unexpected argument "nodedown"'),
+                (["nodedown", "n1"], 'did you mean "node-down"?'),
+                (["node-down", "n4"], 'node "n4" not found'),
+                (["node-up", "n1", "fail", "webb"], 'did you mean "web"?'),
+                (["ticket", "gold", "revok"], 'did you mean "revoke"?'),
+                (["ticket", "silver", "revoke"], 'ticket "silver" not found'),
+                (["time", "tomorrow"], 'invalid time "tomorrow"'),
+                (["fence-fail", "db"], '"db" is not a fence device'),
                 (["config", "/nowhere"], "/nowhere"),
-                (["ticket", "gold"], "something is missing")):
+                (["ticket", "gold"], "missing argument")):
             with self.subTest(words=words):
                 self.assertIn(expected, self.bad("simulate", *words))
 

@@ -300,7 +300,7 @@ START_TEST(sets_of_ten_thousand_are_bounded)
     primitives(MANY);
     set_of_many("rsc_colocation", "score='-INFINITY'");
     plan_it();
-    ck_assert(is_warned("constraint k: it stands for too many pairs"));
+    ck_assert(is_warned("constraint \"k\" is ignored: it expands to too many pairs"));
     ck_assert_str_ne(place_of("p9999"), "nowhere");
 }
 END_TEST
@@ -311,7 +311,7 @@ START_TEST(serialized_sets_of_ten_thousand_are_bounded)
     primitives(MANY);
     set_of_many("rsc_order", "kind='Serialize'");
     plan_it();
-    ck_assert(is_warned("constraint k: it stands for too many pairs"));
+    ck_assert(is_warned("constraint \"k\" is ignored: it expands to too many pairs"));
 }
 END_TEST
 
@@ -337,7 +337,7 @@ START_TEST(clones_of_a_thousand_million_are_bounded)
     primitive("a");
     mu_text_buffer_add(&resources, "</clone>");
     plan_it();
-    ck_assert(is_warned("clone c: clone-max"));
+    ck_assert(is_warned("clone \"c\": clone-max"));
     ck_assert_uint_eq(plan->after_count, MU_INSTANCES_COUNT_MAX);
 }
 END_TEST
@@ -444,7 +444,7 @@ START_TEST(everything_with_everything_is_bounded)
         }
     }
     plan_it();
-    ck_assert(is_warned("too entangled"));
+    ck_assert(is_warned("too complex"));
     ck_assert_str_ne(place_of("p59"), "nowhere");
 }
 END_TEST

@@ -53,7 +53,7 @@ START_TEST(circle_is_left)
     const struct mu_snapshot *snapshot = cluster("2");
     const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
 
-    ck_assert_ptr_nonnull(strstr(mu_oscillation_predict(&arena, snapshot, plan), "web would"));
+    ck_assert_ptr_nonnull(strstr(mu_oscillation_predict(&arena, snapshot, plan), "\"web\" contradict"));
     /* To start the web disturbs nobody. */
     ck_assert_uint_eq(mu_sched_plan(&arena, snapshot, MU_SCHED_IDLE)->actions_count,
                       plan->actions_count);

@@ -139,8 +139,8 @@ START_TEST(what_was_never_measured_counts_with_its_timeout)
     ck_assert_int_eq(downtimes->items[0].kind, MU_DOWNTIME_BEGINS);
     ck_assert_uint_ne(downtimes->items[0].unmeasured, MU_PLAN_NONE);
     ck_assert_str_eq(said(downtimes, 0),
-                     "web: up after at most 60 s (n1); no measurement yet of "
-                     "start of web, at most the timeout 60 s");
+                     "web: up after at most 60 s (n1); start of web has not "
+                     "been measured, so its timeout of 60 s is assumed");
 }
 END_TEST
 
@@ -223,7 +223,7 @@ START_TEST(a_service_without_a_place_ends)
     ck_assert_uint_eq(downtimes->count, 1);
     ck_assert_int_eq(downtimes->items[0].kind, MU_DOWNTIME_ENDS);
     ck_assert_str_eq(said(downtimes, 0),
-                     "web: down at once, and stays so (n1)");
+                     "web: down immediately, and stays down (n1)");
 }
 END_TEST
 

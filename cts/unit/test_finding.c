@@ -130,7 +130,7 @@ START_TEST(an_alert_without_its_program_is_told_of)
     machines[1].alerts_count = 1;
     judge();
     ck_assert_int_eq(told("a", "mailer"), 0);
-    ck_assert_int_eq(told("b", "mailer tells nobody"), 1);
+    ck_assert_int_eq(told("b", "\"mailer\" cannot be delivered"), 1);
 }
 END_TEST
 
@@ -155,7 +155,7 @@ START_TEST(an_address_of_the_cluster_on_the_wrong_machine_is_found)
     machines[1].addresses = managed;
     machines[1].addresses_count = 1;
     judge();
-    ck_assert_int_eq(told("b", "which ip brings"), 1);
+    ck_assert_int_eq(told("b", "belongs to resource \"ip\""), 1);
     machines[0].addresses = machines[1].addresses = shared;
     machines[0].addresses_count = 1;
     judge();
@@ -193,7 +193,7 @@ START_TEST(a_token_fits_the_choice_and_the_network)
     ck_assert_uint_eq(findings.list.count, 0);
     machines[0].token_ms = machines[1].token_ms = 3000;
     judge();
-    ck_assert_int_eq(told("a", "failover normal was chosen"), 1);
+    ck_assert_int_eq(told("a", "failover profile \"normal\" requires"), 1);
     ck_assert_int_eq(told("b", "failover"), 0);
     machines[1].round_trip_us = 30000; /* It is long for a reason. */
     machines[0].round_trip_us = 30000;
@@ -201,7 +201,7 @@ START_TEST(a_token_fits_the_choice_and_the_network)
     ck_assert_uint_eq(findings.list.count, 0);
     machines[0].round_trip_us = 90000;
     judge();
-    ck_assert_int_eq(told("a", "only slow"), 1);
+    ck_assert_int_eq(told("a", "a slow node"), 1);
 }
 END_TEST
 
@@ -215,8 +215,8 @@ START_TEST(what_only_a_boot_or_a_full_disk_would_show_is_found)
     machines[1].disks = &disk;
     machines[1].disks_count = 1;
     judge();
-    ck_assert_int_eq(told("a", "systemd starts nginx.service"), 1);
-    ck_assert_int_eq(told("b", "/var/lib/muster has 90 MiB"), 1);
+    ck_assert_int_eq(told("a", "nginx.service is managed by the cluster but also enabled"), 1);
+    ck_assert_int_eq(told("b", "/var/lib/muster has only 90 MiB"), 1);
 }
 END_TEST
 
@@ -225,8 +225,8 @@ START_TEST(a_machine_without_an_answer_is_not_taken_for_sound)
     machines[0].is_member = machines[0].has_answered = false;
     machines[1].has_answered = false;
     judge();
-    ck_assert_int_eq(told("a", "not in the cluster"), 1);
-    ck_assert_int_eq(told("b", "did not answer"), 1);
+    ck_assert_int_eq(told("a", "not a cluster member"), 1);
+    ck_assert_int_eq(told("b", "did not respond"), 1);
 }
 END_TEST
 
@@ -342,11 +342,11 @@ END_TEST
 START_TEST(the_configuration_is_judged_without_any_machine)
 {
     mu_finding_judge_config(&view, &findings);
-    ck_assert_int_eq(told("b", "no fence device knows it"), 1);
+    ck_assert_int_eq(told("b", "no fence device can fence this node"), 1);
     ck_assert_int_eq(told("configuration", "nobody is reset"), 0); /* By verify. */
-    ck_assert_int_eq(told("a", "no fence device knows it"), 0);
-    ck_assert_int_eq(told("f", "may take 90 s"), 1);
-    ck_assert_int_eq(told("f", "runs nowhere"), 1);
+    ck_assert_int_eq(told("a", "no fence device can fence this node"), 0);
+    ck_assert_int_eq(told("f", "can take 90 s"), 1);
+    ck_assert_int_eq(told("f", "is not running"), 1);
     ck_assert_int_eq(told("ip", "failure-timeout (20 s)"), 1);
 }
 END_TEST
@@ -365,7 +365,7 @@ START_TEST(a_fence_device_is_not_blamed_for_what_delays_its_start)
     view.lacks_quorum = true;
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("quorum", "no quorum"), 1);
-    ck_assert_int_eq(told("f", "runs nowhere"), 0);
+    ck_assert_int_eq(told("f", "is not running"), 0);
 }
 END_TEST
 
@@ -385,10 +385,10 @@ START_TEST(a_promoted_role_that_is_moved_for_good_is_found)
     moved.config = &config;
     ck_assert_str_eq(config.resources[0].id, "ip");
     mu_finding_judge_config(&view, &findings);
-    ck_assert_int_eq(told("ip", "promoted role on a"), 0);
+    ck_assert_int_eq(told("ip", "promoted role to a"), 0);
     view.snapshot = &moved;
     mu_finding_judge_config(&view, &findings);
-    ck_assert_int_eq(told("ip", "promoted role on a"), 1);
+    ck_assert_int_eq(told("ip", "promoted role to a"), 1);
 }
 END_TEST
 

@@ -115,7 +115,7 @@ START_TEST(a_change_is_answered_by_a_child)
     wait_for_answer(DEADLINE_MS);
     answer = mu_resilience_get(outlook);
     ck_assert_ptr_nonnull(answer);
-    ck_assert_str_eq(answer->figure, "survives any 1 node, no two");
+    ck_assert_str_eq(answer->figure, "survives any 1 node failure, but not 2");
     ck_assert_uint_eq(answer->nodes, 3);
     ck_assert_uint_eq(answer->lost_nodes, 0);
     ck_assert_uint_eq(answer->lost_pairs, 3);
@@ -135,7 +135,7 @@ START_TEST(the_next_change_has_a_new_answer)
     mu_resilience_changed(outlook);
     wait_for_answer(DEADLINE_MS);
     ck_assert_str_eq(mu_resilience_get(outlook)->figure,
-                     "does not survive the loss of n3");
+                     "does not survive the failure of n3");
     ck_assert_uint_eq(mu_resilience_get(outlook)->lost_nodes, 1);
 }
 END_TEST

@@ -144,7 +144,7 @@ START_TEST(fencing_and_disks_must_work)
     assert_refused("n1 cannot write its state (disk full)");
     cluster(2, POWER WEB, BAN("power", "n1"));
     assert_refused(
-        "n2 cannot be fenced (no other node may run its fence device)");
+        "n2 cannot be fenced (no other node can run its fence device)");
     cluster(3, WEB, "");
     ck_assert_uint_eq(verdict()->tolerates, 0);
 }

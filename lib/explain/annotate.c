@@ -77,12 +77,11 @@ few_text(struct mu_sched *sched, const struct mu_sched_action *point)
     }
     return point->required_before > 1
                ? mu_text_make(sched->arena,
-                              "first %u instances of %s must start and fewer "
-                              "can",
+                              "%u instances of %s to start first, but fewer can start",
                               point->required_before,
                               names.data ? names.data : "a clone")
                : mu_text_make(sched->arena,
-                              "first one of %s must start and none can",
+                              "one of %s to start first, but none can start",
                               names.data ? names.data : "a set");
 }
 
@@ -90,17 +89,17 @@ static const char *
 cannot_word(enum mu_verb verb)
 {
     static const char *const words[MU_VERB_POINT + 1] = {
-        [MU_VERB_START] = "must start and cannot",
-        [MU_VERB_RUNNING] = "must start and cannot",
-        [MU_VERB_STOP] = "must stop and cannot",
-        [MU_VERB_STOPPED] = "must stop and cannot",
-        [MU_VERB_PROMOTE] = "must be promoted and cannot",
-        [MU_VERB_PROMOTED] = "must be promoted and cannot",
-        [MU_VERB_DEMOTE] = "must be demoted and cannot",
-        [MU_VERB_DEMOTED] = "must be demoted and cannot",
+        [MU_VERB_START] = "start",
+        [MU_VERB_RUNNING] = "start",
+        [MU_VERB_STOP] = "stop",
+        [MU_VERB_STOPPED] = "stop",
+        [MU_VERB_PROMOTE] = "be promoted",
+        [MU_VERB_PROMOTED] = "be promoted",
+        [MU_VERB_DEMOTE] = "be demoted",
+        [MU_VERB_DEMOTED] = "be demoted",
     };
 
-    return words[verb] ? words[verb] : "must act and cannot";
+    return words[verb] ? words[verb] : "complete its action";
 }
 
 /* The group that both are in, or one is and the other stands for, or null. */
@@ -126,20 +125,18 @@ link_text(struct mu_sched *sched, const struct mu_sched_action *action,
     const struct mu_sched_resource *group;
 
     if (at->blocked_by && !next->resource) {
-        return mu_text_make(sched->arena, "order %s: %s", at->blocked_by,
+        return mu_text_make(sched->arena, "order %s requires %s", at->blocked_by,
                             few_text(sched, next));
     }
     if (at->blocked_by) {
-        return mu_text_make(sched->arena, "%s %s: %s%s %s",
-                            at->is_blocked_together ? "colocation" : "order",
-                            at->blocked_by,
-                            at->is_blocked_together ? "" : "first ",
-                            next->resource->id, cannot_word(next->verb));
+        return mu_text_make(sched->arena, "waiting for %s, which cannot %s (%s %s)",
+                            next->resource->id, cannot_word(next->verb),
+                            at->is_blocked_together ? "colocation" : "order", at->blocked_by);
     }
     group = group_of(action->resource, next->resource);
     if (group && next->resource != group) {
-        return mu_text_make(sched->arena, "group %s: first %s %s", group->id,
-                            next->resource->id, cannot_word(next->verb));
+        return mu_text_make(sched->arena, "waiting for %s, which cannot %s (group %s)",
+                            next->resource->id, cannot_word(next->verb), group->id);
     }
     if (next->verb == MU_VERB_FENCE) {
         return mu_text_make(sched->arena, "node %s cannot be fenced",
@@ -151,7 +148,7 @@ link_text(struct mu_sched *sched, const struct mu_sched_action *action,
     }
     if (next->resource == action->resource && next->verb == MU_VERB_STOP &&
         next->node != MU_STATE_NONE) {
-        return mu_text_make(sched->arena, "it cannot be stopped on %s",
+        return mu_text_make(sched->arena, "%s cannot be stopped on %s", next->resource->id,
                             sched->nodes[next->node].name);
     }
     return NULL;
@@ -166,10 +163,11 @@ last_blocker(const struct mu_sched_action *action)
     return action;
 }
 
-/* Why the last of the chain cannot be done; or null. */
+/* Why the last of the chain from 'first' cannot be done; or null. Its resource
+ * is named unless it is 'subject'. */
 static const char *
 end_text(const struct mu_why *why, struct mu_sched *sched,
-         const struct mu_sched_action *first)
+         const struct mu_sched_action *first, uint32_t subject)
 {
     const struct mu_sched_action *action = last_blocker(first);
     const struct mu_sched_resource *resource = action->resource;
@@ -179,15 +177,16 @@ end_text(const struct mu_why *why, struct mu_sched *sched,
         return NULL;
     }
     if (action->node != MU_STATE_NONE && mu_why_node(why, action->node)) {
-        return mu_why_node(why, action->node);
+        return mu_why_on_node(why, action->node, mu_why_node(why, action->node));
     }
     if (!resource->is_managed && resource->kind == MU_RESOURCE_PRIMITIVE) {
-        return mu_why_kept(why, resource->index);
+        root = mu_why_kept(why, resource->index);
+        return resource->index == subject ? root : mu_why_named(why, resource->id, root);
     }
     root = mu_why_root(why, resource->index,
                        action->verb == MU_VERB_PROMOTE ||
                            action->verb == MU_VERB_PROMOTED,
-                       first->resource ? first->resource->index : MU_PLAN_NONE);
+                       subject);
     if (root) {
         return root;
     }
@@ -205,19 +204,20 @@ tell_block(const struct mu_why *why, struct mu_sched *sched,
            const struct mu_sched_action *action)
 {
     const struct mu_sched_action *at = action;
+    uint32_t subject = action->resource ? action->resource->index : MU_PLAN_NONE;
     const char *root;
 
     for (unsigned i = 0; at->blocker && i < CHAIN_LENGTH_MAX; i++) {
         const char *text = link_text(sched, action, at);
 
         if (text) {
-            root = end_text(why, sched, at->blocker);
-            return root ? mu_text_make(sched->arena, "%s: %s", text, root)
+            root = end_text(why, sched, at->blocker, subject);
+            return root ? mu_text_make(sched->arena, "%s; %s", root, text)
                         : text;
         }
         at = at->blocker;
     }
-    return end_text(why, sched, at);
+    return end_text(why, sched, at, subject);
 }
 
 /* Returns the start or promote that is wanted and cannot run, or null. */
@@ -297,7 +297,7 @@ told_word(enum mu_verb verb, bool is_before)
     return words[verb][is_before];
 }
 
-/* "order ID: ", "group ID: " or nothing. */
+/* " (order ID)", " (group ID)" or nothing. */
 static const char *
 order_label(struct mu_sched *sched, const struct mu_sched_action *action)
 {
@@ -305,9 +305,9 @@ order_label(struct mu_sched *sched, const struct mu_sched_action *action)
         group_of(action->resource, action->because->resource);
 
     if (action->because_of) {
-        return mu_text_make(sched->arena, "order %s: ", action->because_of);
+        return mu_text_make(sched->arena, " (order %s)", action->because_of);
     }
-    return group ? mu_text_make(sched->arena, "group %s: ", group->id) : "";
+    return group ? mu_text_make(sched->arena, " (group %s)", group->id) : "";
 }
 
 static const char *
@@ -318,8 +318,8 @@ verb_word(enum mu_verb verb)
         [MU_VERB_STOP] = "stops",          [MU_VERB_STOPPED] = "stops",
         [MU_VERB_PROMOTE] = "is promoted", [MU_VERB_PROMOTED] = "is promoted",
         [MU_VERB_DEMOTE] = "is demoted",   [MU_VERB_DEMOTED] = "is demoted",
-        [MU_VERB_MIGRATE_TO] = "moves",    [MU_VERB_MIGRATE_FROM] = "moves",
-        [MU_VERB_RELOAD] = "is reloaded",  [MU_VERB_MONITOR] = "is watched",
+        [MU_VERB_MIGRATE_TO] = "migrates", [MU_VERB_MIGRATE_FROM] = "migrates",
+        [MU_VERB_RELOAD] = "is reloaded",  [MU_VERB_MONITOR] = "is monitored",
     };
 
     return words[verb] ? words[verb] : "acts";
@@ -331,41 +331,34 @@ same_text(const struct mu_why *why, struct mu_sched *sched,
           const struct mu_sched_action *action)
 {
     const struct mu_sched_action *first = action->because;
+    const char *id = action->resource ? action->resource->id : "it";
+    bool is_before_start = action->verb == MU_VERB_STOP && first->verb == MU_VERB_START;
+    bool is_after_stop = action->verb == MU_VERB_START && first->verb == MU_VERB_STOP;
 
-    if (action->verb == MU_VERB_STOP && first->verb == MU_VERB_START &&
-        !mu_action_has(first, MU_FLAG_RUNNABLE)) {
+    if (is_before_start && !mu_action_has(first, MU_FLAG_RUNNABLE)) {
         const char *block = tell_block(why, sched, first);
 
-        return mu_text_make(sched->arena, "it cannot be started again%s%s",
-                            block ? ": " : "", block ? block : "");
+        return mu_text_make(sched->arena, "%s%s%s cannot restart", block ? block : "",
+                            block ? "; " : "", id);
     }
-
-    if (action->verb == MU_VERB_START && first->verb == MU_VERB_STOP) {
-        return first->node == action->node
-                   ? "it is restarted"
-                   : mu_text_make(sched->arena, "it moves here from %s",
-                                  sched->nodes[first->node].name);
-    }
-    if (action->verb == MU_VERB_STOP && first->verb == MU_VERB_START &&
-        first->because && first->because->resource &&
+    if (is_before_start && first->because && first->because->resource &&
         first->because->resource != action->resource) {
-        return mu_text_make(sched->arena, "%sit is restarted with %s",
-                            order_label(sched, first),
-                            first->because->resource->id);
+        return mu_text_make(sched->arena, "%s restarts with %s%s", id,
+                            first->because->resource->id, order_label(sched, first));
     }
-    if (action->verb == MU_VERB_STOP && first->verb == MU_VERB_START) {
+    if (is_before_start || is_after_stop) {
         return first->node == action->node || first->node == MU_STATE_NONE
-                   ? "it is restarted"
-                   : mu_text_make(sched->arena, "it moves to %s",
-                                  sched->nodes[first->node].name);
+                   ? mu_text_make(sched->arena, "%s restarts", id)
+                   : mu_text_make(sched->arena, "%s moves %s %s", id,
+                                  is_after_stop ? "from" : "to", sched->nodes[first->node].name);
     }
     if (action->verb == MU_VERB_DEMOTE) {
-        return "it is demoted before it stops";
+        return mu_text_make(sched->arena, "%s is demoted before it stops", id);
     }
     if (action->verb == MU_VERB_PROMOTE) {
-        return "it is promoted again";
+        return mu_text_make(sched->arena, "%s is promoted again", id);
     }
-    return mu_text_make(sched->arena, "it %s", verb_word(first->verb));
+    return mu_text_make(sched->arena, "%s %s", id, verb_word(first->verb));
 }
 
 static const char *
@@ -379,13 +372,13 @@ order_text(struct mu_sched *sched, const struct mu_sched_action *action)
     }
     if (!first->resource) {
         return mu_text_make(sched->arena,
-                            "%sit waits for those that come first",
+                            "waiting for earlier actions%s",
                             order_label(sched, action));
     }
     return mu_text_make(
-        sched->arena, "%sit %s %s %s %s", order_label(sched, action),
+        sched->arena, "%s %s %s %s %s%s", action->resource ? action->resource->id : "it",
         verb_word(action->verb), action->is_before ? "before" : "after",
-        first->resource->id, verb_word(mu_key_about(first->key)));
+        first->resource->id, verb_word(mu_key_about(first->key)), order_label(sched, action));
 }
 
 static const char *
@@ -396,16 +389,16 @@ own_text(const struct mu_why *why, struct mu_sched *sched,
 
     if (action->verb == MU_VERB_NOTIFY) {
         return mu_text_make(
-            sched->arena, "it is told that instances of %s %s",
+            sched->arena, "instances of %s %s",
             mu_state_top(action->resource)->id,
             told_word(mu_key_about(action->key), action->is_before));
     }
     if (first->verb == MU_VERB_FENCE) {
-        return mu_text_make(sched->arena, "node %s is fenced",
+        return mu_text_make(sched->arena, "node %s must be fenced",
                             sched->nodes[first->node].name);
     }
     if (first->verb == MU_VERB_SHUTDOWN) {
-        return mu_text_make(sched->arena, "node %s shuts down",
+        return mu_text_make(sched->arena, "node %s is shutting down",
                             sched->nodes[first->node].name);
     }
     if (first->resource == action->resource) {
@@ -453,14 +446,21 @@ tell_cause(const struct mu_why *why, struct mu_sched *sched,
         return root->cause; /* It tells the whole move. */
     }
     if (root->resource && root->resource != action->resource) {
-        return mu_text_make(sched->arena, "%s; %s: %s", own, root->resource->id,
-                            root->cause);
+        return mu_text_make(sched->arena, "%s; %s",
+                            mu_why_named(why, root->resource->id, root->cause), own);
     }
     if (root->verb == MU_VERB_FENCE && root != action->because) {
-        return mu_text_make(sched->arena, "%s; node %s is fenced: %s", own,
-                            sched->nodes[root->node].name, root->cause);
+        return mu_text_make(sched->arena, "node %s must be fenced: %s; %s",
+                            sched->nodes[root->node].name, root->cause, own);
     }
-    return mu_text_make(sched->arena, "%s: %s", own, root->cause);
+    if (!root->resource && root == action->because) {
+        return mu_text_make(sched->arena, "%s: %s", own, root->cause); /* 'own' names the node. */
+    }
+    if (!root->resource && root->node != MU_STATE_NONE) {
+        return mu_text_make(sched->arena, "node %s: %s; %s", sched->nodes[root->node].name,
+                            root->cause, own);
+    }
+    return mu_text_make(sched->arena, "%s; %s", root->cause, own);
 }
 
 /* Tells whether 'cause' is the placement of the action's own instance. */

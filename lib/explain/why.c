@@ -10,6 +10,75 @@
 #include "sched/score.h"
 #include "sched/state.h"
 
+enum {
+    SHORT_LENGTH_MAX = 56, /* A sentence that needs no splitting. */
+};
+
+static const char NO_QUORUM[] = "this partition does not have quorum";
+static const char NO_DEVICE[] = "fencing is enabled but no fence device is configured";
+
+const char *
+mu_why_step(struct mu_arena *arena, const char **rest)
+{
+    const char *text = *rest;
+    bool is_quoted = false;
+
+    for (const char *at = text; *at; at++) {
+        is_quoted = is_quoted != (*at == '"');
+        if (!is_quoted && at[0] == ';' && at[1] == ' ') {
+            *rest = at + 2;
+            return mu_text_make(arena, "%.*s", (int)(at - text), text);
+        }
+    }
+    *rest = NULL;
+    return text;
+}
+
+const char *
+mu_why_first_line(struct mu_arena *arena, const char **rest)
+{
+    const char *text = *rest;
+
+    if (text && strlen(text) > SHORT_LENGTH_MAX) {
+        return mu_why_step(arena, rest);
+    }
+    *rest = NULL;
+    return text;
+}
+
+/* Returns what follows 'prefix' in 'text', or null if it starts otherwise. */
+static const char *
+after_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+const char *
+mu_why_named(const struct mu_why *why, const char *id, const char *text)
+{
+    const char *verb = after_prefix(text, "it ");
+    const char *owned = after_prefix(text, "its ");
+
+    if (strcmp(text, NO_QUORUM) == 0 || strcmp(text, NO_DEVICE) == 0) {
+        return text;
+    }
+    if (verb) {
+        return mu_text_make(why->arena, "%s %s", id, verb);
+    }
+    return owned ? mu_text_make(why->arena, "%s's %s", id, owned)
+                 : mu_text_make(why->arena, "%s: %s", id, text);
+}
+
+const char *
+mu_why_on_node(const struct mu_why *why, uint32_t node, const char *text)
+{
+    const char *name = why->snapshot->status->nodes[node].name;
+    const char *rest = after_prefix(text, "the node");
+
+    return rest ? mu_text_make(why->arena, "%s%s", name, rest)
+                : mu_text_make(why->arena, "on %s, %s", name, text);
+}
+
 uint32_t
 mu_why_find(const struct mu_plan *plan, const char *id)
 {
@@ -191,17 +260,17 @@ mu_why_node(const struct mu_why *why, uint32_t node)
     const struct mu_status_node *status = &why->snapshot->status->nodes[node];
 
     if (status->is_remote) {
-        return "remote nodes run nothing yet";
+        return "remote nodes are not supported";
     }
     if (state->is_unclean) {
-        return status->is_member_unknown ? "the node has not joined since the cluster was down"
-                                         : "the node is lost and has to be fenced";
+        return status->is_member_unknown ? "the node has not joined since the cluster started"
+                                         : "the node is unclean and must be fenced";
     }
     if (!state->is_online) {
         return "the node is offline";
     }
     if (state->is_pending) {
-        return status->is_held ? "its daemon is away for a moment"
+        return status->is_held ? "its daemon is temporarily unavailable"
                                : "the node is joining";
     }
     if (state->is_standby_on_fail) {
@@ -209,7 +278,7 @@ mu_why_node(const struct mu_why *why, uint32_t node)
                             "the node is in standby because %s "
                             "(on-fail=standby)",
                             state->standby_cause ? state->standby_cause
-                                                 : "of a failure there");
+                                                 : "of a resource failure");
     }
     if (state->is_standby) {
         return "the node is in standby";
@@ -238,7 +307,7 @@ block_text(const struct mu_why *why, uint32_t instance)
         mu_why_failure(why, instance, about->current);
 
     if (op && op->task == MU_OP_TASK_STOP && !has_fencing) {
-        return mu_text_make(why->arena, "%s, and nothing can fence %s",
+        return mu_text_make(why->arena, "%s, and %s cannot be fenced",
                             mu_names_failure(why->arena, op),
                             node_name(why, about->current));
     }
@@ -259,7 +328,7 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     const struct mu_config_options *options = &why->snapshot->config->options;
 
     if (why->plan->lacks_fence_device) {
-        return "fencing is enabled and no fence device is configured";
+        return NO_DEVICE;
     }
     if (about->is_blocked && about->current != MU_PLAN_NONE) {
         return block_text(why, instance);
@@ -275,21 +344,10 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     }
     if (about->current != MU_PLAN_NONE &&
         why->snapshot->status->nodes[about->current].is_held) {
-        return mu_text_make(why->arena, "the daemon of %s is away",
+        return mu_text_make(why->arena, "the daemon on %s is temporarily unavailable",
                             node_name(why, about->current));
     }
-    return "it is not managed";
-}
-
-const char *
-mu_why_stays(const struct mu_why *why, uint32_t instance, const char *how)
-{
-    static const char subject[] = "it ";
-    const char *text = mu_why_kept(why, instance);
-    bool is_it = strncmp(text, subject, strlen(subject)) == 0;
-
-    return mu_text_make(why->arena, "%s%s stays %s it is", text,
-                        is_it ? " and" : ", and it", how);
+    return "it is unmanaged";
 }
 
 const char *
@@ -300,7 +358,7 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
 
     if (why->plan->lacks_fence_device) {
-        return "configure a fence device; see: muster ra list stonith";
+        return "configure a fence device; run \"muster ra list stonith\" to list the agents";
     }
     if (node && about->is_blocked) {
         return mu_text_make(why->arena, "muster resource cleanup %s %s",
@@ -337,7 +395,7 @@ static const char *
 not_allowed_text(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
     static const char text[] =
-        "no constraint allows it there (symmetric-cluster is false)";
+        "no constraint allows it (symmetric-cluster is false)";
     struct mu_why_reasons reasons;
 
     mu_why_list(why, instance, node, &reasons);
@@ -391,7 +449,7 @@ mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
         return NULL;
     }
     if (!text.data && about->scores) {
-        return mu_text_make(why->arena, "its score there is %s",
+        return mu_text_make(why->arena, "its score is %s",
                             why_score_text(why, about->scores[node]));
     }
     return text.data;
@@ -431,8 +489,6 @@ everywhere_find(const struct mu_why *why, uint32_t instance)
     return NULL;
 }
 
-static const char NO_QUORUM[] = "this partition does not have quorum";
-
 const char *
 mu_why_everywhere(const struct mu_why *why, uint32_t instance)
 {
@@ -444,7 +500,7 @@ mu_why_everywhere(const struct mu_why *why, uint32_t instance)
         return mu_why_target_role(why, instance, MU_ROLE_STOPPED).text;
     }
     if (why->plan->lacks_fence_device) {
-        return "fencing is enabled and no fence device is configured";
+        return NO_DEVICE;
     }
     if (about->choice == MU_CHOICE_STOP_ALL) {
         return "stop-all-resources is true";
@@ -563,8 +619,8 @@ mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
                                            : NULL;
     }
     return strcmp(text, NO_QUORUM) == 0
-               ? "start more nodes; if they are powered off and stay off, run: muster cluster "
-                 "force-start"
+               ? "start more nodes; if they are powered off and will stay off, run "
+                 "\"muster cluster force-start\""
            : about->choice == MU_CHOICE_STOP_ALL
                ? "muster configure property stop-all-resources=false"
                : NULL;
@@ -625,52 +681,38 @@ names_take(const struct mu_why *why, const char **texts, uint32_t node,
 static const char *
 nowhere_text(const struct mu_why *why, uint32_t instance)
 {
-    static const char subject[] = "the node";
-    static const char is[] = " is ";
-    static const char has_its[] = " has its ";
-    const struct mu_plan_instance *about = &why->plan->instances[instance];
     const char *reason = mu_why_everywhere(why, instance);
     struct mu_text_buffer text;
     const char **texts;
     uint32_t told = 0;
 
-    mu_text_buffer_init(&text, why->arena);
-    mu_text_buffer_add(&text, "%s: ",
-                       about->current == MU_PLAN_NONE ? "is stopped"
-                                                      : "is to be stopped");
     if (reason) {
-        mu_text_buffer_add(&text, "%s", reason);
-        return text.data;
+        return reason;
     }
-    mu_text_buffer_add(&text, "no node may run it");
+    mu_text_buffer_init(&text, why->arena);
+    mu_text_buffer_add(&text, "no node can run it");
     texts = obstacles_list(why, instance, MU_PLAN_NONE, MU_PLAN_NONE);
     for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
         const char *obstacle = texts[node];
         const char *names;
-        const char *rest;
+        const char *state;
         uint32_t count;
 
         if (!obstacle || told++ >= NODES_TOLD_MAX) {
             continue;
         }
         names = names_take(why, texts, node, &count);
-        mu_text_buffer_add(&text, "%s ", told == 1 ? ":" : ";");
-        rest = strncmp(obstacle, subject, strlen(subject)) == 0
-                   ? obstacle + strlen(subject)
-                   : "";
-        if (*rest && count == 1) {
-            mu_text_buffer_add(&text, "%s%s", names, rest);
-        } else if (strncmp(rest, is, strlen(is)) == 0) {
-            mu_text_buffer_add(&text, "%s are %s", names, rest + strlen(is));
-        } else if (strncmp(rest, has_its, strlen(has_its)) == 0) {
-            mu_text_buffer_add(&text, "%s have their %s", names,
-                               rest + strlen(has_its));
+        state = after_prefix(obstacle, "the node is ");
+        if (count == 1) {
+            mu_text_buffer_add(&text, "; %s", mu_why_on_node(why, node, obstacle));
+        } else if (state) {
+            mu_text_buffer_add(&text, "; %s are %s", names, state);
         } else {
-            mu_text_buffer_add(&text, "on %s %s", names, obstacle);
+            mu_text_buffer_add(&text, "; on %s, %s", names, obstacle);
         }
     }
     if (told > NODES_TOLD_MAX) {
-        mu_text_buffer_add(&text, "; nor any of %u other nodes",
+        mu_text_buffer_add(&text, "; %u more nodes are not listed",
                            told - NODES_TOLD_MAX);
     }
     return text.data;
@@ -747,31 +789,21 @@ best_text(const struct mu_why *why, uint32_t instance)
         }
     }
     if (!best) {
-        return "its score there is the best";
+        return "this node has the highest score";
     }
     return best_node == about->node
                ? mu_why_reason(why, best, best_node)
-               : mu_text_make(why->arena, "on %s %s", node_name(why, best_node),
-                              mu_why_reason(why, best, best_node));
+               : mu_why_on_node(why, best_node, mu_why_reason(why, best, best_node));
 }
 
-/* Why it cannot run on 'node', with the name of it: "n1 is in standby", "on n1
+/* Why it cannot run on 'node', with the name of it: "n1 is in standby", "on n1,
  * location ban forbids it"; or null. */
 static const char *
 not_there_text(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
-    static const char subject[] = "the node";
-    const size_t length = sizeof(subject) - 1;
     const char *text = mu_why_not(why, instance, node);
 
-    if (!text) {
-        return NULL;
-    }
-    return strncmp(text, subject, length) == 0
-               ? mu_text_make(why->arena, "%s%s", node_name(why, node),
-                              text + length)
-               : mu_text_make(why->arena, "on %s %s", node_name(why, node),
-                              text);
+    return text ? mu_why_on_node(why, node, text) : NULL;
 }
 
 /* It could stay where it is, and goes. */
@@ -784,7 +816,7 @@ free_text(const struct mu_why *why, uint32_t instance)
                    not_there_text(why, instance, about->current)
                ? ""
                : mu_text_make(why->arena,
-                              "nothing holds it on %s (no stickiness), and ",
+                              "no stickiness keeps it on %s and ",
                               node_name(why, about->current));
 }
 
@@ -806,27 +838,26 @@ choice_text(const struct mu_why *why, uint32_t instance)
     case MU_CHOICE_SCORE:
         return best_text(why, instance);
     case MU_CHOICE_ROOM:
-        return mu_text_make(why->arena, "%s has more room left than %s",
+        return mu_text_make(why->arena, "%s has more free capacity than %s",
                             node_name(why, about->node), next);
     case MU_CHOICE_FEWER:
         return mu_text_make(why->arena, "%s%s runs fewer resources than %s",
                             free_text(why, instance),
                             node_name(why, about->node), next);
     case MU_CHOICE_STAYS:
-        return "it is there and no other node is better";
+        return "it is already there and no node has a higher score";
     case MU_CHOICE_NAME:
         return mu_text_make(
-            why->arena, "%s%s is as good as %s and comes first by name",
+            why->arena, "%s%s ties with %s and comes first by name",
             free_text(why, instance), node_name(why, about->node), next);
     case MU_CHOICE_KEPT:
-        return about->is_blocked ? mu_why_kept(why, instance)
-                                 : mu_why_stays(why, instance, "where");
+        return mu_why_kept(why, instance);
     case MU_CHOICE_STOP_ALL:
         return "stop-all-resources is true";
     case MU_CHOICE_LEFT:
         return MU_PLAN_LEFT_REASON;
     }
-    return "it belongs there";
+    return "the scheduler assigned it there";
 }
 
 /* Where it is, where it shall be, and what decided. */
@@ -839,18 +870,27 @@ move_text(const struct mu_why *why, uint32_t instance)
     const char *not_there;
 
     if (about->current == MU_PLAN_NONE) {
-        return mu_text_make(why->arena, "is to run on %s because %s", to,
+        return mu_text_make(why->arena, "is placed on %s because %s", to,
                             because);
+    }
+    if (about->active_count > 1 && about->choice == MU_CHOICE_KEPT) {
+        return mu_text_make(why->arena, "is active on %u nodes and recovery is blocked: %s",
+                            about->active_count, because);
     }
     if (about->active_count > 1) {
-        return mu_text_make(why->arena,
-                            "runs on %u nodes and is to run on %s because %s",
+        return mu_text_make(why->arena, "is active on %u nodes; it is placed on %s because %s",
                             about->active_count, to, because);
     }
+    if (about->current == about->node && about->is_failed) {
+        return about->choice == MU_CHOICE_KEPT
+                   ? mu_text_make(why->arena, "has failed on %s and recovery is blocked: %s", to,
+                                  because)
+                   : mu_text_make(why->arena, "has failed on %s; it stays on %s because %s", to,
+                                  to, because);
+    }
     if (about->current == about->node) {
-        return mu_text_make(why->arena, "runs on %s%s because %s", to,
-                            about->is_failed ? ", where it failed," : "",
-                            because);
+        return mu_text_make(why->arena, "%s on %s because %s",
+                            about->choice == MU_CHOICE_KEPT ? "stays" : "runs", to, because);
     }
     not_there = not_there_text(why, instance, about->current);
     return mu_text_make(why->arena, "moves from %s to %s because %s",
@@ -917,18 +957,18 @@ promoted_text(const struct mu_why *why, uint32_t whole)
                             score,
                             rival_of(why, whole, true) == MU_PLAN_NONE
                                 ? "no other instance can be promoted"
-                                : "as many may be promoted");
+                                : "promoted-max allows all candidates");
     }
     if (about->promotion > other->promotion) {
         return mu_text_make(why->arena,
-                            "its promotion score %s is above that of %s (%s)",
+                            "its promotion score (%s) is higher than that of %s (%s)",
                             score, place_text(why, rival),
                             why_score_text(why, other->promotion));
     }
     return mu_text_make(
-        why->arena, "its promotion score is %s, as that of %s, and %s", score,
+        why->arena, "its promotion score (%s) ties with %s and %s", score,
         place_text(why, rival),
-        about->role_before == MU_ROLE_PROMOTED ? "it is promoted already"
+        about->role_before == MU_ROLE_PROMOTED ? "it is already promoted"
                                                : "it comes first");
 }
 
@@ -950,7 +990,7 @@ obstacle_text(const struct mu_why *why, uint32_t instance)
             }
         }
     }
-    return worst ? mu_why_reason(why, worst, node) : "it is to run nowhere";
+    return worst ? mu_why_reason(why, worst, node) : "it cannot run on any node";
 }
 
 static const char *
@@ -965,18 +1005,17 @@ unpromoted_text(const struct mu_why *why, uint32_t instance, uint32_t whole)
     }
     if (rival == MU_PLAN_NONE) {
         return mu_text_make(why->arena,
-                            "promoted-max lets none be promoted (its score is "
-                            "%s)",
+                            "promoted-max allows no promoted instance (its score is %s)",
                             why_score_text(why, about->promotion));
     }
     return other->promotion > about->promotion
                ? mu_text_make(why->arena,
-                              "%s is promoted before it (score %s against %s)",
+                              "%s has a higher promotion score (%s versus %s)",
                               place_text(why, rival),
                               why_score_text(why, other->promotion),
                               why_score_text(why, about->promotion))
                : mu_text_make(why->arena,
-                              "%s is promoted before it (both have score %s)",
+                              "%s takes precedence (both have promotion score %s)",
                               place_text(why, rival),
                               why_score_text(why, about->promotion));
 }
@@ -988,8 +1027,7 @@ mu_why_promotion(const struct mu_why *why, uint32_t instance)
     uint32_t whole = whole_of(why, instance);
 
     if (!about->is_managed) {
-        return about->is_blocked ? "it is blocked and stays what it is"
-                                 : mu_why_stays(why, instance, "what");
+        return about->is_blocked ? "it is blocked" : mu_why_kept(why, instance);
     }
     return about->role_after == MU_ROLE_PROMOTED
                ? promoted_text(why, whole)
@@ -1006,15 +1044,15 @@ promotion_add(const struct mu_why *why, uint32_t instance)
         about->role_after != MU_ROLE_UNPROMOTED) {
         return "";
     }
-    return mu_text_make(why->arena, "; is %s because %s",
-                        about->role_after != MU_ROLE_PROMOTED ? "not promoted"
+    return mu_text_make(why->arena, "; it %s because %s",
+                        about->role_after != MU_ROLE_PROMOTED ? "is not promoted"
                         : about->role_before == MU_ROLE_PROMOTED
-                            ? "promoted"
-                            : "to be promoted",
+                            ? "is promoted"
+                            : "will be promoted",
                         mu_why_promotion(why, instance));
 }
 
-/* "; not on n2 and n3: location ban forbids it; n4 would be next (score 50)".
+/* "; not on n2 and n3: location ban forbids it; next choice: n4 (score 50)".
  */
 static void
 others_add(const struct mu_why *why, uint32_t instance,
@@ -1043,14 +1081,30 @@ others_add(const struct mu_why *why, uint32_t instance,
         }
     }
     if (told > NODES_TOLD_MAX) {
-        mu_text_buffer_add(text, "; nor on %u other nodes",
+        mu_text_buffer_add(text, "; not on %u other nodes",
                            told - NODES_TOLD_MAX);
     }
     if (about->next != MU_PLAN_NONE && about->scores) {
-        mu_text_buffer_add(text, "; %s would be next (score %d)",
+        mu_text_buffer_add(text, "; next choice: %s (score %d)",
                            node_name(why, about->next),
                            (int)about->scores[about->next]);
     }
+}
+
+/* What a blocked start or promotion means for the instance. */
+static const char *
+blocked_state(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+
+    if (!runs_after(why, instance)) {
+        return "cannot start";
+    }
+    if (about->active_count > 1) {
+        return mu_text_make(why->arena, "is active on %u nodes and recovery is blocked",
+                            about->active_count);
+    }
+    return about->role_after == MU_ROLE_PROMOTED ? "cannot be promoted" : "is blocked";
 }
 
 const char *
@@ -1066,24 +1120,25 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
                             mu_why_everywhere(why, instance));
     }
     if (about->node == MU_PLAN_NONE) {
-        return nowhere_text(why, instance);
+        return mu_text_make(why->arena, "%s: %s",
+                            about->current == MU_PLAN_NONE ? "is stopped" : "will be stopped",
+                            nowhere_text(why, instance));
     }
     if (about->blocked && about->current == about->node &&
         !runs_after(why, instance)) {
-        return mu_text_make(why->arena,
-                            "is to be stopped on %s, where it cannot be "
-                            "started again: %s",
+        return mu_text_make(why->arena, "will be stopped on %s and cannot restart: %s",
                             node_name(why, about->node), about->blocked);
     }
     mu_text_buffer_init(&text, why->arena);
-    if (about->blocked && !runs_after(why, instance)) {
-        mu_text_buffer_add(&text, "cannot start: %s; it ", about->blocked);
+    if (!about->blocked) {
+        mu_text_buffer_add(&text, "%s", move_text(why, instance));
+    } else if (about->active_count > 1) {
+        mu_text_buffer_add(&text, "%s: %s", blocked_state(why, instance), about->blocked);
+    } else {
+        mu_text_buffer_add(&text, "%s: %s; %s %s", blocked_state(why, instance), about->blocked,
+                           about->id, move_text(why, instance));
     }
-    mu_text_buffer_add(&text, "%s%s", move_text(why, instance),
-                       promotion_add(why, instance));
-    if (about->blocked && runs_after(why, instance)) {
-        mu_text_buffer_add(&text, ", but it waits: %s", about->blocked);
-    }
+    mu_text_buffer_add(&text, "%s", promotion_add(why, instance));
     others_add(why, instance, &text);
     return text.data;
 }
@@ -1092,16 +1147,9 @@ const char *
 mu_why_stopped(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
-    const char *text = mu_why_everywhere(why, instance);
 
-    if (about->node != MU_PLAN_NONE && about->blocked) {
-        return about->blocked;
-    }
-    if (text) {
-        return text;
-    }
-    text = nowhere_text(why, instance);
-    return strchr(text, ':') + 2;
+    return about->node != MU_PLAN_NONE && about->blocked ? about->blocked
+                                                         : nowhere_text(why, instance);
 }
 
 const char *
@@ -1262,9 +1310,7 @@ nodes_obstacle(const struct mu_why *why, uint32_t instance)
             first_node = node;
         }
     }
-    return !first || is_shared ? first
-                               : mu_text_make(why->arena, "on %s %s",
-                                              node_name(why, first_node), first);
+    return !first || is_shared ? first : mu_why_on_node(why, first_node, first);
 }
 
 const char *
@@ -1288,12 +1334,12 @@ mu_why_root(const struct mu_why *why, uint32_t instance, bool is_promotion,
         text = mu_why_everywhere(why, root);
         text = text ? text : nodes_obstacle(why, root);
     }
-    if (!text || root == subject || text == NO_QUORUM ||
+    if (!text || root == subject ||
         (about->is_disabled &&
          mu_why_target_role(why, root, MU_ROLE_STOPPED).is_inherited)) {
         return text;
     }
-    return mu_text_make(why->arena, "%s: %s", about->id, text);
+    return mu_why_named(why, about->id, text);
 }
 
 const char *
@@ -1308,6 +1354,6 @@ mu_why_root_remedy(const struct mu_why *why, uint32_t instance)
             why->arena, "muster resource start %s",
             mu_why_target_role(why, root, MU_ROLE_STOPPED).resource);
     }
-    return mu_text_make(why->arena, "see: muster why %s",
+    return mu_text_make(why->arena, "see \"muster why %s\"",
                         all[root == MU_PLAN_NONE ? instance : root].id);
 }

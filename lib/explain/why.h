@@ -6,7 +6,9 @@
  *
  * It adds no knowledge: everything it says was noted by the planner (see
  * explain.h) or is in the snapshot that was planned for. A sentence begins
- * with a small letter and has no full stop: others put it into theirs. */
+ * with a small letter and has no full stop: others put it into theirs. It is
+ * one line. A long one is a list of steps separated by "; ", the root cause
+ * first; mu_why_step() splits it for display. */
 
 #include "sched/plan.h"
 
@@ -23,11 +25,29 @@ struct mu_why_reasons {
     uint32_t count;
 };
 
+/* Returns the first step of the sentence '*rest' and advances '*rest' to the
+ * next step, or to null after the last. */
+const char *mu_why_step(struct mu_arena *arena, const char **rest);
+
+/* Returns the part of '*rest' to show on the first line, and advances '*rest'
+ * like mu_why_step(): all of a short sentence, or the root cause of a long one. */
+const char *mu_why_first_line(struct mu_arena *arena, const char **rest);
+
+/* Returns 'text', which is about the resource 'id', with the resource named:
+ * "its start timed out" becomes "db's start timed out". */
+const char *mu_why_named(const struct mu_why *why, const char *id,
+                         const char *text);
+
+/* Returns 'text', which is about 'node', with the node named: "n1 is in
+ * standby", "on n1, location ban forbids it". */
+const char *mu_why_on_node(const struct mu_why *why, uint32_t node,
+                           const char *text);
+
 /* Returns the index of the instance 'id' in the plan, or MU_PLAN_NONE. */
 uint32_t mu_why_find(const struct mu_plan *plan, const char *id);
 
 /* Returns what decided on the place of 'instance', and where it would be
- * otherwise: "runs on n1 because ...; not on n2: ...; n3 would be next (score
+ * otherwise: "runs on n1 because ...; not on n2: ...; next choice: n3 (score
  * 50)". */
 const char *mu_why_instance(const struct mu_why *why, uint32_t instance);
 
@@ -48,7 +68,7 @@ const char *mu_why_everywhere(const struct mu_why *why, uint32_t instance);
 
 /* Returns what keeps 'instance', or part of it, from running anywhere, or with
  * 'is_promotion' from being promoted, at the end of all colocations that lead
- * there: "db: its target-role is Stopped". The resource is named unless it is
+ * there: "db's target-role is Stopped". The resource is named unless it is
  * 'subject'. Null when it runs, or when no one thing is to blame. */
 const char *mu_why_root(const struct mu_why *why, uint32_t instance,
                         bool is_promotion, uint32_t subject);
@@ -117,13 +137,8 @@ const struct mu_status_op *mu_why_failure(const struct mu_why *why,
                                           uint32_t instance, uint32_t node);
 
 /* Returns why 'instance', which is not managed, is left as it is: "its stop
- * failed and nothing can fence n1", "n1 is in maintenance". */
+ * timed out, and n1 cannot be fenced", "n1 is in maintenance". */
 const char *mu_why_kept(const struct mu_why *why, uint32_t instance);
-
-/* The same with what it means: "it is not managed and stays where it is"; 'how'
- * is "where" or "what". */
-const char *mu_why_stays(const struct mu_why *why, uint32_t instance,
-                         const char *how);
 
 /* Returns what has to be done so that it is not left alone any more. */
 const char *mu_why_release(const struct mu_why *why, uint32_t instance);
@@ -149,7 +164,7 @@ const char *mu_why_wait(struct mu_why_waits *waits, uint32_t action,
                         bool is_full);
 
 /* The same for an action that takes a healthy service down later than it could:
- * "fence n2 (until then it runs on)"; null for all others. */
+ * "fence n2 (keeps running until then)"; null for all others. */
 const char *mu_why_spared(struct mu_why_waits *waits, uint32_t action);
 
 /* Returns what people call 'action' of the plan: "stop db on n1". */

@@ -83,7 +83,7 @@ difference_add(const struct question *question, const char *name,
     if (before && now) {
         mu_text_buffer_add(text, " from \"%s\" to \"%s\"", before, now);
     } else {
-        mu_text_buffer_add(text, " (%s\"%s\")", before ? "it was " : "",
+        mu_text_buffer_add(text, " (%s\"%s\")", before ? "previously " : "",
                            before ? before : now);
     }
 }
@@ -115,7 +115,7 @@ wrap(const struct question *question, const struct names *differences)
         return NULL;
     }
     return mu_text_make(
-        arena, "its parameter%s %s%s", differences->count > 1 ? "s:" : "",
+        arena, "%s %s%s", differences->count > 1 ? "its parameters differ:" : "its parameter",
         differences->text.data, more_text(question, differences));
 }
 
@@ -331,16 +331,17 @@ suspects_text(const struct question *question)
         }
     }
     if (is_reloadable) {
-        return mu_text_make(arena, "what was changed can be reloaded: %s%s%s",
-                            names.count > 0 ? names.text.data : "",
-                            more_text(question, &names),
-                            names.count > 0 ? ", or a parameter was removed"
-                                            : "a parameter was removed");
+        return names.count == 0
+                   ? "a reloadable parameter was removed"
+                   : mu_text_make(arena,
+                                  "a reloadable parameter (%s%s) was changed, or one was removed",
+                                  names.text.data, more_text(question, &names));
     }
     return names.count == 0
-               ? "a parameter of it was removed"
-               : mu_text_make(arena, "%s %s%s was changed, or another removed",
-                              names.count == 1 ? "its parameter"
+               ? "one of its parameters was removed"
+               : mu_text_make(arena,
+                              "%s (%s%s) was changed, or a parameter was removed",
+                              names.count == 1 ? "a parameter"
                                                : "one of its parameters",
                               names.text.data, more_text(question, &names));
 }
@@ -363,7 +364,7 @@ mu_why_changed(const struct mu_why *why, uint32_t resource, uint32_t node,
     resolve(&question, why->snapshot->config, resource, &question.now);
     change = mu_params_compare(&question.now, NULL, op);
     if (change == MU_PARAMS_UNKNOWN) {
-        return "it is not recorded which parameters it runs with";
+        return "the parameters that it was started with are not recorded";
     }
     question.is_reloadable = change == MU_PARAMS_RELOADABLE;
     text = earlier_text(&question);

@@ -59,16 +59,25 @@ mu_why_kind(enum mu_reason_kind kind)
 }
 
 static const char *
-wish_word(const struct mu_why *why, int32_t score)
+node_name(const struct mu_why *why, uint32_t node)
+{
+    return node < why->snapshot->status->nodes_count
+               ? why->snapshot->status->nodes[node].name
+               : "a node";
+}
+
+static const char *
+wish_word(const struct mu_why *why, int32_t score, uint32_t node)
 {
     if (score <= -MU_SCORE_INFINITY) {
         return "forbids it";
     }
-    if (score >= MU_SCORE_INFINITY) {
-        return "demands it";
+    if (score < 0) {
+        return mu_text_make(why->arena, "lowers the score (%+d)", (int)score);
     }
-    return mu_text_make(why->arena, "%s (%+d)",
-                        score < 0 ? "is against it" : "prefers it", (int)score);
+    return score >= MU_SCORE_INFINITY
+               ? mu_text_make(why->arena, "requires %s", node_name(why, node))
+               : mu_text_make(why->arena, "prefers %s (%+d)", node_name(why, node), (int)score);
 }
 
 static const char *
@@ -122,8 +131,8 @@ rule_text(const struct mu_why *why, const struct mu_plan_reason *reason,
         mu_rule_explain(reason->rule->rule, &input, &text);
     }
     return mu_text_make(why->arena, "location %s %s: %s", reason->source,
-                        is_true ? wish_word(why, mu_why_score(reason, node))
-                                : "has no say, its rule does not hold",
+                        is_true ? wish_word(why, mu_why_score(reason, node), node)
+                                : "does not apply",
                         text.data ? text.data : "");
 }
 
@@ -144,7 +153,7 @@ instance_name(const struct mu_why *why, uint32_t instance)
 {
     return instance < why->plan->instances_count
                ? why->plan->instances[instance].id
-               : "another";
+               : "another resource";
 }
 
 /* Copies of a primitive in a clone share its name. */
@@ -219,29 +228,21 @@ cause_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 static const char *
 threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
-    const char *often =
-        reason->numbers[0] >= MU_SCORE_INFINITY
-            ? "fatally"
-            : mu_text_make(why->arena, "%d time%s", (int)reason->numbers[0],
-                           reason->numbers[0] == 1 ? "" : "s");
+    const char *count = reason->numbers[0] >= MU_SCORE_INFINITY
+                            ? "INFINITY"
+                            : mu_text_make(why->arena, "%d", (int)reason->numbers[0]);
+    const char *whose = reason->other == reason->instance || is_numbered(why, reason->other)
+                            ? "its"
+                            : mu_text_make(why->arena, "%s's", part_name(why, reason->other));
     struct mu_rule_date date;
 
-    const char *who =
-        reason->other == reason->instance || is_numbered(why, reason->other)
-            ? "it"
-            : part_name(why, reason->other);
-
-    if (reason->until_ms == 0) {
-        return mu_text_make(why->arena,
-                            "%s failed there %s%s (migration-threshold)", who,
-                            often, cause_text(why, reason));
+    if (reason->until_ms != 0) {
+        mu_rule_date_from(reason->until_ms / 1000, &date);
+        count = mu_text_make(why->arena, "%s, expires at %02d:%02d:%02dZ", count, date.hour,
+                             date.minute, date.second);
     }
-    mu_rule_date_from(reason->until_ms / 1000, &date);
-    return mu_text_make(why->arena,
-                        "%s failed there %s%s (migration-threshold), which is "
-                        "forgotten at %02d:%02d:%02dZ",
-                        who, often, cause_text(why, reason), date.hour,
-                        date.minute, date.second);
+    return mu_text_make(why->arena, "%s fail count (%s) has reached migration-threshold%s", whose,
+                        count, cause_text(why, reason));
 }
 
 /* What an operation that failed means for the place. */
@@ -249,12 +250,12 @@ static const char *
 failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
     static const char *const before[MU_REASON_PROMOTION + 1] = {
-        [MU_REASON_UNUSABLE] = "its agent cannot work there: ",
-        [MU_REASON_MISCONFIGURED] = "its configuration is wrong: ",
-        [MU_REASON_STOP_FAILED] = "it could not be stopped there: ",
+        [MU_REASON_UNUSABLE] = "its agent cannot run on this node: ",
+        [MU_REASON_MISCONFIGURED] = "its configuration is invalid: ",
+        [MU_REASON_STOP_FAILED] = "it could not be stopped: ",
     };
     static const char *const after[MU_REASON_PROMOTION + 1] = {
-        [MU_REASON_FAILED] = ", and it must go elsewhere",
+        [MU_REASON_FAILED] = ", so it must move to another node",
         [MU_REASON_ON_FAIL_STOP] = ", and on-fail is stop",
     };
     bool is_block =
@@ -298,31 +299,24 @@ is_first_part(const struct mu_why *why, uint32_t instance, uint32_t whole)
     return instance == whole;
 }
 
-static const char *
-node_name(const struct mu_why *why, uint32_t node)
-{
-    return node < why->snapshot->status->nodes_count
-               ? why->snapshot->status->nodes[node].name
-               : "a node";
-}
-
-/* " (its target-role is Stopped)": why 'instance' runs nowhere, if that can be
- * said shortly. */
+/* "db's target-role is Stopped; ": the first step of a sentence about
+ * 'instance', which runs nowhere. Empty if it has no single root cause. */
 static const char *
 root_text(const struct mu_why *why, uint32_t instance, bool is_promotion)
 {
-    const char *text = mu_why_root(why, instance, is_promotion, instance);
+    const char *text = mu_why_root(why, instance, is_promotion, MU_PLAN_NONE);
 
-    return text ? mu_text_make(why->arena, " (%s)", text) : "";
+    return text ? mu_text_make(why->arena, "%s; ", text) : "";
 }
 
-/* Where the other end of a colocation is to be. */
+/* Where the other end of a colocation is to be. If nowhere, '*ret_root' is its
+ * root_text(). */
 static const char *
-where_text(const struct mu_why *why, const struct mu_plan_reason *reason)
+where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const char **ret_root)
 {
     bool is_promoted = reason->numbers[0] == MU_ROLE_PROMOTED;
     const char *verb =
-        is_promoted ? "which is to be promoted" : "which is to run";
+        is_promoted ? "which is promoted" : "which is placed";
     const char *held = NULL;
     bool is_kept = false;
     uint32_t first = 0;
@@ -352,14 +346,14 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         count++;
     }
     if (count == 0) {
-        return mu_text_make(why->arena, "%s nowhere%s", verb,
-                            root_text(why, reason->other, is_promoted));
+        *ret_root = root_text(why, reason->other, is_promoted);
+        return is_promoted ? "which has no promoted instance" : "which cannot run";
     }
     if (count == 1 && is_kept) {
-        return "which is not managed and stays stopped";
+        return "which is unmanaged and stopped";
     }
     if (count == 1 && held) {
-        return mu_text_make(why->arena, "which belongs on %s and cannot %s",
+        return mu_text_make(why->arena, "which is placed on %s but cannot %s",
                             nodes.data, is_promoted ? "be promoted" : "start");
     }
     if (count > NODES_TOLD_MAX) {
@@ -400,7 +394,8 @@ colocation_text(const struct mu_why *why, const struct mu_plan_reason *reason,
     int32_t score = mu_why_score(reason, node);
     const char *of = is_group_of(why, reason) ? "group" : "colocation";
     const char *other = instance_name(why, reason->other);
-    const char *where = mu_text_make(why->arena, "%s%s", where_text(why, reason),
+    const char *root = "";
+    const char *where = mu_text_make(why->arena, "%s%s", where_text(why, reason, &root),
                                      attribute_text(why, reason, node));
 
     if (reason->is_apart) {
@@ -408,10 +403,10 @@ colocation_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                             reason->source, other, where);
     }
     if (score <= -MU_SCORE_INFINITY || score >= MU_SCORE_INFINITY) {
-        return mu_text_make(why->arena, "%s %s holds it with %s, %s", of,
-                            reason->source, other, where);
+        return mu_text_make(why->arena, "%s%s %s keeps %s with %s, %s", root, of, reason->source,
+                            *root ? instance_name(why, reason->instance) : "it", other, where);
     }
-    return mu_text_make(why->arena, "%s %s wants it with %s, %s (%+d)", of,
+    return mu_text_make(why->arena, "%s %s prefers to keep it with %s, %s (%+d)", of,
                         reason->source, other, where, (int)score);
 }
 
@@ -421,9 +416,9 @@ static const char *
 apart_text(const struct mu_why *why, const struct mu_plan_reason *reason,
            int32_t score)
 {
-    const char *wish = score < 0                      ? "is wanted there"
-                       : score >= -reason->numbers[0] ? "cannot run there"
-                                                      : "is not wanted there";
+    const char *wish = score < 0                      ? "prefers this node"
+                       : score >= -reason->numbers[0] ? "cannot run on this node"
+                                                      : "avoids this node";
 
     return mu_text_make(why->arena,
                         "colocation %s keeps %s away from it, and "
@@ -440,20 +435,21 @@ dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                int32_t score)
 {
     const char *of = is_group_of(why, reason) ? "group" : "colocation";
-    const char *wish = "is not wanted there";
+    const char *wish = "avoids this node";
 
     if (reason->is_apart) {
         return apart_text(why, reason, score);
     }
     if (score <= -MU_SCORE_INFINITY) {
-        wish = "cannot run there";
+        wish = "cannot run on this node";
     } else if (score >= MU_SCORE_INFINITY) {
-        wish = "must run there";
+        wish = "must run on this node";
     } else if (score >= 0) {
-        wish = "is wanted there";
+        wish = "prefers this node";
     }
-    return mu_text_make(why->arena, "%s %s: %s is to be with it and %s%s", of,
-                        reason->source, instance_name(why, reason->other), wish,
+    return mu_text_make(why->arena, "%s %s keeps %s with it, and %s %s%s", of,
+                        reason->source, instance_name(why, reason->other),
+                        instance_name(why, reason->other), wish,
                         mu_state_is_infinite(score)
                             ? ""
                             : mu_text_make(why->arena, " (%+d)", (int)score));
@@ -467,15 +463,14 @@ enough_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 
     return reason->kind == MU_REASON_CLONE_MAX
                ? mu_text_make(why->arena,
-                              "the clone has its %d instance%s (clone-max)",
+                              "the clone is at its limit of %d instance%s (clone-max)",
                               (int)reason->numbers[0], plural)
                : mu_text_make(why->arena,
-                              "the node has its %d instance%s of the clone "
-                              "(clone-node-max)",
+                              "the node is at the limit of %d instance%s per node (clone-node-max)",
                               (int)reason->numbers[0], plural);
 }
 
-/* "clone web-clone may not run there: location ban forbids it". */
+/* "clone web-clone avoids this node: location ban forbids it". */
 static const char *
 clone_text(const struct mu_why *why, const struct mu_plan_reason *reason,
            uint32_t node)
@@ -496,12 +491,12 @@ clone_text(const struct mu_why *why, const struct mu_plan_reason *reason,
         }
     }
     if (mu_why_score(reason, node) >= 0) {
-        return mu_text_make(why->arena, "%s%s is wanted there (%+d)",
+        return mu_text_make(why->arena, "%s%s prefers this node (%+d)",
                             is_numbered(why, reason->other) ? "" : "clone ",
                             instance_name(why, reason->other),
                             (int)mu_why_score(reason, node));
     }
-    return mu_text_make(why->arena, "clone %s is not wanted there%s%s",
+    return mu_text_make(why->arena, "clone %s avoids this node%s%s",
                         instance_name(why, reason->other), worst ? ": " : "",
                         worst ? mu_why_reason(why, worst, node) : "");
 }
@@ -512,11 +507,10 @@ promotion_text(const struct mu_why *why, const struct mu_plan_reason *reason,
 {
     if (!reason->detail) {
         return mu_text_make(why->arena,
-                            "its agent gave it no score for promotion (the "
-                            "attribute master-%s is not set)",
+                            "its agent has not set a promotion score (attribute master-%s)",
                             part_name(why, mu_why_part(why, reason->instance)));
     }
-    return mu_text_make(why->arena, "its score for promotion, %s, is %d",
+    return mu_text_make(why->arena, "its promotion score (%s) is %d",
                         reason->detail, (int)score);
 }
 
@@ -538,12 +532,11 @@ utilization_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     if (reason->numbers[1] == 0 &&
         lacks_utilization(why, reason->detail, reason->node)) {
         return mu_text_make(why->arena,
-                            "it needs %s %d and the node's utilization "
-                            "attribute %s is not set",
+                            "it needs %s=%d but the node's utilization attribute %s is not set",
                             reason->detail, (int)reason->numbers[0],
                             reason->detail);
     }
-    return mu_text_make(why->arena, "it needs %s %d and %d is left",
+    return mu_text_make(why->arena, "it needs %s=%d but the free capacity is %d",
                         reason->detail, (int)reason->numbers[0],
                         (int)reason->numbers[1]);
 }
@@ -632,7 +625,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
     static const char *const fixed[MU_REASON_PROMOTION + 1] = {
         [MU_REASON_EXCLUSIVE] =
-            "resource-discovery=exclusive keeps it to other nodes",
+            "resource-discovery=exclusive restricts it to other nodes",
         [MU_REASON_QUORUM] = "this partition does not have quorum",
         [MU_REASON_REMOVED] = "it is no longer in the configuration",
         [MU_REASON_MULTIPLE_ACTIVE] =
@@ -643,13 +636,12 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     if (reason->kind == MU_REASON_UNMANAGED) {
         /* Why it is blocked is told by reasons of its own. */
         return why->plan->instances[reason->instance].is_blocked
-                   ? "it is blocked and stays where it is"
-                   : mu_why_stays(why, reason->instance, "where");
+                   ? "it is blocked"
+                   : mu_why_kept(why, reason->instance);
     }
     if (reason->kind == MU_REASON_SHUTDOWN_LOCK) {
         return mu_text_make(why->arena,
-                            "it waits for %s, which it was shut down with "
-                            "(shutdown-lock)",
+                            "it is locked to %s, which was shut down (shutdown-lock)",
                             node_name(why, reason->other_node));
     }
     if (reason->kind == MU_REASON_STOPPED) {
@@ -670,16 +662,16 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         break;
     case MU_REASON_LOCATION:
         return mu_text_make(arena, "location %s %s", reason->source,
-                            wish_word(why, score));
+                            wish_word(why, score, node));
     case MU_REASON_RULE:
         return rule_text(why, reason, node);
     case MU_REASON_HEALTH:
         return mu_text_make(arena, "the node's health%s%s%s %s",
                             reason->detail ? " (" : "",
                             reason->detail ? reason->detail : "",
-                            reason->detail ? ")" : "", wish_word(why, score));
+                            reason->detail ? ")" : "", wish_word(why, score, node));
     case MU_REASON_STICKINESS:
-        return mu_text_make(arena, "it runs there and its stickiness is %d",
+        return mu_text_make(arena, "its stickiness on the current node is %d",
                             (int)reason->score);
     case MU_REASON_THRESHOLD:
         return threshold_text(why, reason);
@@ -695,12 +687,11 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return dependent_text(why, reason, score);
     case MU_REASON_UNPAIRED:
         return mu_text_make(arena,
-                            "order %s: no instance of %s is to run on its "
-                            "node%s",
-                            reason->source, instance_name(why, reason->other),
-                            root_text(why, reason->other, false));
+                            "%sorder %s requires an instance of %s on the same node",
+                            root_text(why, reason->other, false), reason->source,
+                            instance_name(why, reason->other));
     case MU_REASON_TICKET:
-        return mu_text_make(arena, "ticket %s is %s (%s)", reason->detail,
+        return mu_text_make(arena, "ticket %s is %s (constraint %s)", reason->detail,
                             reason->numbers[0] ? "in standby" : "not granted",
                             reason->source);
     case MU_REASON_UTILIZATION:
@@ -763,7 +754,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
                    ? mu_text_make(why->arena,
                                   "muster node utilization %s set %s CAPACITY",
                                   where, reason->detail)
-                   : mu_text_make(why->arena, "make room for %s %d on %s",
+                   : mu_text_make(why->arena, "free up capacity for %s=%d on %s",
                                   reason->detail, (int)reason->numbers[0], where);
     case MU_REASON_COLOCATION:
         return node == MU_PLAN_NONE && reason->score < 0

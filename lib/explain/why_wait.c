@@ -195,10 +195,10 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
     const struct mu_config_resource *whole = whole_of(why, then);
 
     if (wait->is_sparing) {
-        return "until then it runs on";
+        return "keeps running until then";
     }
     if (wait->is_for_room) {
-        return "to make room";
+        return "to free capacity";
     }
     if (first->task == MU_TASK_NOTIFY || then->task == MU_TASK_NOTIFY) {
         return "notification";
@@ -207,28 +207,28 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
         return mu_text_make(why->arena, "order %s", wait->order);
     }
     if (then->task == MU_TASK_SHUTDOWN) {
-        return "what runs there stops first";
+        return "resources stop first";
     }
     if (!then->op.resource) {
         return NULL;
     }
     if (first->kind == MU_ACTION_FENCE && first->task != MU_TASK_FENCE_ON) {
-        return "until then it may still be active there";
+        return "the resource might still be active there";
     }
     if (is_probe(first)) {
         return first->primitive == then->primitive
-                   ? "to know where it is active"
-                   : "it may be active there";
+                   ? "to find where it is active"
+                   : "it might be active there";
     }
     if (!first->op.resource || is_step(waits, action, wait)) {
         return NULL;
     }
     if (strcmp(instance_of(first), instance_of(then)) == 0) {
-        return first->task == MU_TASK_STOP ? "it must not be active twice"
+        return first->task == MU_TASK_STOP ? "it must not run on two nodes"
                                            : NULL;
     }
     if (first->primitive == then->primitive) {
-        return "one instance after the other";
+        return "one instance at a time";
     }
     return whole && whole == whole_of(why, first) &&
                    whole->kind == MU_RESOURCE_GROUP
@@ -258,7 +258,7 @@ mu_why_action(const struct mu_why *why, uint32_t action)
     }
     return mu_text_make(why->arena, "%s %s%s%s%s", word, id ? id : "",
                         id && node ? " on " : "", node ? node : "",
-                        one->in_flight ? " (under way)" : "");
+                        one->in_flight ? " (in progress)" : "");
 }
 
 static const char *

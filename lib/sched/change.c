@@ -146,7 +146,7 @@ restart_force(const struct past *past)
 
     mu_explain_changed(past->sched, action, past->node, past->op);
     mu_fence_unfence_again(past->sched, past->resource, past->node,
-                           "the parameters of its fence device were changed");
+                           "the parameters of its fence device changed");
 }
 
 /* Returns true when the operation would be different today. What runs nobody
@@ -163,7 +163,7 @@ past_differs(const struct past *past)
         /* What tells of a failure would stay after a cancel, to be cancelled
          * again. */
         if (!op->is_failure && past->sched->options->cancel_removed_actions) {
-            cancel_schedule(past, "it left the configuration");
+            cancel_schedule(past, "it was removed from the configuration");
         }
         return true;
     }
@@ -183,9 +183,8 @@ past_differs(const struct past *past)
             mu_explain_changed(past->sched, monitor, past->node, op);
         }
     } else if (op->digest_restart && change != MU_CHANGE_RESTART) {
-        mu_fence_unfence_again(
-            past->sched, past->resource, past->node,
-            "the parameters of its fence device were changed");
+        mu_fence_unfence_again(past->sched, past->resource, past->node,
+                               "the parameters of its fence device changed");
         reload_schedule(past);
     } else {
         restart_force(past);
@@ -231,7 +230,7 @@ past_check(const struct past *past)
 
         if (op->key.interval_ms > 0 && !is_configured(past)) {
             mu_explain_cause(sched, action,
-                             "what failed is no longer configured");
+                             "the failed operation is no longer configured");
         } else {
             mu_explain_changed(sched, action, past->node, op);
         }
@@ -290,7 +289,7 @@ old_agent_act(struct mu_sched *sched, const struct mu_old_agent *old)
     struct mu_sched_resource *resource = old->resource;
 
     mu_fence_unfence_again(sched, resource, old->node,
-                           "its fence device was replaced by another");
+                           "its fence device was replaced");
     for (size_t i = 0; i < resource->running_on.count; i++) {
         if (resource->running_on.items[i] == old->node) {
             mu_explain_cause(

@@ -577,8 +577,9 @@ may_go_on(struct mu_sched *sched)
         return false;
     }
     if (++sched->wishes_count > most) {
-        mu_explain_warn(sched, "colocations are too entangled: not every wish "
-                               "of dependent resources is considered");
+        mu_explain_warn(sched,
+                        "colocation constraints are too complex: some "
+                        "preferences of dependent resources are ignored");
     }
     return true;
 }

@@ -187,7 +187,7 @@ shutdown_make(struct mu_sched *sched, uint32_t node)
         mu_action_new(sched, NULL, mu_key(MU_VERB_SHUTDOWN), node);
 
     sched->nodes[node].shutdown = shutdown;
-    mu_explain_cause(sched, shutdown, "it asked to leave");
+    mu_explain_cause(sched, shutdown, "the node requested a shutdown");
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
         const struct mu_sched_resource *resource = action->resource;
@@ -359,7 +359,8 @@ mu_fence_unfence_before(struct mu_sched *sched,
     }
     (void)mu_order_edge(sched, unfence_get(sched, node), action, flags);
     if (!is_unfenced(sched, node) && is_usable(&sched->nodes[node])) {
-        unfence_require(sched, node, "it has not been let in since it came up");
+        unfence_require(sched, node,
+                        "it has not been unfenced since it joined");
     }
 }
 

@@ -206,7 +206,7 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
                                 .then_key = mu_key(MU_VERB_START),
                                 .flags = MU_ORDER_ORDERED});
     }
-    mu_explain_cause(sched, action, "it was begun before");
+    mu_explain_cause(sched, action, "the operation is already in progress");
     if (is_conflicting(verb)) {
         conflicts_order(sched, action);
     }

@@ -173,7 +173,7 @@ migrate_stop_target(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (node != MU_STATE_NONE) {
         mu_explain_cause(
             sched, mu_action_of(sched, resource, MU_VERB_STOP, node, true),
-            "it was moving there when its node was lost");
+            "it was migrating to this node when its source node was lost");
     }
 }
 
@@ -259,7 +259,8 @@ failure_is_expired(struct mu_history *history)
     if (is_expired &&
         mu_failure_count(sched, resource, history->node, false, NULL) > 0) {
         if (fresh_count == 0) {
-            failcount_clear(history, "its failures are long past");
+            failcount_clear(history, "its failures have expired "
+                                     "(failure-timeout)");
         } else {
             is_expired = false;
         }
@@ -1139,6 +1140,7 @@ state_apply(struct mu_history *history)
     if (resource->role > MU_ROLE_STOPPED && !node->is_online &&
         !node->is_in_maintenance && resource->is_managed &&
         sched->is_fencing_enabled) {
+        /* Frozen: the cause is stored in the replicated state. */
         mu_node_state_set_unclean(
             sched, history->node,
             mu_text_make(sched->arena, "%s is thought to be active there",

@@ -417,7 +417,9 @@ find(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
     if (resource->lock_node != MU_STATE_NONE) {
         if (resource->running_on.count > 0 && !resource->pending_task) {
-            end(sched, resource, resource->lock_node, "it runs");
+            end(sched, resource, resource->lock_node,
+                "it is active, so its shutdown "
+                "lock is released");
         }
         if (resource->running_on.count > 0) {
             /* What is in flight ends the lock with its result. */
@@ -635,7 +637,9 @@ mu_location_read_lock(struct mu_sched *sched, uint32_t node,
             (struct mu_instant){known->shutdown_lock_ms}, limit_ms);
 
         if (sched->now_ms > over.ms) {
-            end(sched, resource, node, "it has waited for shutdown-lock-limit");
+            end(sched, resource, node,
+                "its shutdown lock has expired "
+                "(shutdown-lock-limit)");
             return;
         }
         sched->next_change =
@@ -717,6 +721,7 @@ loss_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
         ban(sched, resource, demand);
         for (size_t i = 0; i < resource->running_on.count; i++) {
+            /* Frozen: the cause is stored in the replicated state. */
             mu_node_state_set_unclean(
                 sched, resource->running_on.items[i],
                 mu_text_make(sched->arena,

@@ -20,7 +20,7 @@ mu_migrate_abort_dangling(struct mu_sched *sched,
         }
         stop = mu_action_of(sched, resource, MU_VERB_STOP, i, true);
         stop->flags |= MU_FLAG_DANGLING;
-        mu_explain_cause(sched, stop, "it has moved away from there");
+        mu_explain_cause(sched, stop, "it has migrated to another node");
         if (sched->options->remove_after_stop) {
             mu_recurring_delete_history(sched, resource, i, true);
         }
@@ -56,7 +56,9 @@ mu_migrate_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     from->migrate_source = current;
     from->migrate_target = resource->assigned;
     if (is_going_on) {
-        mu_explain_cause(sched, from, "its migration to there goes on");
+        mu_explain_cause(sched, from,
+                         "its live migration to this node is in "
+                         "progress");
         /* What has arrived there by now is stopped only if it has to be started
          * after all. */
         mu_action_of(sched, resource, MU_VERB_STOP, resource->assigned, false)

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 
-/* Causes are stored in the replicated state: to reword one requires a feature level. */
+/* Frozen: causes are stored in the replicated state: to reword one requires a feature level. */
 static const char *const CAUSES[] = {
     [MU_UNCLEAN_UNSEEN] = "it has not joined since the cluster started",
     [MU_UNCLEAN_LOST] = "it is no longer part of the cluster",

@@ -938,8 +938,9 @@ earlier_take(struct mu_sched *sched, struct hearing *hearing)
     action->flags |= MU_FLAG_CAN_FAIL;
     action->priority = notice->is_post ? MU_SCORE_INFINITY : 0;
     mu_explain_cause(sched, action,
-                     notice->op_id ? "it was begun before"
-                                   : "what was done is to be told");
+                     notice->op_id ? "the operation is already in progress"
+                                   : "a notification of a completed action is "
+                                     "outstanding");
     hearing->is_taken = true;
     return action;
 }

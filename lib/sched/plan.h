@@ -236,8 +236,8 @@ enum mu_choice {
 
 /* Why a resource is left as it is: see MU_CHOICE_LEFT. */
 #define MU_PLAN_LEFT_REASON \
-    "its constraints contradict each other: it would be stopped and started " \
-    "again and again, and is left as it is"
+    "its constraints contradict each other: it would be restarted endlessly, " \
+    "so no action is taken"
 
 /* A resource or instance of one, as it was planned. */
 struct mu_plan_instance {

@@ -83,7 +83,7 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
             resource->role == MU_ROLE_PROMOTED ? MU_RC_PROMOTED : MU_RC_OK;
     }
     if (sched->annotator) {
-        mu_explain_cause(sched, probe, "it is not known whether it runs there");
+        mu_explain_cause(sched, probe, "its state on this node is unknown");
     }
     if (!mu_action_has(probe, MU_FLAG_RUNNABLE) &&
         starting->running_on.count == 0) {
@@ -327,9 +327,9 @@ restart_wait(struct mu_sched *sched, struct mu_sched_action *probe,
 {
     if (sched->restarts_count >= MU_RESTARTS_COUNT_MAX) {
         if (sched->restarts_count++ == MU_RESTARTS_COUNT_MAX) {
-            mu_explain_warn(sched, "so many resources follow each other that "
-                                   "some are stopped without waiting for all "
-                                   "probes; divide the chains");
+            mu_explain_warn(sched, "ordering chains are too long: some "
+                                   "resources are stopped before all probes "
+                                   "have finished; split the chains");
         }
         return;
     }

@@ -1071,8 +1071,8 @@ queue_drain(struct mu_sched *sched)
             continue; /* It goes round in circles: the flags stay as is. */
         }
         if (++sched->steps > steps_max) {
-            mu_explain_warn(sched, "orderings contradict each other; some of "
-                                   "them are not honoured");
+            mu_explain_warn(sched, "order constraints contradict each other; "
+                                   "some of them are ignored");
         }
         action_update(sched, action);
     }

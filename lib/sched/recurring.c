@@ -131,7 +131,7 @@ inactive_on(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     action = mu_action_get(sched, resource, monitor->key, node, !is_set_up);
     action->expected_rc = MU_RC_NOT_RUNNING;
-    mu_explain_cause(sched, action, "it must not run there");
+    mu_explain_cause(sched, action, "it must remain stopped on this node");
     if (resource->is_managed) {
         struct mu_sched_action *probe =
             mu_action_find(resource, mu_key(MU_VERB_MONITOR), node);
@@ -162,8 +162,8 @@ inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
             sched, resource, monitor->key, resource->assigned);
 
         mu_explain_cause(sched, cancel,
-                         "it watches that nothing runs there, and there it is "
-                         "to run");
+                         "the monitor is for the Stopped role, and the "
+                         "resource will run on this node");
         if (resource->next_role == MU_ROLE_STARTED ||
             resource->next_role == MU_ROLE_UNPROMOTED) {
             /* It would take the start for a rogue copy. */
@@ -212,7 +212,7 @@ wrong_role_act(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
     }
     mu_explain_cause(sched, cancel,
-                     "it watches a role that the resource is to leave");
+                     "the monitor is for a role that the resource is leaving");
     if (after != MU_VERB_NONE) {
         mu_order_add(
             sched, &(struct mu_ordering){.first = cancel,
@@ -277,7 +277,7 @@ active_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (resource->next_role == MU_ROLE_PROMOTED) {
         action->expected_rc = MU_RC_PROMOTED;
     }
-    mu_explain_cause(sched, action, "it is to be watched");
+    mu_explain_cause(sched, action, "a recurring monitor is configured");
     if (resource->is_managed) {
         active_order(sched, resource, action);
     }
@@ -342,7 +342,8 @@ mu_recurring_delete_history(struct mu_sched *sched,
     }
     action = mu_action_get(sched, resource, mu_key(MU_VERB_DELETE), node,
                            is_required);
-    mu_explain_cause(sched, action, "its history is no longer needed");
+    mu_explain_cause(sched, action,
+                     "its operation history is no longer needed");
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_STOP),
                   mu_order_end(resource, MU_VERB_DELETE), flags);
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_DELETE),

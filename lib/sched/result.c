@@ -367,13 +367,13 @@ loop_warn(struct mu_sched *sched, const struct mu_loop_rest *rest,
         if (is_new) {
             names[count++] = name;
             through = mu_text_make(sched->arena, "%s%s\"%s\"", through,
-                                   count == 1 ? " by " : ", ", name);
+                                   count == 1 ? " through " : ", ", name);
         }
     }
     *mu_vec_add(sched->arena, &sched->warnings) = mu_text_make(
         sched->arena,
-        "orderings form a loop%s: \"%s\" no longer waits for \"%s\"; change "
-        "one of the constraints",
+        "order constraints form a loop%s: \"%s\" no longer waits for \"%s\"; "
+        "change one of the constraints",
         through, action_label(sched, weakest->then),
         action_label(sched, weakest->first));
 }

@@ -294,8 +294,8 @@ traits_read_clone(struct reader *reader, struct mu_traits *traits)
     if (traits->clone_max > MU_INSTANCES_COUNT_MAX) {
         mu_explain_warn(sched,
                         mu_text_make(sched->arena,
-                                     "clone %s: clone-max %d is too many; %d "
-                                     "instances are run at most",
+                                     "clone \"%s\": clone-max=%d exceeds the "
+                                     "limit; at most %d instances are started",
                                      config->id, (int)traits->clone_max,
                                      (int)MU_INSTANCES_COUNT_MAX));
         traits->clone_max = MU_INSTANCES_COUNT_MAX;
@@ -412,8 +412,9 @@ instances_bound(struct mu_sched *sched, const struct mu_sched_resource *clone,
     }
     mu_explain_warn(sched,
                     mu_text_make(sched->arena,
-                                 "clone %s: %d of its %d instances are "
-                                 "run; a plan holds %d resources at most",
+                                 "clone \"%s\": only %d of its %d instances "
+                                 "are started; the scheduler supports at most "
+                                 "%d resources",
                                  clone->id, (int)most, (int)count,
                                  (int)MU_RESOURCES_COUNT_MAX));
     return most;
@@ -595,7 +596,9 @@ unplanned_warn(struct mu_sched *sched)
         if (one->is_only_kept && one->parent == MU_CONFIG_NONE) {
             mu_explain_warn(
                 sched,
-                mu_text_make(sched->arena, "%s %s: %s are not run yet",
+                mu_text_make(sched->arena,
+                             "%s \"%s\" is not started: %s are "
+                             "not supported",
                              mu_names_resource_kind(one->kind), one->id,
                              one->kind == MU_RESOURCE_BUNDLE ? "bundles"
                                                              : "remote nodes"));
@@ -605,7 +608,8 @@ unplanned_warn(struct mu_sched *sched)
         if (sched->nodes[i].is_remote) {
             mu_explain_warn(
                 sched, mu_text_make(sched->arena,
-                                    "node %s: remote nodes run nothing yet",
+                                    "node \"%s\" runs no resources: remote "
+                                    "nodes are not supported",
                                     sched->nodes[i].name));
         }
     }
@@ -937,9 +941,9 @@ mu_setup_may_pair(struct mu_sched *sched, const char *id, uint64_t count)
     if (count > MU_PAIRS_COUNT_MAX - sched->pairs_count) {
         mu_explain_warn(sched,
                         mu_text_make(sched->arena,
-                                     "constraint %s: it stands for too many "
-                                     "pairs of resources and is not honoured; "
-                                     "divide its sets",
+                                     "constraint \"%s\" is ignored: it expands "
+                                     "to too many pairs of resources; split "
+                                     "its resource sets",
                                      id));
         return false;
     }

@@ -197,17 +197,18 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
         return NULL; /* Fencing tells. */
     }
     if (where->is_shutting_down) {
-        return mu_text_make(sched->arena, "node %s shuts down", where->name);
+        return mu_text_make(sched->arena, "node %s is shutting down",
+                            where->name);
     }
     if (resource->is_failed) {
         return mu_names_failure(sched->arena, resource->failed_op);
     }
     if (resource->is_stop_pending) {
-        return "its stop has not been answered";
+        return "the result of its stop is unknown";
     }
     if (resource->migrate_target != MU_STATE_NONE) {
         return mu_text_make(sched->arena,
-                            "its migration to %s was not finished",
+                            "its live migration to %s did not complete",
                             sched->nodes[resource->migrate_target].name);
     }
     return resource->is_multiply_active || resource->running_on.count > 1
@@ -454,7 +455,7 @@ primitive_act(struct mu_sched *sched, struct mu_sched_resource *resource)
             mu_action_of(sched, resource, MU_VERB_START, move.current, false);
 
         start->flags |= MU_FLAG_ALWAYS;
-        mu_explain_cause(sched, start, "its start has not been answered");
+        mu_explain_cause(sched, start, "the result of its start is unknown");
     }
     if (resource->is_stop_pending && move.current != MU_STATE_NONE) {
         /* Where it stays after all it has to be started again. */

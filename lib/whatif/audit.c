@@ -262,8 +262,8 @@ device_fail(struct trial *trial, uint32_t device)
             .level = MU_AUDIT_DEGRADED,
             .service = name,
             .part = name,
-            .text = "nothing else can fence it: were it lost, its work would "
-                    "stay down"};
+            .text = "no other device can fence this node; if the node fails, "
+                    "its resources are not recovered"};
     }
 }
 
@@ -338,7 +338,7 @@ fence_fault(const struct trial *trial, uint32_t node)
         why = "no fence device is configured for it";
     } else if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node,
                                       devices_stranded(trial))) {
-        why = "no other node may run its fence device";
+        why = "no other node can run its fence device";
     }
     return why ? mu_text_make(trial->arena, "%s cannot be fenced (%s)",
                               fault.node, why)
@@ -640,13 +640,14 @@ audit_reason(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     uint32_t named = 0;
 
     if (is_blocked(plan, primitive)) {
-        return "it waits for a person (on-fail=block)";
+        return "it is blocked until an administrator intervenes "
+               "(on-fail=block)";
     }
     if (instance < plan->instances_count && mu_why_everywhere(&why, instance)) {
         return mu_why_everywhere(&why, instance);
     }
     mu_text_buffer_init(&text, arena);
-    mu_text_buffer_add(&text, "no node can take it");
+    mu_text_buffer_add(&text, "no node can run it");
     for (uint32_t i = 0;
          instance < plan->instances_count && i < plan->nodes_count; i++) {
         const char *ban =
@@ -660,11 +661,10 @@ audit_reason(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         if (++named > NODES_NAMED_MAX) {
             continue;
         }
-        mu_text_buffer_add(&text, "%s %s: %s", named == 1 ? ":" : ";",
-                           snapshot->status->nodes[i].name, ban);
+        mu_text_buffer_add(&text, "; %s", mu_why_on_node(&why, i, ban));
     }
     if (named > NODES_NAMED_MAX) {
-        mu_text_buffer_add(&text, "; and %u more nodes",
+        mu_text_buffer_add(&text, "; %u more nodes are not listed",
                            named - NODES_NAMED_MAX);
     }
     return named > 0 || !reason ? text.data : reason;
@@ -677,14 +677,14 @@ lost_text(struct trial *trial, uint32_t primitive)
 
     if (!snapshot->is_quorate) {
         return mu_text_make(
-            trial->arena, "the nodes that are left have no quorum (%u of %u)",
+            trial->arena, "the remaining nodes have no quorum (%u of %u votes)",
             trial->votes_left, trial->audit->facts.votes->expected);
     }
     if (trial->unfenceable != MU_PLAN_NONE) {
         return fence_fault(trial, trial->unfenceable);
     }
     if (trial->reasons_count++ >= REASONS_MAX) {
-        return "no node can take it";
+        return "no node can run it";
     }
     return audit_reason(trial->arena, snapshot, trial->plan, primitive);
 }
@@ -700,10 +700,11 @@ part_compare(struct trial *trial, uint32_t primitive)
         loss_add(trial, MU_AUDIT_LOST, primitive, lost_text(trial, primitive));
     } else if (old->promoted[primitive] > 0 &&
                trial->tally.promoted[primitive] == 0) {
-        loss_add(trial, MU_AUDIT_LOST, primitive, "it is promoted nowhere");
+        loss_add(trial, MU_AUDIT_LOST, primitive, "no instance is promoted");
     } else if (has < had) {
-        loss_add(trial, MU_AUDIT_DEGRADED, primitive,
-                 mu_text_make(trial->arena, "%u of %u run", has, had));
+        loss_add(
+            trial, MU_AUDIT_DEGRADED, primitive,
+            mu_text_make(trial->arena, "%u of %u instances remain", has, had));
     }
 }
 
@@ -850,13 +851,10 @@ mu_audit_advice(struct mu_arena *arena, const struct mu_audit_outcome *outcome)
     return shifts->count == 0
                ? NULL
                : mu_text_make(arena,
-                              "%s: moved as well, though well where %s: keep "
-                              "%s there with resource-stickiness=%d",
-                              mu_rebalance_names(arena, shifts),
-                              shifts->services_count == 1 ? "it is"
-                                                          : "they are",
-                              shifts->services_count == 1 ? "it" : "them",
-                              shifts->stickiness);
+                              "%s: moved only to rebalance the cluster; set "
+                              "resource-stickiness=%d to keep %s in place",
+                              mu_rebalance_names(arena, shifts), shifts->stickiness,
+                              shifts->services_count == 1 ? "it" : "them");
 }
 
 static const char *
@@ -873,17 +871,17 @@ mu_audit_event_text(struct mu_arena *arena, const struct mu_audit *audit,
 
     switch (event.kind) {
     case MU_AUDIT_NODE:
-        return mu_text_make(arena, "node %s is lost",
+        return mu_text_make(arena, "node %s fails",
                             node_name(audit, event.first));
     case MU_AUDIT_PAIR:
-        return mu_text_make(arena, "nodes %s and %s are lost",
+        return mu_text_make(arena, "nodes %s and %s fail",
                             node_name(audit, event.first),
                             node_name(audit, event.second));
     case MU_AUDIT_RESOURCE:
-        return mu_text_make(arena, "%s breaks where it runs",
+        return mu_text_make(arena, "resource %s fails on its current node",
                             config->resources[event.first].id);
     case MU_AUDIT_DEVICE:
-        return mu_text_make(arena, "fence device %s does not work",
+        return mu_text_make(arena, "fence device %s fails",
                             config->resources[event.first].id);
     case MU_AUDIT_MAINTENANCE:
         return mu_text_make(arena, "node %s is in maintenance",
@@ -933,7 +931,7 @@ mu_audit_figure(struct mu_arena *arena, const struct mu_audit *audit,
     struct figure pairs = {.count = 0};
 
     if (!is_anything_running(audit)) {
-        return "nothing runs that could be lost";
+        return "no resources are running";
     }
     mu_text_buffer_init(&nodes.names, arena);
     mu_text_buffer_init(&pairs.names, arena);
@@ -957,29 +955,33 @@ mu_audit_figure(struct mu_arena *arena, const struct mu_audit *audit,
         }
     }
     if (nodes.count == 0) {
-        return "there is no node that could be lost";
+        return "no node is online";
     }
     if (nodes.lost == nodes.count) {
-        return "survives the loss of no node";
+        return "survives no node failure";
     }
     if (nodes.lost > NAMES_MAX) {
-        return mu_text_make(arena,
-                            "does not survive the loss of %u of %u nodes",
-                            nodes.lost, nodes.count);
+        return mu_text_make(
+            arena, "does not survive the failure of %u of the %u nodes",
+            nodes.lost, nodes.count);
     }
     if (nodes.lost > 0) {
-        return mu_text_make(arena, "does not survive the loss of %s",
+        return mu_text_make(arena, "does not survive the failure of %s",
                             nodes.names.data);
     }
     if (pairs.lost == 0) {
-        return pairs.count > 0 ? "survives any 2 nodes" : "survives any 1 node";
+        return pairs.count > 0 ? "survives any 2 node failures"
+                               : "survives any 1 node failure";
     }
     if (pairs.lost == pairs.count) {
-        return "survives any 1 node, no two";
+        return "survives any 1 node failure, but not 2";
     }
     if (pairs.lost > NAMES_MAX) {
-        return mu_text_make(arena, "survives any 1 node; not %u of %u pairs",
+        return mu_text_make(arena,
+                            "survives any 1 node failure, but not %u of "
+                            "the %u double failures",
                             pairs.lost, pairs.count);
     }
-    return mu_text_make(arena, "survives any 1 node; not %s", pairs.names.data);
+    return mu_text_make(arena, "survives any 1 node failure, but not %s",
+                        pairs.names.data);
 }

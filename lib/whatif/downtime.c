@@ -494,21 +494,21 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_text_buffer_add(&text, "%s: ", one->service);
     if (one->kind == MU_DOWNTIME_ENDS) {
         mu_text_buffer_add(
-            &text, "%s %s, and stays so",
-            one->is_promotion ? "nowhere promoted" : "down",
+            &text, "%s %s, and %s", one->is_promotion ? "demoted" : "down",
             one->begin_ms == 0
-                ? "at once"
+                ? "immediately"
                 : mu_text_make(arena, "after %s%s", bound,
-                               downtime_span(arena, one->begin_ms)));
+                               downtime_span(arena, one->begin_ms)),
+            one->is_promotion ? "no instance is promoted" : "stays down");
     } else if (one->kind == MU_DOWNTIME_MIGRATES) {
-        mu_text_buffer_add(&text, "moves while it runs, in %s%s", bound,
+        mu_text_buffer_add(&text, "live migration takes %s%s", bound,
                            downtime_span(arena, one->end_ms));
     } else {
         mu_text_buffer_add(
             &text, "%s %s%s",
             one->kind == MU_DOWNTIME_BEGINS
                 ? (one->is_promotion ? "promoted after" : "up after")
-                : (one->is_promotion ? "nowhere promoted for" : "down for"),
+                : (one->is_promotion ? "no promoted instance for" : "down for"),
             bound, downtime_span(arena, one->end_ms - one->begin_ms));
     }
     if (*from && *to && strcmp(from, to) != 0) {
@@ -520,7 +520,9 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         const struct mu_action *action = &plan->actions[one->unmeasured];
 
         mu_text_buffer_add(
-            &text, "; no measurement yet of %s%s%s, at most the timeout %s",
+            &text,
+            "; %s%s%s has not been measured, so its timeout of %s is "
+            "assumed",
             mu_plan_word(action->task, action->op.name),
             action->op.resource ? " of " : "",
             action->op.resource ? action->op.resource : "",

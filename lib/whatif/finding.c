@@ -89,9 +89,9 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
 
     if (!config->options.fencing_enabled) {
         mu_finding_add(findings, MU_RISK_HIGH, "stonith-enabled",
-                       "define a fence device and set stonith-enabled=true",
-                       "fencing is off: a node that is only cut off goes on "
-                       "writing to shared data");
+                       "configure a fence device and set fencing-enabled=true",
+                       "fencing is disabled: an unreachable node can keep "
+                       "writing to shared data (split brain)");
         return;
     }
     for (uint32_t n = 0; n < status->nodes_count; n++) {
@@ -105,18 +105,19 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
         cover = mu_device_cover(findings->arena, &context, node);
         mu_finding_add(
             findings, MU_RISK_HIGH, node,
-            cover == MU_DEVICE_KNOWS ? "see its levels: muster configure edit "
-                                       "fencing_topology"
+            cover == MU_DEVICE_KNOWS ? "correct its fencing levels: run "
+                                       "\"muster configure edit "
+                                       "fencing_topology\""
             : cover == MU_DEVICE_MISSES
-                ? "name it in pcmk_host_list or pcmk_host_map of a "
+                ? "add the node to pcmk_host_list or pcmk_host_map of a fence "
                   "device"
-                : "define a fence device: muster ra list stonith",
-            "%s: when it is lost, nothing that it may have run is "
-            "recovered",
+                : "configure a fence device; run \"muster ra list stonith\" to "
+                  "list the agents",
+            "%s: if the node fails, its resources are not recovered",
             cover == MU_DEVICE_KNOWS
-                ? "no level of its fencing topology has only devices "
-                  "that know it"
-                : "no fence device knows it");
+                ? "each of its fencing levels has a device that cannot fence "
+                  "this node"
+                : "no fence device can fence this node");
     }
 }
 
@@ -164,11 +165,11 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
         !is_delayed) {
         mu_finding_add(
             findings, MU_RISK_MEDIUM, "pcmk_delay_base",
-            "set pcmk_delay_base for one node to more than the device needs "
-            "to power a node off, or use a quorum device",
-            "fence race: if both nodes keep quorum in a split, each fences "
-            "the other; the built-in delay of 5 s for one of them does not "
-            "cover a device that needs longer to power a node off");
+            "set pcmk_delay_base for one node to more than the time that the "
+            "device needs to power off a node, or use a quorum device",
+            "fence race: if both nodes keep quorum in a network split, each "
+            "fences the other; the built-in delay of 5 s for one node is too "
+            "short for a device that needs longer to power off a node");
     }
 }
 
@@ -200,8 +201,8 @@ judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
     mu_finding_add(
         findings, MU_RISK_MEDIUM, "resource-stickiness",
         mu_rebalance_remedy(findings->arena, shifts->stickiness),
-        "the loss of node %s would also move %s, which run%s on nodes that "
-        "are well: nothing holds %s there",
+        "a failure of node %s would also move %s, which run%s on healthy "
+        "nodes: no stickiness keeps %s in place",
         view->snapshot->status->nodes[worst->event.first].name,
         mu_rebalance_names(findings->arena, shifts),
         shifts->services_count == 1 ? "s" : "",
@@ -228,9 +229,9 @@ judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
         mu_finding_add(
             findings, MU_RISK_HIGH, id,
             mu_text_make(findings->arena, "muster resource clear %s", id),
-            "a move holds its promoted role on %s for good: when that node is "
-            "lost and comes back, it takes the role at once, perhaps with old "
-            "data",
+            "a move pins its promoted role to %s permanently: if that node "
+            "fails and returns, it is promoted immediately, possibly with "
+            "stale data",
             one->node);
     }
 }
@@ -265,14 +266,16 @@ judge_device_state(const struct mu_finding_view *view, uint32_t device,
     if (!has_failed && is_placed) {
         mu_finding_add(findings, MU_RISK_MEDIUM, id,
                        mu_text_make(findings->arena, "muster why %s", id),
-                       "this fence device runs nowhere yet: its start is pending");
+                       "the fence device is not running yet: its start is "
+                       "pending");
         return;
     }
     mu_finding_add(findings, MU_RISK_HIGH, id,
                    mu_text_make(findings->arena,
-                                "muster why %s; muster resource cleanup %s", id, id),
-                   "this fence device runs nowhere: it has failed, is disabled, or "
-                   "is allowed on no online node");
+                                "muster why %s; muster resource cleanup %s", id,
+                                id),
+                   "the fence device is not running: it has failed, is "
+                   "disabled, or is not allowed on any online node");
 }
 
 static void
@@ -290,9 +293,9 @@ judge_device(const struct mu_finding_view *view, uint32_t device,
     if (own && mu_text_parse_duration(own, &own_ms) == 0 &&
         own_ms > config->options.fencing_timeout_ms) {
         mu_finding_add(findings, MU_RISK_MEDIUM, id,
-                       "raise stonith-timeout, or lower pcmk_reboot_timeout",
-                       "it may take %lld s to fence, stonith-timeout allows "
-                       "%lld s",
+                       "raise fencing-timeout, or lower pcmk_reboot_timeout",
+                       "the device can take %lld s to fence a node, but "
+                       "fencing-timeout is %lld s",
                        (long long)(own_ms / 1000),
                        (long long)(config->options.fencing_timeout_ms / 1000));
     }
@@ -321,10 +324,10 @@ judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
     if (text && mu_text_parse_duration(text, &expiry_ms) == 0 &&
         expiry_ms > 0 && expiry_ms <= longest_ms) {
         mu_finding_add(findings, MU_RISK_MEDIUM, resource->id,
-                       "let failure-timeout be several times the longest "
+                       "set failure-timeout to several times the longest "
                        "monitor interval",
-                       "failure-timeout (%lld s) ends before the next monitor "
-                       "(%lld s): failures never add up to "
+                       "failure-timeout (%lld s) expires before the next "
+                       "monitor (%lld s): the fail count never reaches "
                        "migration-threshold",
                        (long long)(expiry_ms / 1000),
                        (long long)(longest_ms / 1000));
@@ -339,7 +342,7 @@ mu_finding_judge_config(const struct mu_finding_view *view,
 
     if (view->lacks_quorum) {
         mu_finding_add(findings, MU_RISK_HIGH, "quorum",
-                       "bring more nodes back; see \"muster status\" and "
+                       "start more nodes; see \"muster status\" and "
                        "muster-recovery(7)",
                        "this partition has no quorum: no-quorum-policy decides "
                        "whether resources and fence devices run");
@@ -431,12 +434,13 @@ judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
 {
     if (!machine->is_member) {
         mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
-                       "boot it, and check it again",
-                       "it is not in the cluster: nothing is known of it");
+                       "start the node, then run \"muster check\" again",
+                       "the node was not checked: it is not a cluster member");
     } else if (!machine->has_answered) {
         mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
-                       "see its journal: journalctl -u musterd",
-                       "it is in the cluster but did not answer in time");
+                       "run \"journalctl -u musterd\" on the node",
+                       "the node was not checked: it is a cluster member but "
+                       "did not respond in time");
     }
 }
 
@@ -479,13 +483,12 @@ judge_agents(const struct mu_config *config, const struct mu_machine *machine,
         mu_finding_add(
             findings, MU_RISK_HIGH, machine->node,
             mu_text_make(findings->arena,
-                         "install it there, or say that %s is not to run "
-                         "there: muster configure location no-%s-%s %s -inf: "
-                         "%s",
+                         "install the agent on the node, or ban %s from the "
+                         "node: muster configure location no-%s-%s %s -inf: %s",
                          agent->resource, agent->resource, machine->node,
                          agent->resource, machine->node),
-            "%s may be moved here and cannot run: %s", agent->resource,
-            agent->problem);
+            "resource \"%s\" is allowed on this node but cannot run on it: %s",
+            agent->resource, agent->problem);
     }
 }
 
@@ -591,10 +594,10 @@ judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
     if (strcmp(quorum->device, "ffsplit") == 0 && nodes_count % 2 == 1) {
         mu_finding_add(
             findings, MU_RISK_MEDIUM, machine->node,
-            "remove the quorum device, use its algorithm lms, or add a node",
+            "remove the quorum device, use the lms algorithm, or add a node",
             "the quorum device uses ffsplit with an odd number of nodes (%u): "
             "it adds no tolerance, and while it is unreachable the cluster "
-            "survives the loss of one node fewer",
+            "tolerates one node failure fewer",
             nodes_count);
     }
 }
@@ -605,8 +608,8 @@ judge_alerts(const struct mu_machine *machine, struct mu_findings *findings)
     for (uint32_t i = 0; i < machine->alerts_count; i++) {
         mu_finding_add(
             findings, MU_RISK_MEDIUM, machine->node,
-            "put the program there, executable, as on the other nodes",
-            "the alert %s tells nobody of what happens here: %s",
+            "install the alert agent on this node and make it executable",
+            "alert \"%s\" cannot be delivered from this node: %s",
             machine->alerts[i].resource, machine->alerts[i].problem);
     }
 }
@@ -619,7 +622,8 @@ static const int64_t OFFSET_HIGH_MS = 5000;
 static void
 judge_clock(const struct mu_machine *machine, struct mu_findings *findings)
 {
-    static const char remedy[] = "let chrony or systemd-timesyncd set it";
+    static const char remedy[] = "enable time synchronization (NTP) with "
+                                 "chrony or systemd-timesyncd";
     int64_t offset_ms =
         machine->offset_ms < 0 ? -machine->offset_ms : machine->offset_ms;
 
@@ -628,13 +632,13 @@ judge_clock(const struct mu_machine *machine, struct mu_findings *findings)
             findings,
             offset_ms >= OFFSET_HIGH_MS ? MU_RISK_HIGH : MU_RISK_MEDIUM,
             machine->node, remedy,
-            "its clock is %lld.%lld s %s: rules with dates and "
-            "logs go wrong",
+            "the clock is %lld.%lld s %s: date rules and log timestamps are "
+            "unreliable",
             (long long)(offset_ms / 1000), (long long)(offset_ms % 1000 / 100),
             machine->offset_ms > 0 ? "ahead" : "behind");
     } else if (!machine->is_clock_synchronized) {
         mu_finding_add(findings, MU_RISK_LOW, machine->node, remedy,
-                       "nothing keeps its clock right");
+                       "the clock is not synchronized");
     }
 }
 
@@ -656,15 +660,15 @@ judge_disks(const struct mu_machine *machine, struct mu_findings *findings)
 
         if (is_short || disk->free_percent < FREE_PERCENT_MIN) {
             mu_finding_add(findings, risk, machine->node,
-                           "free space there; a configuration that cannot be "
-                           "stored on a majority is refused",
-                           "%s has %lld MiB (%lld %%) left", disk->folder,
+                           "free up disk space; a configuration change is "
+                           "rejected if a majority of nodes cannot store it",
+                           "%s has only %lld MiB (%lld %%) free", disk->folder,
                            (long long)disk->free_mib,
                            (long long)disk->free_percent);
         } else if (disk->free_inodes_percent < FREE_PERCENT_MIN) {
-            mu_finding_add(findings, risk, machine->node, "remove files there",
-                           "%s has %lld %% of its "
-                           "inodes left",
+            mu_finding_add(findings, risk, machine->node,
+                           "remove files from this file system",
+                           "%s has only %lld %% of its inodes free",
                            disk->folder, (long long)disk->free_inodes_percent);
         }
     }
@@ -685,16 +689,16 @@ judge_versions(const struct mu_machine *machines, uint32_t count,
         if (first && strcmp(first->version, machine->version) != 0) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
                            "finish the upgrade",
-                           "it runs musterd %s, %s runs %s", machine->version,
-                           first->node, first->version);
+                           "this node runs musterd %s, but %s runs %s",
+                           machine->version, first->node, first->version);
         }
         if (first && first->token_ms > 0 && machine->token_ms > 0 &&
             first->token_ms != machine->token_ms) {
             mu_finding_add(findings, MU_RISK_HIGH, machine->node,
-                           "make corosync.conf the same on all nodes and run "
-                           "corosync-cfgtool -R",
-                           "Corosync's token is %lld ms here and %lld ms on "
-                           "%s",
+                           "make corosync.conf identical on all nodes and run "
+                           "\"corosync-cfgtool -R\"",
+                           "the Corosync token timeout is %lld ms on this node "
+                           "but %lld ms on %s",
                            (long long)machine->token_ms,
                            (long long)first->token_ms, first->node);
         }
@@ -723,12 +727,11 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
             mu_finding_add(
                 findings, MU_RISK_HIGH, machine->node,
                 mu_text_make(findings->arena,
-                             "set token: %lld in corosync.conf on all "
-                             "nodes and run corosync-cfgtool -R",
+                             "set \"token: %lld\" in corosync.conf on all "
+                             "nodes and run \"corosync-cfgtool -R\"",
                              (long long)least_ms),
-                "Corosync's token of %lld ms is short for a network "
-                "with a round trip of %u ms: a node that is only "
-                "slow counts as lost",
+                "the Corosync token timeout of %lld ms is too short for a "
+                "round-trip time of %u ms: a slow node can be declared lost",
                 (long long)machine->token_ms, round_trip_us / 1000);
             return;
         }
@@ -743,12 +746,12 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
             mu_finding_add(
                 findings, MU_RISK_LOW, machine->node,
                 mu_text_make(findings->arena,
-                             "set token: %u and token_coefficient: %u "
-                             "in corosync.conf on all nodes, or take "
-                             "its line \"# failover\" out",
+                             "set \"token: %u\" and \"token_coefficient: %u\" "
+                             "in corosync.conf on all nodes, or remove the \"# "
+                             "failover\" line",
                              pace.token_ms, pace.step_ms),
-                "failover %s was chosen, which is a token of %lld ms; "
-                "Corosync's is %lld ms",
+                "the failover profile \"%s\" requires a token timeout of %lld "
+                "ms, but Corosync uses %lld ms",
                 machine->failover, (long long)wanted_ms,
                 (long long)machine->token_ms);
             return;
@@ -768,24 +771,24 @@ judge_links(const struct mu_machine *machines, uint32_t count,
         if (machine->links_count == 1) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
                            "add a second link: ring1_addr in corosync.conf",
-                           "Corosync has one link: a cable or a switch cuts "
-                           "it off");
+                           "Corosync has only one link: one cable or switch "
+                           "failure isolates the node");
         }
         for (uint32_t k = 0; k < machine->links_count; k++) {
             const struct mu_machine_link *link = &machine->links[k];
 
             if (link->interface && !link->is_up) {
                 mu_finding_add(findings, MU_RISK_HIGH, machine->node,
-                               "see the cable, and ip link",
+                               "check the cable and the output of \"ip link\"",
                                "link %lld (%s) is down",
                                (long long)link->number, link->interface);
             }
             if (first && k < first->links_count && link->mtu > 0 &&
                 first->links[k].mtu > 0 && link->mtu != first->links[k].mtu) {
                 mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
-                               "give all nodes the same MTU",
-                               "link %lld has MTU %lld, that of %s has %lld: "
-                               "large messages may get lost",
+                               "set the same MTU on all nodes",
+                               "link %lld has MTU %lld, but on %s it has MTU "
+                               "%lld: large messages might be dropped",
                                (long long)link->number, (long long)link->mtu,
                                first->node, (long long)first->links[k].mtu);
             }
@@ -829,9 +832,11 @@ judge_managed_address(const struct mu_finding_view *view,
         if (ip && strcmp(ip, address) == 0 &&
             !is_active(view, i, machine->node)) {
             mu_finding_add(findings, MU_RISK_HIGH, machine->node,
-                           "take it away there; only the cluster may set it",
-                           "it has the address %s, which %s brings and which "
-                           "does not run there",
+                           "remove the address from this node; only the "
+                           "cluster may assign it",
+                           "the node has the address %s, which belongs to "
+                           "resource \"%s\", but the resource is not running "
+                           "on this node",
                            address, resource->id);
         }
     }
@@ -851,8 +856,10 @@ judge_addresses(const struct mu_finding_view *view,
                 for (uint32_t n = 0; n < machines[m].addresses_count; n++) {
                     if (strcmp(machines[m].addresses[n], address) == 0) {
                         mu_finding_add(findings, MU_RISK_HIGH, machines[i].node,
-                                       "take it away from one of them",
-                                       "it has the address %s, and so has %s",
+                                       "remove the address from one of the "
+                                       "nodes",
+                                       "duplicate address: %s is also assigned "
+                                       "to node %s",
                                        address, machines[m].node);
                     }
                 }
@@ -882,10 +889,10 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         if (machine->hostname &&
             strcmp(machine->hostname, machine->node) != 0) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
-                           "agents that use the host name need it to be the "
-                           "name in corosync.conf; see hostnamectl",
-                           "its host name is %s: agents and people may mix "
-                           "them up",
+                           "set the host name to the node name in "
+                           "corosync.conf with hostnamectl",
+                           "the host name \"%s\" differs from the node name: "
+                           "agents that use the host name might fail",
                            machine->hostname);
         }
         for (uint32_t k = 0; k < machine->units_count; k++) {
@@ -893,8 +900,8 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
                 findings, MU_RISK_HIGH, machine->node,
                 mu_text_make(findings->arena, "systemctl disable %s",
                              machine->units[k]),
-                "systemd starts %s at boot, and so does the cluster: after a "
-                "boot it runs there as well as elsewhere",
+                "unit %s is managed by the cluster but also enabled in "
+                "systemd: after a reboot it can run on two nodes at once",
                 machine->units[k]);
         }
     }

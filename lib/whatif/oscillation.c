@@ -15,8 +15,9 @@ mu_oscillation_predict(struct mu_arena *arena, const struct mu_snapshot *snapsho
         plan = mu_sched_plan(arena, snapshot, MU_SCHED_IDLE | MU_SCHED_AHEAD);
         if (plan->oscillating) {
             return mu_text_make(arena,
-                                "%s would then be stopped and started again and again, and "
-                                "is left as it is: its constraints contradict each other",
+                                "the constraints of resource \"%s\" contradict "
+                                "each other: it would be restarted endlessly, "
+                                "so the cluster will not act on it",
                                 plan->oscillating);
         }
     }

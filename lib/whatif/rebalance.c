@@ -80,7 +80,7 @@ cost_of(const struct mu_why *why, const struct mu_downtimes *downtimes,
                                     &downtimes->items[i]);
         }
     }
-    return "it is stopped and started";
+    return "it is restarted";
 }
 
 struct mu_shifts

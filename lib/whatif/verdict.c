@@ -198,7 +198,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
                              verdict->tolerates == 1 ? "" : "s",
                              audit->snapshot->config->options.fencing_enabled
                                  ? ""
-                                 : ", but no network split");
+                                 : ", but not a network split");
     return verdict;
 }
 

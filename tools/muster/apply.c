@@ -62,7 +62,7 @@ read_words(struct apply *apply, int argc, char **argv)
     apply->revision = mu_arguments_text(tool, "--if-revision");
     apply->is_waiting = !mu_arguments_has(tool, "--no-wait");
     if (!apply->path) {
-        return mu_tool_usage(tool, "which file? Name one, or - for standard "
+        return mu_tool_usage(tool, "missing argument: FILE; use - for standard "
                                    "input");
     }
     code = mu_tool_read_text(tool, apply->path, &text, &apply->size);
@@ -299,11 +299,10 @@ step_row(struct mu_tool *tool, const struct step *step, struct mu_table *table)
                           : step->outcome ? MU_TABLE_RED
                                           : MU_TABLE_YELLOW;
     row->cells[2].text =
-        !step->outcome
-            ? "not done"
-            : mu_text_make(&tool->arena, "%s, %lld ms%s%s", step->outcome,
-                           (long long)step->ms, *step->reason ? ": " : "",
-                           step->reason);
+        !step->outcome ? "not run"
+                       : mu_text_make(&tool->arena, "%s, %lld ms%s%s",
+                                      step->outcome, (long long)step->ms,
+                                      *step->reason ? ": " : "", step->reason);
 }
 
 static void
@@ -328,15 +327,15 @@ tell_text(struct mu_tool *tool, const struct report *report)
         mu_text_buffer_add(&text, "planned:\n");
         mu_table_write(&planned, &text);
     } else {
-        mu_text_buffer_add(&text, "nothing had to be done for it\n");
+        mu_text_buffer_add(&text, "no actions were required\n");
     }
     if (other.rows.count > 0) {
-        mu_text_buffer_add(&text, "not foreseen:\n");
+        mu_text_buffer_add(&text, "unplanned:\n");
         mu_table_write(&other, &text);
     }
     if (report->has_settled && !report->is_complete) {
-        mu_text_buffer_add(&text, "the journal of this node does not hold "
-                                  "everything; see: muster status\n");
+        mu_text_buffer_add(&text, "the event history of this node is "
+                                  "incomplete; run \"muster status\"\n");
     }
     mu_output_print(text.data);
 }
@@ -354,9 +353,10 @@ tell(struct apply *apply, const struct report *report)
         return MU_TOOL_OK;
     }
     if (!report->has_settled) {
-        return mu_tool_fail(tool, "revision %s is in force, and the cluster is "
-                                  "still busy; see what it does with: muster "
-                                  "plan",
+        return mu_tool_fail(tool,
+                            "revision %s was applied, but actions are "
+                            "still in progress; run \"muster plan\" to "
+                            "list them",
                             report->revision);
     }
     for (size_t i = 0; i < report->steps.count; i++) {
@@ -368,8 +368,9 @@ tell(struct apply *apply, const struct report *report)
     }
     return is_good ? MU_TOOL_OK
                    : mu_tool_fail(tool,
-                                  "revision %s is in force, but not all went "
-                                  "as planned; back with: muster rollback -1",
+                                  "revision %s was applied, but the result "
+                                  "differs from the plan; run \"muster "
+                                  "rollback -1\" to undo it",
                                   report->revision);
 }
 
@@ -429,8 +430,8 @@ apply_cluster(struct apply *apply)
         return apply->is_waiting ? follow(apply, &report)
                                  : tell(apply, &report);
     }
-    return mu_tool_fail(tool, "the configuration changes faster than this "
-                              "change can be made; try again");
+    return mu_tool_fail(tool, "cannot apply the change: the configuration "
+                              "keeps being changed concurrently; try again");
 }
 
 int

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/why.h"
 #include "show/hazard.h"
 #include "tools/common/audit_run.h"
 #include "tools/common/field.h"
@@ -163,11 +164,17 @@ write_losses(struct report *report, const json_t *losses)
         if (same > NAMES_MAX && !report->tool->is_full) {
             mu_text_buffer_add(&line, " and %zu more", same - NAMES_MAX);
         }
-        mu_text_buffer_add(&line, ": %s", reason);
+        mu_text_buffer_add(&line, ": %s", mu_why_first_line(line.arena, &reason));
         mu_text_buffer_add(&report->text, "%*s", INDENT, "");
         mu_table_wrap(line.data, INDENT, INDENT + 2, report->tool->width,
                       &report->text);
         mu_text_buffer_add(&report->text, "\n");
+        while (reason) {
+            mu_text_buffer_add(&report->text, "%*s", INDENT + 2, "");
+            mu_table_wrap(mu_why_step(line.arena, &reason), INDENT + 2, INDENT + 4,
+                          report->tool->width, &report->text);
+            mu_text_buffer_add(&report->text, "\n");
+        }
         i += same;
     }
 }
@@ -186,13 +193,13 @@ write_event(struct report *report, uint32_t index)
                                                          : MU_TABLE_GREEN,
                    mu_field_text(row, "event"), &report->text);
     if (outcome->lost_count > 0) {
-        mu_text_buffer_add(&report->text, ":%s%u lost", separator,
+        mu_text_buffer_add(&report->text, ":%s%u down", separator,
                            outcome->lost_count);
         separator = ", ";
     }
     if (outcome->degraded_count > 0 &&
         outcome->event.kind != MU_AUDIT_DEVICE) {
-        mu_text_buffer_add(&report->text, "%s%s%u with less",
+        mu_text_buffer_add(&report->text, "%s%s%u degraded",
                            outcome->lost_count > 0 ? "" : ":", separator,
                            outcome->degraded_count);
         separator = ", ";
@@ -221,9 +228,12 @@ static void
 write_text(struct report *report)
 {
     static const char *const headings[] = {
-        [MU_AUDIT_LOST] = "\nServices are lost when",
-        [MU_AUDIT_DEGRADED] = "\nSomething is less when",
-        [MU_AUDIT_KEPT] = "\nAll runs on when",
+        [MU_AUDIT_LOST] = "\n"
+                          "Resources go down if",
+        [MU_AUDIT_DEGRADED] = "\n"
+                              "The cluster is degraded if",
+        [MU_AUDIT_KEPT] = "\n"
+                          "All resources remain available if",
     };
     const char *shown = NULL;
 
@@ -235,7 +245,8 @@ write_text(struct report *report)
         const char *heading =
             report->order[i]->level == MU_AUDIT_KEPT &&
                     mu_field_text(report->run->rows[index], "cause")
-                ? "\nRecovery is not assured when"
+                ? "\n"
+                  "Recovery is not guaranteed if"
                 : headings[report->order[i]->level];
 
         if (is_folded(report, index)) {
@@ -250,8 +261,8 @@ write_text(struct report *report)
     }
     if (report->folded > 0) {
         mu_text_buffer_add(&report->text,
-                           "\n%u more tell%s nothing new; -v shows %s\n",
-                           report->folded, report->folded == 1 ? "s" : "",
+                           "\n%u more scenario%s without new findings; use -v to show %s\n",
+                           report->folded, report->folded == 1 ? "" : "s",
                            report->folded == 1 ? "it" : "them");
     }
 }
@@ -279,8 +290,8 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
 
     if (argc > 1) {
         return mu_tool_usage(tool,
-                             "%s: give nothing but a file with a whole "
-                             "<cib>",
+                             "unexpected argument \"%s\"; expected only a CIB "
+                             "file",
                              argv[1]);
     }
     if (argc == 1) {

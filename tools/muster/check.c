@@ -273,10 +273,11 @@ write_findings(const struct check *check)
         answered += check->machines[i].has_answered ? 1 : 0;
     }
     if (check->tool->file) {
-        mu_output_format("%zu findings; a file says nothing of the machines\n",
+        mu_output_format("%zu findings; nodes are not checked when a file is "
+                         "used\n",
                          findings->list.count);
     } else {
-        mu_output_format("%zu findings; %u of %u nodes answered\n",
+        mu_output_format("%zu findings; %u of %u nodes responded\n",
                          findings->list.count, answered, check->machines_count);
     }
     for (size_t i = 0; i < findings->list.count; i++) {
@@ -289,7 +290,8 @@ write_findings(const struct check *check)
         mu_output_format(": %s\n        %s\n", one->text, one->remedy);
     }
     if (check->access.count > 0) {
-        mu_output_format("\nWho may do what:\n");
+        mu_output_format("\n"
+                         "Permissions:\n");
         mu_access_print(&check->access);
     }
 }
@@ -307,7 +309,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         return mu_muster_fence_check(tool, 0, NULL);
     }
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is no word of this command", argv[0]);
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     check->tool = tool;
     check->findings.arena = &tool->arena;

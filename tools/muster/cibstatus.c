@@ -23,8 +23,8 @@ need_session(struct mu_tool *tool)
     return tool->session
                ? MU_TOOL_OK
                : mu_tool_fail(tool,
-                              "a situation lasts as long as a shell; outside "
-                              "one say: %s simulate EVENT...",
+                              "this command requires the interactive shell; "
+                              "outside the shell, use \"%s simulate EVENT...\"",
                               tool->program);
 }
 
@@ -39,8 +39,8 @@ mu_muster_cibstatus_load(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (argc != 1) {
-        return mu_tool_usage(tool, "name a file with a CIB, shadow:NAME, or "
-                                   "live");
+        return mu_tool_usage(tool, "expected one argument: a CIB file, "
+                                   "shadow:NAME or live");
     }
     if (strcmp(source, "live") == 0) {
         source = NULL;
@@ -91,12 +91,12 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
     mu_cib_edit_close(&edit);
     error = mu_tool_write_file(argv[0], text.data, text.length);
     if (error) {
-        return mu_tool_fail(tool, "%s: cannot be written: %s", argv[0],
+        return mu_tool_fail(tool, "cannot write \"%s\": %s", argv[0],
                             strerror(-error));
     }
     if (mu_session_get(tool, "events")) {
-        mu_tool_say(tool, "the file holds the situation before the events; "
-                          "list them with: show");
+        mu_tool_say(tool, "the saved file does not include the simulated "
+                          "events; run \"show\" to list them");
     }
     return MU_TOOL_OK;
 }
@@ -122,7 +122,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
         return mu_json_result_text(tool, "events", events);
     }
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is no word of this command", argv[0]);
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     if (source_of(tool)) {
         tool->file = source_of(tool);
@@ -139,7 +139,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
             mu_doc_write_pretty(status, 0, &text);
         }
         code = mu_json_result_text(tool, "xml", text.data);
-        mu_output_print(events ? "and then:\n" : NULL);
+        mu_output_print(events ? "simulated events:\n" : NULL);
         mu_output_print(events);
         mu_cib_edit_close(&edit);
     }
@@ -158,8 +158,8 @@ add_event(struct mu_tool *tool, const char *event)
     }
     if (count >= EVENTS_COUNT_MAX) {
         return mu_tool_fail(tool,
-                            "%zu events are too many; begin anew with: "
-                            "load live",
+                            "too many events (%zu); run \"load live\" to start "
+                            "again",
                             count);
     }
     return code ? code
@@ -174,7 +174,7 @@ mu_muster_cibstatus_quorum(struct mu_tool *tool, int argc, char **argv)
     bool flag;
 
     if (argc != 1 || mu_text_parse_bool(argv[0], &flag)) {
-        return mu_tool_usage(tool, "say true or false");
+        return mu_tool_usage(tool, "expected one argument: true or false");
     }
     return add_event(tool, flag ? "quorum=yes" : "quorum=no");
 }
@@ -189,8 +189,8 @@ mu_muster_cibstatus_node(struct mu_tool *tool, int argc, char **argv)
                                                           : NULL;
 
     if (!event) {
-        return mu_tool_usage(tool, "name a node, and say online, offline or "
-                                   "unclean");
+        return mu_tool_usage(tool, "expected a node name followed by online, "
+                                   "offline or unclean");
     }
     return add_event(tool, mu_text_make(&tool->arena, "%s=%s", event, argv[0]));
 }
@@ -207,8 +207,9 @@ mu_muster_cibstatus_op(struct mu_tool *tool, int argc, char **argv)
     }
     if (result == 0) {
         return mu_tool_fail(tool,
-                            "%s: success is what is planned for; give a "
-                            "result that is not 0",
+                            "invalid value \"%s\" for RESULT: expected a "
+                            "nonzero exit code, because the simulation already "
+                            "assumes success",
                             argv[2]);
     }
     return add_event(tool,
@@ -228,8 +229,8 @@ mu_muster_cibstatus_ticket(struct mu_tool *tool, int argc, char **argv)
         is_known = is_known || strcmp(argv[1], verbs[i]) == 0;
     }
     if (!is_known) {
-        return mu_tool_usage(tool, "name a ticket, and say grant, revoke, "
-                                   "activate or standby");
+        return mu_tool_usage(tool, "expected a ticket name followed by grant, "
+                                   "revoke, activate or standby");
     }
     return add_event(
         tool, mu_text_make(&tool->arena, "ticket %s %s", argv[0], argv[1]));

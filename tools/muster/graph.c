@@ -163,12 +163,15 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0 && strcmp(argv[0], "dot") != 0) {
-        return mu_tool_usage(tool, "%s: dot is the only language", argv[0]);
+        return mu_tool_usage(tool,
+                             "graph format \"%s\" is not supported; use "
+                             "\"dot\"",
+                             argv[0]);
     }
     if (argc > 2) {
         return mu_tool_usage(tool,
-                             "%s: for a picture say: %s configure graph "
-                             "dot | dot -T%s",
+                             "image format \"%s\" is not supported; use \"%s "
+                             "configure graph dot | dot -T%s\"",
                              argv[2], tool->program, argv[2]);
     }
     code = mu_cib_edit_open(tool, false, &edit);
@@ -182,7 +185,7 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
         return mu_json_result_text(tool, "dot", text.data);
     }
     error = mu_tool_write_file(argv[1], text.data, text.length);
-    return error ? mu_tool_fail(tool, "%s: cannot be written: %s", argv[1],
+    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s", argv[1],
                                 strerror(-error))
                  : MU_TOOL_OK;
 }

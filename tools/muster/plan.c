@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/time.h"
+#include "explain/why.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/output.h"
@@ -78,16 +79,18 @@ write_plan(struct mu_tool *tool, const json_t *plan)
         row->cells[1].text =
             json_string_value(json_object_get(one, "resource"));
         row->cells[2].text = json_string_value(json_object_get(one, "node"));
-        row->cells[3].text =
-            wait ? mu_text_make(&tool->arena, "after %s%s%s", wait,
-                                cause ? ": " : "", cause ? cause : "")
-                 : cause;
+        row->cells[3].text = mu_why_first_line(&tool->arena, &cause);
+        while (cause) {
+            mu_table_add(&table)->cells[3].text = mu_why_step(&tool->arena, &cause);
+        }
+        if (wait) {
+            mu_table_add(&table)->cells[3].text = mu_text_make(&tool->arena, "after %s", wait);
+        }
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_table_write(&table, &text);
     if (table.rows.count == 0) {
-        mu_text_buffer_add(&text, "nothing is in flight and nothing is "
-                                  "planned\n");
+        mu_text_buffer_add(&text, "no actions are in progress or planned\n");
     }
     mu_output_print(text.data);
 }
@@ -142,7 +145,10 @@ mu_muster_plan_run(struct mu_tool *tool, int argc, char **argv)
         return show_plan(tool);
     }
     if (argc > 1) {
-        return mu_tool_usage(tool, "%s: one file is enough", argv[1]);
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; expected only "
+                             "one file",
+                             argv[1]);
     }
     code = read_load(tool, argv[0], &load);
     if (code) {
@@ -179,11 +185,11 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
             const char *nearest = mu_muster_simulate_nearest(argv[i]);
 
             return mu_tool_usage(tool,
-                                 "word %d, \"%s\": this is neither an event "
-                                 "nor a file that can be read%s%s%s",
-                                 i + 1, argv[i],
-                                 nearest ? "; did you mean " : "",
-                                 nearest ? nearest : "", nearest ? "?" : "");
+                                 "unexpected argument \"%s\": expected an event "
+                                 "or a readable file%s%s%s",
+                                 argv[i],
+                                 nearest ? "; did you mean \"" : "",
+                                 nearest ? nearest : "", nearest ? "\"?" : "");
         }
     }
     if (when) {

@@ -186,7 +186,8 @@ mu_muster_simulate_run(struct mu_tool *tool, int argc, char **argv)
         argc--;
     }
     if (!path) {
-        return mu_tool_usage(tool, "which file? Give one with a whole <cib>");
+        return mu_tool_usage(tool, "missing argument: FILE; expected a "
+                                   "complete CIB in XML");
     }
     code = mu_tool_read_text(tool, path, &text, &size);
     return code ? code

@@ -72,7 +72,11 @@ json_t *mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
 void mu_muster_simulate_print(const struct mu_snapshot *snapshot,
                               const struct mu_plan *plan);
 
-/* Prints one action as a line; 'after' (or null) is put behind it. */
+/* Ends the current line with the root cause of 'text', which may be null, and
+ * with 'end'. The other steps follow, one per line, after 'indent' spaces. */
+void mu_muster_simulate_print_cause(const char *text, const char *end, int indent);
+
+/* Prints one action and its cause; 'after' (or null) is put behind it. */
 void mu_muster_simulate_print_action(const struct mu_snapshot *snapshot,
                                      const struct mu_action *action,
                                      const char *after);

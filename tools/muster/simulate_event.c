@@ -123,8 +123,9 @@ mu_muster_simulate_event(struct mu_simulation *simulation, int argc,
 
     mu_assert(kind); /* Its length was asked for before. */
     if (argc - 1 < kind->words_min) {
-        return mu_tool_usage(simulation->tool, "%s: something is missing; say: "
-                                               "%s %s",
+        return mu_tool_usage(simulation->tool,
+                             "missing argument for event "
+                             "\"%s\"; usage: %s %s",
                              argv[0], kind->name, kind->usage);
     }
     return kind->happen(simulation, argv, argc);
@@ -147,9 +148,9 @@ node_find(struct mu_simulation *simulation, const char *name,
         names[i] = status->nodes[i].name;
     }
     nearest = mu_tool_nearest(name, names);
-    return mu_tool_fail(simulation->tool, "%s: there is no such node%s%s%s",
-                        name, nearest ? "; did you mean " : "",
-                        nearest ? nearest : "", nearest ? "?" : "");
+    return mu_tool_fail(simulation->tool, "node \"%s\" not found%s%s%s", name,
+                        nearest ? "; did you mean \"" : "",
+                        nearest ? nearest : "", nearest ? "\"?" : "");
 }
 
 int
@@ -168,16 +169,19 @@ mu_muster_simulate_assume(struct mu_simulation *simulation, const char *word)
     if (!value || !kind) {
         const char *nearest = mu_muster_simulate_nearest(words[0]);
 
-        return mu_tool_usage(tool, "%s: this is no event; %s%s%s", word,
-                             nearest ? "did you mean " : "see: muster help ",
+        return mu_tool_usage(tool, "unknown event \"%s\"; %s%s%s", word,
+                             nearest ? "did you mean \"" : "see \"muster help ",
                              nearest ? nearest : "simulate",
-                             nearest ? "?" : "");
+                             nearest ? "\"?" : "\"");
     }
     words[1] = mu_arena_strdup(&tool->arena, value + 1);
     if (strcmp(words[0], "time") == 0) {
         if (mu_text_parse_int64(words[1], &seconds) < 0 || seconds < 0 ||
             seconds > INT64_MAX / 1000) {
-            return mu_tool_usage(tool, "%s: give seconds since 1970", word);
+            return mu_tool_usage(tool,
+                                 "invalid time in \"%s\": expected "
+                                 "seconds since 1970",
+                                 word);
         }
         simulation->snapshot->now_ms = seconds * 1000;
         return MU_TOOL_OK;
@@ -187,8 +191,9 @@ mu_muster_simulate_assume(struct mu_simulation *simulation, const char *word)
     }
     if (strcmp(words[0], "node-down") != 0 &&
         strcmp(words[0], "node-up") != 0) {
-        return mu_tool_usage(tool, "%s: this cannot be assumed; as an event "
-                                   "say: %s %s",
+        return mu_tool_usage(tool,
+                             "\"%s\" is not supported as an assumption; "
+                             "use the event \"%s %s\"",
                              word, words[0], kind->usage);
     }
     if (node_find(simulation, words[1], &node)) {
@@ -265,7 +270,9 @@ quorum_happen(struct mu_simulation *simulation, char **words, int count)
 
     (void)count;
     if (mu_text_parse_bool(words[1], &flag) < 0) {
-        return mu_tool_usage(simulation->tool, "quorum %s: give yes or no",
+        return mu_tool_usage(simulation->tool,
+                             "invalid value \"%s\" for quorum: "
+                             "expected yes or no",
                              words[1]);
     }
     simulation->snapshot->is_quorate = flag;
@@ -291,9 +298,9 @@ resource_find(struct mu_simulation *simulation, const char *id,
         names[i] = config->resources[i].id;
     }
     nearest = mu_tool_nearest(id, names);
-    return mu_tool_fail(simulation->tool, "%s: there is no such resource%s%s%s",
-                        id, nearest ? "; did you mean " : "",
-                        nearest ? nearest : "", nearest ? "?" : "");
+    return mu_tool_fail(simulation->tool, "resource \"%s\" not found%s%s%s", id,
+                        nearest ? "; did you mean \"" : "",
+                        nearest ? nearest : "", nearest ? "\"?" : "");
 }
 
 /* RESOURCE or RESOURCE@NODE; an instance of a clone may be named as web:1. */
@@ -325,13 +332,16 @@ place_find(struct mu_simulation *simulation, const char *word,
     }
     if (simulation->snapshot->config->resources[ret_place->primitive].kind !=
         MU_RESOURCE_PRIMITIVE) {
-        return mu_tool_fail(tool, "%s: this is a group or clone; name what is "
-                                  "in it and fails",
+        return mu_tool_fail(tool,
+                            "cannot fail resource \"%s\": it is a group "
+                            "or clone; specify one of its primitives",
                             id);
     }
     if (simulation->snapshot->status->nodes_count == 0) {
-        return mu_tool_fail(tool, "%s: cannot fail, because the CIB has no nodes; "
-                                  "simulate with a CIB that has nodes and their status",
+        return mu_tool_fail(tool,
+                            "cannot fail resource \"%s\": the CIB has no "
+                            "nodes; use a CIB that contains nodes and "
+                            "their status",
                             id);
     }
     ret_place->history = id;
@@ -348,7 +358,8 @@ place_find(struct mu_simulation *simulation, const char *word,
     }
     if (!at && active != 1 && !simulation->is_check) {
         return mu_tool_fail(tool,
-                            "%s: it runs on %u nodes; say where: fail %s@NODE",
+                            "cannot fail resource \"%s\": it is active on %u "
+                            "nodes; specify the node with \"fail %s@NODE\"",
                             word, (unsigned)active, id);
     }
     if (!at) {
@@ -374,8 +385,9 @@ fail_happen(struct mu_simulation *simulation, char **words, int count)
     if (strcmp(op, "monitor") == 0) {
         if (!place.placement && !simulation->is_check) {
             return mu_tool_fail(tool,
-                                "%s: it does not run there, so no monitor "
-                                "fails; say: fail %s start",
+                                "cannot fail the monitor of \"%s\": the "
+                                "resource is not active on that node; use "
+                                "\"fail %s start\"",
                                 words[1], words[1]);
         }
         simulation->snapshot = mu_inject_resource_failed(
@@ -406,7 +418,9 @@ fence_happen(struct mu_simulation *simulation, char **words, int count)
         return MU_TOOL_FAILED;
     }
     if (config->resources[device].agent_class != MU_AGENT_FENCE) {
-        return mu_tool_fail(simulation->tool, "%s: this is no fence device",
+        return mu_tool_fail(simulation->tool,
+                            "resource \"%s\" is not a fence "
+                            "device",
                             words[1]);
     }
     simulation->broken[device] = true;
@@ -433,7 +447,7 @@ ticket_happen(struct mu_simulation *simulation, char **words, int count)
     }
     if (!is_known) {
         return mu_tool_fail(simulation->tool,
-                            "%s: nothing depends on a ticket of that name",
+                            "ticket \"%s\" not found in any constraint",
                             words[1]);
     }
     next = mu_inject_ticket(&simulation->tool->arena, snapshot, words[1],
@@ -441,12 +455,11 @@ ticket_happen(struct mu_simulation *simulation, char **words, int count)
     if (!next) {
         const char *nearest = mu_tool_nearest(words[2], verbs);
 
-        return mu_tool_usage(simulation->tool,
-                             "%s: a ticket is not treated like this; %s%s%s",
-                             words[2], nearest ? "did you mean " : "say: ",
-                             nearest ? nearest
-                                     : "grant, revoke, standby or activate",
-                             nearest ? "?" : "");
+        return mu_tool_usage(
+            simulation->tool, "unknown ticket action \"%s\"; %s%s%s", words[2],
+            nearest ? "did you mean \"" : "expected ",
+            nearest ? nearest : "grant, revoke, standby or activate",
+            nearest ? "\"?" : "");
     }
     simulation->snapshot = next;
     return MU_TOOL_OK;
@@ -475,8 +488,9 @@ time_happen(struct mu_simulation *simulation, char **words, int count)
         return MU_TOOL_OK;
     }
     return mu_tool_usage(simulation->tool,
-                         "%s: this is no time; give 2026-11-21T19:38:16Z, "
-                         "seconds since 1970, or +2h",
+                         "invalid time \"%s\": expected a date such as "
+                         "2026-11-21T19:38:16Z, seconds since 1970, or an "
+                         "offset such as +2h",
                          text);
 }
 
@@ -544,7 +558,7 @@ config_append(struct mu_simulation *simulation, const char *path,
     if (config && mu_doc_is(config, "configuration")) {
         mu_doc_write_line(config, text);
     } else {
-        code = mu_tool_fail(tool, "%s: there is no <configuration> in it",
+        code = mu_tool_fail(tool, "file \"%s\" has no <configuration> element",
                             path);
     }
     mu_doc_free(doc);

@@ -56,7 +56,7 @@ obstacles_find(const struct step *step, const struct mu_plan *plan)
             !mu_audit_is_fenceable(arena, simulation->snapshot, action->node,
                                    simulation->broken)) {
             obstacles[i] = mu_text_make(
-                arena, "nothing that works can fence node %s",
+                arena, "no working device can fence node %s",
                 simulation->snapshot->status->nodes[action->node].name);
         }
     }
@@ -122,9 +122,9 @@ round_do(struct step *step, const struct mu_plan *plan)
 
             mu_muster_simulate_print_action(
                 before, action,
-                obstacles[i] ? mu_text_make(arena, " (cannot happen: %s)",
-                                            obstacles[i])
-                             : NULL);
+                obstacles[i]
+                    ? mu_text_make(arena, " (blocked: %s)", obstacles[i])
+                    : NULL);
             if (wait) {
                 mu_output_format("    after: %s\n", wait);
             }
@@ -244,9 +244,8 @@ waiting_tell(const struct step *step, json_t *waiting)
                                         json_pack("{s:s, s:s}", "rsc", id,
                                                   "reason", place->reason));
         } else {
-            mu_output_format("%s    %s: %s\n",
-                             has_any ? "" : "  Not running:\n", id,
-                             place->reason);
+            mu_output_format("%s    %s", has_any ? "" : "  Not running:\n", id);
+            mu_muster_simulate_print_cause(place->reason, "", 6);
         }
         has_any = true;
     }
@@ -273,7 +272,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     }
     if (!steps) {
         mu_output_format("%s%u. %s\n", simulation->has_told ? "\n" : "", number,
-                         event ? event : "as it is now");
+                         event ? event : "current state");
         simulation->has_told = true;
     }
     step.first = plan;
@@ -285,8 +284,8 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     step.last = plan;
     if (!steps && step.actions_count == 0) {
         mu_output_line(has_member(simulation->snapshot)
-                           ? "  nothing is to be done"
-                           : "  no node is left");
+                           ? "  no actions required"
+                           : "  no node is online");
     }
     changes_tell(&step, changes);
     waiting_tell(&step, waiting);

@@ -13,7 +13,7 @@ static const char *
 node_word(const struct mu_plan_node *node)
 {
     if (node->is_unclean) {
-        return node->is_online ? "online, to be fenced" : "lost";
+        return node->is_online ? "unclean (online)" : "unclean";
     }
     if (node->is_pending) {
         return "joining";
@@ -47,6 +47,22 @@ role_word(const struct mu_plan_placement *placement)
     return "stopped";
 }
 
+void
+mu_muster_simulate_print_cause(const char *text, const char *end, int indent)
+{
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    if (text) {
+        mu_output_format(": %s", mu_why_first_line(&arena, &text));
+    }
+    mu_output_format("%s\n", end);
+    while (text) {
+        mu_output_format("%*s%s\n", indent, "", mu_why_step(&arena, &text));
+    }
+    mu_arena_done(&arena);
+}
+
 static void
 print_state(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
             bool is_after)
@@ -71,12 +87,9 @@ print_state(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
         }
         if (!list[i].is_managed) {
             mu_output_format(list[i].is_blocked ? " (blocked)"
-                                                : " (not managed)");
+                                                : " (unmanaged)");
         }
-        if (list[i].reason) {
-            mu_output_format(": %s", list[i].reason);
-        }
-        mu_output_print("\n");
+        mu_muster_simulate_print_cause(list[i].reason, "", 4);
     }
 }
 
@@ -106,7 +119,7 @@ mu_muster_simulate_print(const struct mu_snapshot *snapshot,
         }
     }
     if (is_quiet) {
-        mu_output_line("  nothing to do");
+        mu_output_line("  no actions required");
     }
     mu_output_line("\nThen:");
     print_state(snapshot, plan, true);
@@ -142,10 +155,7 @@ mu_muster_simulate_print_action(const struct mu_snapshot *snapshot,
         mu_output_format(" every %" PRId64 " ms", action->op.interval_ms);
     }
     if (action->in_flight) {
-        mu_output_format(" (under way)");
+        mu_output_format(" (in progress)");
     }
-    if (action->cause) {
-        mu_output_format(": %s", action->cause);
-    }
-    mu_output_format("%s\n", after ? after : "");
+    mu_muster_simulate_print_cause(action->cause, after ? after : "", 4);
 }

@@ -276,8 +276,8 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
     mu_table_write(&table, &answer->text);
     if (folded > 0) {
         mu_text_buffer_add(&answer->text,
-                           "  (%u more nodes can run it, and nothing speaks "
-                           "for or against them; -v shows them)\n",
+                           "  (%u more nodes can run it and have no scores; "
+                           "use -v to show them)\n",
                            folded);
     }
     (void)json_object_set_new(object, "nodes", nodes);
@@ -296,8 +296,8 @@ write_shift(struct answer *answer, const struct mu_shifts *shifts,
         }
         text = mu_text_make(
             &answer->tool->arena,
-            "%s moves it away from %s, which is well: %s; "
-            "resource-stickiness=%d keeps it there",
+            "%s moves it off healthy node %s: %s; set "
+            "resource-stickiness=%d to keep it there",
             event, node_name(answer, shift->from), shift->cost,
             (int)shift->stickiness);
         mu_text_buffer_add(&answer->text, "  ");
@@ -320,7 +320,7 @@ write_cost(struct answer *answer, const char *id, json_t *object)
     const struct mu_audit *audit;
 
     if (!answer->is_about_one ||
-        write_shift(answer, &now, id, "the balance", object)) {
+        write_shift(answer, &now, id, "rebalancing", object)) {
         return;
     }
     audit = mu_audit_make(arena, answer->snapshot);
@@ -332,11 +332,23 @@ write_cost(struct answer *answer, const char *id, json_t *object)
         }
         outcome = mu_audit_run(arena, audit, audit->events[i]);
         if (write_shift(answer, &outcome->shifts, id,
-                        mu_text_make(arena, "the loss of %s",
+                        mu_text_make(arena, "a failure of %s",
                                      node_name(answer, outcome->event.first)),
                         object)) {
             return;
         }
+    }
+}
+
+/* Writes the steps of a sentence, one per line; 'rest' may be null. */
+static void
+write_steps(struct answer *answer, const char *rest)
+{
+    while (rest) {
+        mu_text_buffer_add(&answer->text, "    ");
+        mu_table_wrap(mu_why_step(&answer->tool->arena, &rest), 4, 6, answer->tool->width,
+                      &answer->text);
+        mu_text_buffer_add(&answer->text, "\n");
     }
 }
 
@@ -352,6 +364,7 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
         const char *name = one->instance ? one->instance : one->op.resource;
         const char *wait;
         const char *cause;
+        const char *root;
 
         if (one->kind != MU_ACTION_RESOURCE || !name ||
             one->node == MU_PLAN_NONE || one->task == MU_TASK_MONITOR ||
@@ -362,12 +375,15 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
         cause = mu_why_is_for_move(&answer->why, instance, one)
                     ? "it moves" /* The sentence above tells why. */
                     : one->cause;
+        root = mu_why_first_line(&answer->tool->arena, &cause);
         mu_text_buffer_add(
-            &answer->text, "  %s: %s on %s%s%s%s%s\n",
+            &answer->text, "  %s: %s on %s%s%s\n",
             one->in_flight ? "now" : "next", mu_plan_word(one->task, one->op.name),
-            node_name(answer, one->node), cause ? ", because " : "",
-            cause ? cause : "", wait ? "\n    after: " : "",
-            wait ? wait : "");
+            node_name(answer, one->node), root ? ", because " : "", root ? root : "");
+        write_steps(answer, cause);
+        if (wait) {
+            mu_text_buffer_add(&answer->text, "    after: %s\n", wait);
+        }
         (void)json_array_append_new(
             actions, json_pack("{s:s, s:s, s:s?, s:s?}", "task",
                                mu_plan_word(one->task, one->op.name), "node",
@@ -449,7 +465,7 @@ answer_node(struct answer *answer, uint32_t node)
     fencings = write_fencings(answer, name, NULL);
     count = json_array_size(fencings);
     if (count == 0) {
-        mu_text_buffer_add(&answer->text, "  no fencing is on record\n");
+        mu_text_buffer_add(&answer->text, "  no fencing has been recorded\n");
     } else if (!cause) {
         cause = mu_field_text(json_array_get(fencings, count - 1), "cause");
     }
@@ -482,17 +498,19 @@ answer_instance(struct answer *answer, uint32_t instance)
             ? mu_why_remedy(&answer->why, instance, answer->node)
             : NULL;
     json_t *object = json_object();
+    const char *rest = sentence;
 
     write_heading(answer, instance, object);
     mu_text_buffer_add(&answer->text, "  %s ", about->id);
-    mu_table_wrap(sentence, 3 + mu_table_length(about->id), 4,
+    mu_table_wrap(mu_why_step(&answer->tool->arena, &rest), 3 + mu_table_length(about->id), 6,
                   answer->tool->width, &answer->text);
     mu_text_buffer_add(&answer->text, "\n");
+    write_steps(answer, rest);
     (void)json_object_set_new(object, "sentence", json_string(sentence));
     write_nodes(answer, instance, object);
     write_cost(answer, about->id, object);
     if (remedy) {
-        mu_text_buffer_add(&answer->text, "  to change that: %s\n", remedy);
+        mu_text_buffer_add(&answer->text, "  remedy: %s\n", remedy);
         (void)json_object_set_new(object, "remedy", json_string(remedy));
     }
     write_actions(answer, instance, object);
@@ -646,6 +664,7 @@ answer_chain(struct answer *answer, uint32_t action)
          action != MU_PLAN_NONE && depth < CHAIN_LENGTH_MAX; depth++) {
         const struct mu_action *one = &plan->actions[action];
         const char *label = mu_why_action(&answer->why, action);
+        const char *rest = one->cause ? one->cause : "required by ordering";
 
         action = one->because;
         if (depth > 0 && one->kind == MU_ACTION_PSEUDO) {
@@ -655,7 +674,8 @@ answer_chain(struct answer *answer, uint32_t action)
                            depth == 0 ? 0 : 2, "",
                            depth == 0 ? "" : "because of ",
                            label,
-                           one->cause ? one->cause : "for the sake of order");
+                           mu_why_first_line(&answer->tool->arena, &rest));
+        write_steps(answer, rest);
         if (wait && depth == 0) {
             mu_text_buffer_add(&answer->text, "  waits for: %s\n", wait);
         }
@@ -703,9 +723,9 @@ answer_actions(struct answer *answer, const struct asked *asked)
         return MU_TOOL_OK;
     }
     return mu_tool_fail(
-        answer->tool, "%s %s%s%s: this is not planned; %s%s", asked->task,
+        answer->tool, "action \"%s %s%s%s\" is not planned; %s%s", asked->task,
         asked->resource, *asked->resource && *asked->node ? " on " : "",
-        asked->node, *others ? "planned is: " : "see what is: muster plan",
+        asked->node, *others ? "planned actions: " : "run \"muster plan\" to list the actions",
         others);
 }
 
@@ -746,16 +766,14 @@ check_words(struct answer *answer, int argc, char **argv,
             names[i] = config->resources[i].id;
         }
         nearest = mu_tool_nearest(argv[0], names);
-        return mu_tool_fail(tool, "%s: there is no such resource; %s%s%s",
-                            argv[0], nearest ? "did you mean " : "list them ",
-                            nearest ? nearest : "with: muster status",
-                            nearest ? "?" : "");
+        return mu_tool_fail(tool, "resource \"%s\" not found; %s\"%s\"%s", argv[0],
+                            nearest ? "did you mean " : "run ", nearest ? nearest : "muster status",
+                            nearest ? "?" : " to list the resources");
     }
     answer->node = argc > 1 ? node_find(answer, argv[1]) : MU_PLAN_NONE;
     if (argc > 1 && answer->node == MU_PLAN_NONE) {
         return mu_tool_fail(tool,
-                            "%s: there is no such node; list them with: "
-                            "muster node show",
+                            "node \"%s\" not found; run \"muster node show\" to list the nodes",
                             argv[1]);
     }
     return MU_TOOL_OK;
@@ -769,7 +787,7 @@ answer_kept(struct answer *answer, uint32_t resource)
     const char *id = answer->config->resources[resource].id;
     const char *sentence = mu_text_make(
         &answer->tool->arena,
-        "does not run: %s are not run yet; see: muster verify",
+        "does not run: %s are not supported; run \"muster verify\" for details",
         answer->config->resources[top].kind == MU_RESOURCE_BUNDLE
             ? "bundles"
             : "remote nodes");
@@ -826,7 +844,7 @@ answer_words(struct answer *answer, int argc, char **argv)
     }
     if (argc > 2) {
         return mu_tool_usage(answer->tool,
-                             "%s: this is no action; name start, stop, "
+                             "unknown action \"%s\": expected start, stop, "
                              "promote, demote, monitor or fence",
                              argv[0]);
     }
