@@ -73,33 +73,36 @@ static const char metadata[] =
     "<?xml version=\"1.0\"?>\n"
     "<resource-agent name=\"schedule\" version=\"1.0\">\n"
     "<version>1.1</version>\n"
-    "<longdesc lang=\"en\">Runs a command at certain times: once in the cluster, or with "
-    "the services of its group, or as a clone on every node. A run that its node's death "
-    "has ended is begun again elsewhere. Give it the meta attribute critical=false: a "
-    "schedule that fails must not move its group.</longdesc>\n"
-    "<shortdesc lang=\"en\">Work at certain times</shortdesc>\n"
+    "<longdesc lang=\"en\">Runs a command on a schedule, like a cluster-wide cron. As a "
+    "primitive it runs the command once in the cluster, in a group on the node of that "
+    "group, and as a clone on every node. A run that is interrupted by a node failure is "
+    "restarted on another node. Set the meta attribute critical=false, so that a failed "
+    "schedule does not move its group.</longdesc>\n"
+    "<shortdesc lang=\"en\">Runs a command on a schedule</shortdesc>\n"
     "<parameters>\n"
 #define PARAMETER(name, type, required, standard, text) \
     "<parameter name=\"" name "\" required=\"" required "\">\n<longdesc lang=\"en\">" text \
     "</longdesc>\n<shortdesc lang=\"en\">" name "</shortdesc>\n<content type=\"" type \
     "\"" standard "/>\n</parameter>\n"
     PARAMETER("when", "string", "1", "",
-              "When it is due: as in a crontab (30 2 * * 1-5, @daily) or for systemd "
-              "(Mon..Fri 02:30, weekly)")
-    PARAMETER("command", "string", "1", "", "What /bin/sh runs")
-    PARAMETER("user", "string", "0", " default=\"root\"", "As whom")
+              "When to run the command, in crontab format (30 2 * * 1-5, @daily) or as a "
+              "systemd calendar event (Mon..Fri 02:30, weekly)")
+    PARAMETER("command", "string", "1", "", "Command to run with /bin/sh")
+    PARAMETER("user", "string", "0", " default=\"root\"", "User that runs the command")
     PARAMETER("timezone", "string", "0", "",
-              "Where clocks show these times, such as Europe/Berlin; else as on the node")
+              "Time zone of the schedule, such as Europe/Berlin (default: that of the node)")
     PARAMETER("where", "string", "0", " default=\"here\"",
-              "here: on the node of the schedule, until that is stopped; best: on any node "
-              "that has room")
+              "Where to run the command: here (on the node of this resource, until the "
+              "resource stops) or best (on any node with free capacity)")
     PARAMETER("missed", "string", "0", " default=\"once\"",
-              "What nobody could run in time is made up for once, or not at all: once, skip")
+              "How to handle missed runs: once (catch up with a single run) or skip")
     PARAMETER("overlap", "string", "0", " default=\"skip\"",
-              "While the former run goes on the next is left out, or waits: skip, queue")
-    PARAMETER("limit", "string", "0", "", "A run is ended after this time, such as 2h")
+              "How to handle a run that is due while the previous one is still in progress: "
+              "skip or queue")
+    PARAMETER("limit", "string", "0", "",
+              "Time limit after which a run is terminated, such as 2h (default: no limit)")
     PARAMETER("retries", "integer", "0", " default=\"0\"",
-              "So often a run that fails is tried again")
+              "Number of times to retry a failed run")
 #undef PARAMETER
     "</parameters>\n"
     "<actions>\n"
@@ -147,8 +150,8 @@ choice_read(const char *name, const char *first, const char *second, bool *ret_i
     *ret_is_first = strcmp(value, first) == 0;
     return *ret_is_first || strcmp(value, second) == 0
                ? OCF_SUCCESS
-               : refuse(OCF_ERR_CONFIGURED, "%s=%s: must be %s or %s", name, value, first,
-                        second);
+               : refuse(OCF_ERR_CONFIGURED, "invalid value \"%s\" for %s: expected %s or %s",
+                        value, name, first, second);
 }
 
 MU_PRINTF(1, 2)
@@ -216,29 +219,34 @@ schedule_read(struct schedule *schedule)
         return refuse(OCF_ERR_CONFIGURED, "when=\"%s\": %s", schedule->when, err.text);
     }
     if (!schedule->command[0]) {
-        return refuse(OCF_ERR_CONFIGURED, "command: is missing");
+        return refuse(OCF_ERR_CONFIGURED, "missing required parameter "
+                                          "\"command\"");
     }
     if (limit && mu_text_parse_user_duration(limit, &schedule->limit_ms) < 0) {
-        return refuse(OCF_ERR_CONFIGURED, "limit=%s: is no span of time such as 90 or 2h",
+        return refuse(OCF_ERR_CONFIGURED,
+                      "invalid value \"%s\" for limit: "
+                      "expected a duration such as 90 or 2h",
                       limit);
     }
     if (mu_text_parse_int64(parameter("retries", "0"), &schedule->retries) < 0 ||
         schedule->retries < 0) {
-        return refuse(OCF_ERR_CONFIGURED, "retries: is no number");
+        return refuse(OCF_ERR_CONFIGURED, "invalid value for retries: expected "
+                                          "a non-negative integer");
     }
     if (schedule->zone[0]) {
         const char *path = text_make("/usr/share/zoneinfo/%s", schedule->zone);
 
         if (schedule->zone[0] == '/' || strstr(schedule->zone, "..") ||
             access(path, R_OK) < 0) {
-            return refuse(OCF_ERR_INSTALLED, "timezone=%s: is not known on this node; see "
-                                             "/usr/share/zoneinfo",
+            return refuse(OCF_ERR_INSTALLED,
+                          "time zone \"%s\" not found on "
+                          "this node; see /usr/share/zoneinfo",
                           schedule->zone);
         }
         (void)setenv("TZ", schedule->zone, 1);
     }
     if (!mu_nss_find_user(schedule->user, &user)) {
-        return refuse(OCF_ERR_INSTALLED, "user=%s: there is no such user on this node",
+        return refuse(OCF_ERR_INSTALLED, "user \"%s\" not found on this node",
                       schedule->user);
     }
     schedule->uid = user.uid;
@@ -430,13 +438,15 @@ start(const struct schedule *schedule)
         return OCF_SUCCESS;
     }
     if (pipe(ends) < 0) {
-        return refuse(OCF_ERR_GENERIC, "no process: %s", strerror(errno));
+        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s",
+                      strerror(errno));
     }
     pid = mu_spawn_fork(&(struct mu_spawn_worker){
         .options = {
             MU_SPAWN_DETACHED, .closes_fds = true, .kept_fd = ends[1], .directory = "/"}});
     if (pid < 0) {
-        return refuse(OCF_ERR_GENERIC, "no process: %s", strerror(-pid));
+        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s",
+                      strerror(-pid));
     }
     if (pid == 0) {
         become(schedule, ends[1]);
@@ -445,7 +455,8 @@ start(const struct schedule *schedule)
     size = read(ends[0], &byte, 1);
     (void)close(ends[0]);
     return size == 1 ? OCF_SUCCESS
-                     : refuse(OCF_ERR_GENERIC, "cannot write and lock %s", schedule->lock);
+                     : refuse(OCF_ERR_GENERIC, "cannot write and lock \"%s\"",
+                              schedule->lock);
 }
 
 /* Whether the order in folder 'run' is one of this schedule. */

@@ -91,14 +91,15 @@ class Controld(unittest.TestCase):
         self.touch("fencing", "false\n")
         code, said = self.run_agent("start")
         self.assertEqual(code, 6)
-        self.assertIn("set stonith-enabled=true", said)
+        self.assertIn("set fencing-enabled=true", said)
         self.assertEqual(self.run_agent("start", allow_stonith_disabled="true")[0], 0)
 
     def test_locks_that_are_held_fail_the_stop(self):
         self.assertEqual(self.run_agent("start")[0], 0)
         self.touch("dlm/files")
         code, said = self.run_agent("stop")
-        self.assertEqual((code, said), (1, "ocf-exit-reason:still in use: files \n"))
+        self.assertEqual((code, said),
+                         (1, "ocf-exit-reason:DLM lockspaces are still in use: files \n"))
         with open(f"{self.top}/pid", encoding="ascii") as file:
             os.kill(int(file.read()), signal.SIGKILL)
         os.unlink(f"{self.top}/pid")

@@ -217,7 +217,7 @@ class Adopt(PacemakerTest):
         for machine in self.machines[:-1]:
             said = machine.run(f"{command} --yes")
             self.assertIn(f"\n  {command}", said)
-        self.assertIn("no service was touched", self.machines[-1].run(f"{command} --yes"))
+        self.assertIn("no resource was affected", self.machines[-1].run(f"{command} --yes"))
         self.assertIn("manages this", self.machines[0].run(command))
 
     def assert_undone(self, configuration):

@@ -422,12 +422,12 @@ class ManyLabs(unittest.TestCase):
         is_installed = shutil.which("musterd", path=place.PATH)
         for words, text in (
                 *([] if is_installed else [(("up", "1"), "--build DIR")]),
-                (("up", "0"), "use 1 to 32"),
-                (("up", "1", "--name", "No Lab"), "lab name 'No Lab'"),
+                (("up", "0"), "expected 1 to 32"),
+                (("up", "1", "--name", "No Lab"), 'lab name "No Lab"'),
                 (("status", "--name", "absent"), "muster-lab up 3"),
-                (("exec", "--name", "absent", "node1", "true"), "not up"),
+                (("exec", "--name", "absent", "node1", "true"), "not running"),
                 (("--name", "absent", "exec", "node1", "true"),
-                 "'absent' is not up")):
+                 '"absent" is not running')):
             done = subprocess.run([PROGRAM, *words], capture_output=True,
                                   text=True, check=False)
             self.assertEqual(done.returncode, 1)

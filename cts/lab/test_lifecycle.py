@@ -63,7 +63,8 @@ class Lifecycle(LabTest):
         before = self.configuration()
         since = self.lab.events()[-1]["monotonic"]
         stop()
-        self.lab.wait(lambda: "runs on no node" in self.tool("cluster", "stop", "--all").stdout,
+        self.lab.wait(lambda: "not running on any node"
+                      in self.tool("cluster", "stop", "--all").stdout,
                       "the stop finishes by itself")
         self.assertEqual(self.lab.both(STATES), {})
         actions = [event["command"][-1] for event in self.lab.events("exit", since)

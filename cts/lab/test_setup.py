@@ -85,7 +85,7 @@ while True:
 def guide():
     """What the manual says for the first cluster, display by display."""
     with open(f"{HERE}/../../man/muster-setup.7", encoding="utf-8") as page:
-        part = re.search(r"^\.Ss The first cluster$(.*?)^\.Ss ", page.read(), re.M | re.S)
+        part = re.search(r"^\.Sh CREATING A CLUSTER$(.*?)^\.Sh ", page.read(), re.M | re.S)
     return [text.replace("\\e", "\\") for text in
             re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed", part.group(1), re.M | re.S)]
 
@@ -154,7 +154,7 @@ class Setup(unittest.TestCase):
         self.check_init_undone(alpha)
         self.check_interrupted(alpha, "muster cluster init --yes")
         self.refused(alpha, "muster cluster init --address 192.0.2.9 --yes",
-                     "is no address of this machine")
+                     "expected an IP address of this machine")
         first = command_in(alpha.run("muster cluster init --name web --yes"))
         again = alpha.run("muster cluster init --name web")
         self.assertIn("already", again)
@@ -166,29 +166,29 @@ class Setup(unittest.TestCase):
         processes = "pgrep -fx '/bin/sleep 54321'; pgrep -P 1 -x musterd"
         before = alpha.run(processes)
 
-        self.refused(beta, first, "does not take this code")
+        self.refused(beta, first, "rejected the join code")
         second = command_in(again)
         self.refused(beta, second[:-1] + ("0" if second[-1] != "0" else "1"), "typing error")
         again = self.check_join_undone(alpha, beta, second)
         self.check_interrupted(beta, again)
         alpha.wait(f"! grep beta {CONF}", "it is forgotten")
         third = command_in(beta.run(command_in(alpha.run("muster cluster add"))))
-        self.refused(gamma, second, "does not take this code")
+        self.refused(gamma, second, "rejected the join code")
         gamma.run(third)
         self.assertIn("already", gamma.run(third))
         self.assertEqual(alpha.run(processes), before, "neither service nor daemon noticed")
         self.assertEqual(len({each.run(f"cat {CONF}") for each in (alpha, beta, gamma)}), 1)
 
-        self.refused(beta, "muster cluster remove alpha", "runs any")
+        self.refused(beta, "muster cluster remove alpha", "it is running any")
         alpha.run("muster cluster remove gamma")
         alpha.run("test $(grep -c ' name:' " + CONF + ") = 2 && grep two_node " + CONF)
         self.wait_destroyed(gamma)
         alpha.run("muster cluster add --for 1s")
         alpha.wait("! pgrep muster-setup", "the code expires")
-        self.refused(gamma, third, "nobody may join there now")
+        self.refused(gamma, third, "is not accepting join requests")
         gamma.run(command_in(beta.run("muster cluster add")))
         self.refused(gamma, f"mv {CONF} /tmp && {third}",
-                     "still is in a running cluster")
+                     "is still in a running cluster")
         gamma.run(f"mv /tmp/corosync.conf {CONF}")
 
         alpha.end()

@@ -123,15 +123,17 @@ candidate_read(const json_t *hello, const struct mu_ringconf *conf,
     }
     if (cluster && strcmp(cluster, conf->cluster_name) != 0) {
         mu_errbuf_set(err,
-                      "%s describes the cluster \"%s\"; if it is not needed, run "
-                      "\"muster cluster destroy\" on this machine first",
+                      "%s already defines the cluster \"%s\"; if that cluster "
+                      "is no longer needed, run \"muster cluster destroy\" on "
+                      "this machine first",
                       MU_SETUP_CONF, cluster);
         return false;
     }
     if (json_array_size(addresses) != links) {
-        mu_errbuf_set(err, "the nodes of this cluster have %u addresses each: "
-                           "add --address A%s",
-                      links, links > 1 ? ",A2" : "");
+        mu_errbuf_set(err,
+                      "each node of this cluster needs %u address(es), "
+                      "one per Corosync link; use --address ADDRESS%s",
+                      links, links > 1 ? ",ADDRESS2" : "");
         return false;
     }
     return mu_ringconf_check(ret_node, err) == 0;
@@ -167,15 +169,16 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
             err);
     }
     if (is_member(admit->tool, node->name)) {
-        mu_errbuf_set(err, "%s: is a member already; another machine needs "
-                           "another name",
+        mu_errbuf_set(err,
+                      "node \"%s\" already exists and is a cluster "
+                      "member; give this machine a different host name",
                       node->name);
         return -EEXIST;
     }
     if (strcmp(known->addresses[0], node->addresses[0]) != 0) {
         mu_errbuf_set(err,
-                      "%s: is a node with the address %s; remove it first: "
-                      "muster cluster remove %s",
+                      "node \"%s\" already exists with the address %s; run "
+                      "\"muster cluster remove %s\" on a cluster node first",
                       node->name, known->addresses[0], node->name);
         return -EEXIST;
     }
@@ -195,8 +198,8 @@ package_make(struct mu_tool *tool, const char *key_path)
         mu_tool_read_file(tool, key_path ? key_path : MU_SETUP_KEY, &key, &size)) {
         json_decref(bytes);
         return json_pack("{s:s}", "refused",
-                         MU_SETUP_CONF " or " MU_SETUP_KEY
-                                       " cannot be read on the member");
+                         MU_SETUP_CONF " or " MU_SETUP_KEY " cannot be read on "
+                                       "the existing cluster node");
     }
     for (size_t i = 0; i < size; i++) {
         (void)json_array_append_new(bytes,
@@ -214,7 +217,8 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
     struct mu_tool *tool = admit->tool;
     struct mu_ringconf_node node;
     struct mu_ringconf conf = {0};
-    struct mu_errbuf err = {.text = "its corosync.conf cannot be read"};
+    struct mu_errbuf err = {.text = "cannot read corosync.conf on the existing "
+                                    "cluster node"};
     uint32_t round_trip_us = 0;
     json_t *answer = NULL;
     char *text = NULL;
@@ -233,14 +237,17 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
                                     json_pack("{s:s}", "refused", err.text));
         return;
     }
-    syslog(LOG_NOTICE, "%s joins", node.name);
+    syslog(LOG_NOTICE, "node \"%s\" is joining the cluster", node.name);
     /* From here on the code is worth nothing. */
     is_there = mu_setup_channel_send(channel, package_make(tool, conf.key_path)) == 0 &&
                mu_setup_channel_receive(channel, JOINED_MS, &answer) == 0 &&
                mu_field_is_true(answer, "joined");
     json_decref(answer);
     if (!is_there && !is_member(tool, node.name)) {
-        syslog(LOG_WARNING, "%s did not come: taken out again", node.name);
+        syslog(LOG_WARNING,
+               "node \"%s\" failed to join; removing it from "
+               "corosync.conf",
+               node.name);
         (void)mu_setup_members_change(
             tool,
             &(struct mu_setup_members_change){
@@ -266,7 +273,8 @@ connection_serve(struct admit *admit, int fd)
 
     if (error) {
         admit->attempts += error == -EACCES;
-        syslog(LOG_WARNING, "somebody who does not know the code wants to join");
+        syslog(LOG_WARNING, "join attempt rejected: the client did not "
+                            "authenticate with the join code");
         return;
     }
     if (mu_setup_channel_receive(channel, HELLO_MS, &hello) == 0) {
@@ -337,7 +345,7 @@ serve(struct admit *admit)
             connection_serve(admit, fd);
         }
     }
-    syslog(LOG_INFO, "nobody may join any more");
+    syslog(LOG_INFO, "no longer accepting join requests");
 }
 
 /* The parent returns when the child listens; its exit code is then the answer. */
@@ -350,7 +358,7 @@ background_begin(struct admit *admit)
     pid_t child;
 
     if (pipe2(pipes, O_CLOEXEC) < 0) {
-        return mu_tool_fail(tool, "no more open files are allowed here");
+        return mu_tool_fail(tool, "cannot create a pipe: too many open files");
     }
     child = mu_spawn_fork(&(struct mu_spawn_worker){.options = {MU_SPAWN_DETACHED}});
     if (child == 0) {
@@ -369,10 +377,11 @@ background_begin(struct admit *admit)
     if (child < 0 || read(pipes[0], &word, 1) != 1 || word != 0) {
         (void)close(pipes[0]);
         if (word == EBUSY) {
-            return mu_tool_fail(tool, "another machine joins just now; wait for "
-                                      "it, and say this again");
+            return mu_tool_fail(tool, "another machine is joining the cluster; "
+                                      "try again when it has finished");
         }
-        return mu_tool_fail(tool, "%s: cannot listen at TCP port %d: %s",
+        return mu_tool_fail(tool,
+                            "cannot listen on address %s, TCP port %d: %s",
                             admit->address, MU_SETUP_CHANNEL_PORT,
                             strerror(word ? word : EAGAIN));
     }
@@ -403,24 +412,29 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
     }
     json_decref(status);
     if (!node || !node->addresses[0]) {
-        return mu_tool_fail(tool, MU_SETUP_CONF ": does not name this node and "
-                                                "its address");
+        return mu_tool_fail(tool,
+                            MU_SETUP_CONF " has no nodelist entry with the "
+                                          "name and address of this node");
     }
     if (access(conf.key_path ? conf.key_path : MU_SETUP_KEY, R_OK) < 0) {
-        return mu_tool_fail(tool, MU_SETUP_KEY ": this cluster has no key; make "
-                                               "one with corosync-keygen, copy it "
-                                               "to all nodes, and set "
-                                               "crypto_cipher and crypto_hash");
+        return mu_tool_fail(tool,
+                            MU_SETUP_KEY " not found or not readable; "
+                                         "create the key with "
+                                         "corosync-keygen, copy it to all "
+                                         "nodes, and set crypto_cipher and "
+                                         "crypto_hash in corosync.conf");
     }
     admit.address = node->addresses[0];
     open_ms = open_ms > 0 ? open_ms : OPEN_MS;
     admit.end_ms = mu_clock_now().ms + open_ms;
     if (code_draw(&admit)) {
-        return mu_tool_fail(tool, "the kernel gives no random numbers");
+        return mu_tool_fail(tool,
+                            "cannot get random numbers for the join code");
     }
     code = background_begin(&admit);
     if (!code) {
-        mu_output_format("On the next machine, within %lld minutes:\n"
+        mu_output_format("To add a node, run this command on it within %lld "
+                         "minutes:\n"
                          "    %s\n",
                          (long long)((open_ms + 59999) / 60000),
                          command_of(&admit));
@@ -436,20 +450,23 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     int64_t open_ms = mu_arguments_number(tool, "--for", 0);
 
     if (span && open_ms <= 0) {
-        return mu_tool_usage(tool, "--for %s: is no span of time such as 10min",
+        return mu_tool_usage(tool,
+                             "invalid value \"%s\" for --for: expected a "
+                             "duration such as 10min",
                              span);
     }
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is not expected; the new machine says "
-                                   "itself who it is",
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; a new node "
+                             "joins under its own host name",
                              argv[0]);
     }
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
     if (tool->is_dry_run) {
-        mu_output_line("One machine after the other may join, each with a code "
-                       "of its own.");
+        mu_output_line("This node would accept join requests, one machine at a "
+                       "time, each with its own join code.");
         return MU_TOOL_OK;
     }
     return mu_setup_machine_begin(tool, &machine)

@@ -164,17 +164,17 @@ nodes_check(const struct adopt *adopt, const struct mu_doc *cib)
         }
         if (type && strcmp(type, "remote") == 0) {
             return mu_tool_fail(adopt->tool,
-                                "%s: is a remote node, which cannot change its "
-                                "manager while services run there; take it out "
-                                "first",
+                                "cannot hand over the cluster: remote node "
+                                "\"%s\" is not supported during a handover; "
+                                "remove it from the configuration first",
                                 name);
         }
         if (!mu_ringconf_find(&adopt->machine.conf, name)) {
             return mu_tool_fail(adopt->tool,
-                                "%s: no node in " MU_SETUP_CONF
-                                " has this name; "
-                                "write \"name: %s\" there on all nodes, and "
-                                "say: corosync-cfgtool -R",
+                                "node \"%s\" not found in " MU_SETUP_CONF
+                                "; add "
+                                "\"name: %s\" to its nodelist entry on all "
+                                "nodes, then run \"corosync-cfgtool -R\"",
                                 name, name);
         }
     }
@@ -193,23 +193,24 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
     }
     if (!mu_setup_manager_is_installed(tool, &adopt->to.manager)) {
         return mu_tool_fail(tool,
-                            "%s is not installed here; install its package, "
-                            "without starting it",
+                            "%s is not installed on this node; install its "
+                            "package, but do not start it",
                             adopt->to.manager.name);
     }
     if (mu_setup_machine_run(
             (const char *[]){"systemctl", "-q", "is-active", "sbd", NULL},
             true) == 0) {
         return mu_tool_fail(tool,
-                            "sbd watches %s here, and would reset this "
-                            "machine; see muster-setup(7), STORAGE",
+                            "sbd is monitoring %s and would reset this node "
+                            "during the handover; see MIGRATION FROM PACEMAKER "
+                            "in muster-setup(7)",
                             adopt->from.manager.name);
     }
     for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
         if (is_down(&adopt->machine.conf.nodes[i])) {
             return mu_tool_fail(tool,
-                                "node \"%s\" is down, and all nodes must take "
-                                "part; boot it first",
+                                "node \"%s\" is down, but the handover "
+                                "requires all nodes; boot it first",
                                 adopt->machine.conf.nodes[i].name);
         }
     }
@@ -224,7 +225,7 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
         return MU_TOOL_OK;
     }
     return *absent ? mu_tool_fail(tool,
-                                  "%s does not run on %s; start it there, or "
+                                  "%s is not running on %s; start it there, or "
                                   "remove these nodes from the cluster first",
                                   adopt->from.manager.name, absent)
                    : mu_handover_check(tool, &adopt->to.manager, cib);
@@ -247,7 +248,8 @@ unit_change(const struct adopt *adopt, const struct side *side,
         return mu_tool_fail(adopt->tool, "interrupted");
     }
     return rc ? mu_tool_fail(adopt->tool,
-                             "cannot %s the unit %s; see \"journalctl -u %s\"",
+                             "cannot %s systemd unit %s; see \"journalctl -u "
+                             "%s\"",
                              verb, unit, unit)
               : MU_TOOL_OK;
 }
@@ -274,7 +276,7 @@ enabled_save(const struct adopt *adopt, const struct side *side)
     } else {
         (void)unlink(path);
     }
-    return error ? mu_tool_fail(adopt->tool, "cannot write %s: %s", path,
+    return error ? mu_tool_fail(adopt->tool, "cannot write \"%s\": %s", path,
                                 strerror(-error))
                  : MU_TOOL_OK;
 }
@@ -356,7 +358,7 @@ saved_read(const struct adopt *adopt, struct mu_doc **ret_cib)
     return error || mu_doc_parse(
                         (struct mu_span){(const unsigned char *)text, size},
                         ret_cib, &err)
-               ? mu_tool_fail(adopt->tool, "cannot read %s: %s", path,
+               ? mu_tool_fail(adopt->tool, "cannot read \"%s\": %s", path,
                               error ? strerror(-error) : err.text)
                : MU_TOOL_OK;
 }
@@ -402,7 +404,7 @@ static int
 timeout_fail(const struct adopt *adopt, const char *absent)
 {
     return mu_tool_fail(adopt->tool,
-                        "timed out waiting for %s on %s; see \"journalctl -u "
+                        "timed out waiting for %s on %s; run \"journalctl -u "
                         "%s\" there",
                         adopt->to.manager.name,
                         *absent ? absent : adopt->machine.name,
@@ -435,8 +437,9 @@ arrive(struct adopt *adopt, const char *left)
             mu_output_format("%s manages this cluster as before.\n", name);
         } else if (!code) {
             mu_output_format("%s manages this cluster now; %s.\n", name,
-                             adopt->tool->is_forced ? "the maintenance is over"
-                                                    : "no service was touched");
+                             adopt->tool->is_forced
+                                 ? "maintenance mode has ended"
+                                 : "no resource was affected");
         }
     } else if (left && !*left) {
         code = timeout_fail(adopt, absent);
@@ -444,13 +447,15 @@ arrive(struct adopt *adopt, const char *left)
         if (!adopt->is_returning) {
             mu_followers_start(adopt->tool, &adopt->to.manager);
         }
-        mu_output_format("%s runs here, services run on, and the cluster is in "
-                         "maintenance until all nodes have changed.\n"
-                         "Now run on %s:\n  %s\n",
+        mu_output_format("%s is now running on this node. Resources keep "
+                         "running, and the cluster stays in maintenance mode "
+                         "until all nodes have switched.\n"
+                         "Now run on %s:\n"
+                         "  %s\n",
                          name,
                          left      ? left
                          : *absent ? absent
-                                   : "the others",
+                                   : "the other nodes",
                          adopt->to.command);
     }
     return code;
@@ -463,10 +468,10 @@ static int
 remedy_print(const struct adopt *adopt)
 {
     mu_tool_warn(adopt->tool,
-                 "the cluster is still in maintenance, so no service is "
-                 "recovered; to have %s manage it, run \"%s\" here again, then "
-                 "on the nodes that it names; for %s, run \"%s\" in the same "
-                 "way",
+                 "the cluster is still in maintenance mode, so failed "
+                 "resources are not recovered; to continue with %s, run \"%s\" "
+                 "on this node again and then on the nodes that it lists; to "
+                 "return to %s, do the same with \"%s\"",
                  adopt->to.manager.name, adopt->to.command,
                  adopt->from.manager.name, adopt->from.command);
     return MU_TOOL_FAILED;
@@ -494,7 +499,7 @@ cluster_restore(const struct adopt *adopt)
 
     return_start(&adopt->to, &adopt->from);
     if (adopt->changed_count > 0) {
-        mu_output_format("The other nodes return to %s.\n",
+        mu_output_format("The other nodes are returning to %s.\n",
                          adopt->from.manager.name);
         mu_followers_send(&adopt->to.manager, MU_FOLLOWERS_RETURN);
     }
@@ -570,7 +575,7 @@ follow(const struct adopt *adopt)
         return MU_TOOL_OK;
     }
     mu_setup_machine_ignore_signals();
-    mu_output_format("The change failed on another node; returning to %s.\n",
+    mu_output_format("The handover failed on another node; returning to %s.\n",
                      adopt->from.manager.name);
     if (unit_restore(adopt, &adopt->to, false) ||
         unit_restore(adopt, &adopt->from, true)) {
@@ -619,17 +624,16 @@ node_switch(struct adopt *adopt, const struct mu_doc *before,
 static void
 plan_print(const struct adopt *adopt)
 {
-    mu_output_format("%s takes over from %s on this node:\n",
+    mu_output_format("%s will take over from %s on this node:\n",
                      adopt->to.manager.name, adopt->from.manager.name);
     if (adopt->is_first) {
-        mu_output_line("  the cluster goes into maintenance: services run on, "
-                       "but are not monitored until all nodes have changed");
+        mu_output_line("  enable maintenance mode: resources keep running, but "
+                       "are not monitored until all nodes have switched");
     }
     mu_output_format("  systemctl disable --now %s\n"
                      "  systemctl enable --now %s\n"
-                     "  on the last node: the configuration is handed over, "
-                     "and the maintenance ends if no service would be "
-                     "affected\n",
+                     "  on the last node: hand over the configuration, and end "
+                     "maintenance mode if no resource would be affected\n",
                      adopt->from.manager.service, adopt->to.manager.service);
 }
 
@@ -689,7 +693,7 @@ cancel(struct adopt *adopt, const struct mu_doc *cib)
     const char *left = cib ? others_find(adopt, cib, true) : NULL;
     int code;
 
-    mu_output_format("The change to %s is not finished; this node returns to "
+    mu_output_format("The handover to %s is incomplete; returning this node to "
                      "%s.\n",
                      adopt->from.manager.name, adopt->to.manager.name);
     if (adopt->tool->is_dry_run) {
@@ -729,8 +733,9 @@ resume(struct adopt *adopt)
     mu_doc_free(cib);
     if (!is_saved && !is_active) {
         return mu_tool_fail(adopt->tool,
-                            "%s does not run here, so there is nothing to take "
-                            "over; run \"systemctl start %s\" first",
+                            "%s is not running on this node, so there is "
+                            "nothing to take over; run \"systemctl start %s\" "
+                            "first",
                             adopt->from.manager.name,
                             adopt->from.manager.service);
     }
@@ -739,7 +744,7 @@ resume(struct adopt *adopt)
         return MU_TOOL_OK;
     }
     if (adopt->tool->is_dry_run) {
-        mu_output_format("The change to %s would continue.\n", to->name);
+        mu_output_format("The handover to %s would continue.\n", to->name);
         return MU_TOOL_OK;
     }
     /* The follower exits when the last node has changed. */
@@ -800,9 +805,10 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (!mu_setup_machine_conf(&adopt.machine)) {
-        return mu_tool_fail(tool, "there is no " MU_SETUP_CONF ", so there is "
-                                  "no cluster here; to create one, run "
-                                  "\"muster cluster init\"");
+        return mu_tool_fail(tool, MU_SETUP_CONF
+                            " not found, so this machine "
+                            "is not a cluster node; to create a cluster, "
+                            "run \"muster cluster init\"");
     }
     code = mu_setup_machine_check_ours(&adopt.machine, &adopt.machine.conf);
     if (code) {

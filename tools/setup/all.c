@@ -21,9 +21,10 @@ cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
     int code = mu_setup_machine_begin(tool, ret_machine);
 
     if (!code && !mu_setup_machine_conf(ret_machine)) {
-        return mu_tool_fail(tool, "this machine belongs to no cluster; run "
-                                  "\"muster cluster init\", or run the command "
-                                  "on a node of the cluster");
+        return mu_tool_fail(tool, "this machine is not a cluster node; run "
+                                  "\"muster cluster init\" to create a "
+                                  "cluster, or run the command on a cluster "
+                                  "node");
     }
     return code || mu_setup_peers_local(&ret_machine->conf)
                ? code
@@ -79,9 +80,9 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
 
     if (!running) {
         return mu_tool_fail(tool,
-                            "the state of the nodes is unknown: Corosync "
-                            "does not answer; run \"muster cluster stop\" "
-                            "on each node");
+                            "cannot determine the state of the nodes: Corosync "
+                            "is not responding; run \"muster cluster stop\" on "
+                            "each node");
     }
     if (!*running) {
         return MU_TOOL_OK;
@@ -101,8 +102,9 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
         "stop, run \"muster cluster start --all\" once it has finished",
         is_accepted ? "still stopping resources" : "running", running,
         others.length ? others.data : "",
-        is_accepted ? "the stop continues by itself and cannot be cancelled; "
-                      "\"muster status\" there shows what it waits for"
+        is_accepted ? "the shutdown continues in the background and cannot be "
+                      "cancelled; run \"muster status\" there to see what it "
+                      "is waiting for"
                     : "unless \"muster status\" there shows a stop in "
                       "progress, run \"muster cluster stop --all\" there");
 }
@@ -139,7 +141,8 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     running = mu_setup_peers_running(tool, &machine.conf, true);
     if (running && !*running) {
-        mu_output_line("musterd runs on no node that Corosync can reach.");
+        mu_output_line("musterd is not running on any node that Corosync can "
+                       "reach.");
         return MU_TOOL_OK;
     }
     code = mu_live_status(tool, &status);
@@ -150,9 +153,8 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     json_decref(status);
     if (mu_setup_members_can_stop(tool, &err)) {
         return mu_tool_fail(tool,
-                            "cannot stop all nodes at once: %s; this command "
-                            "has stopped nothing; run \"muster cluster stop\" "
-                            "on each node",
+                            "cannot stop all nodes at once: %s; nothing was "
+                            "stopped; run \"muster cluster stop\" on each node",
                             err.text);
     }
     running = running ? running : "all nodes";
@@ -222,9 +224,9 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     if (!others_run(tool, &machine.conf, "true", has_failed) &&
         !tool->is_forced) {
         return mu_tool_fail(tool,
-                            "no node was started, because a quorate "
-                            "cluster may fence the nodes that are missing; "
-                            "use --force to start the reachable ones");
+                            "no node was started, because a quorate cluster "
+                            "might fence the unreachable nodes; use --force to "
+                            "start only the reachable nodes");
     }
     if (tool->is_dry_run) {
         mu_output_format("On each node: %s\n", command);
@@ -233,8 +235,8 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     is_good = others_run(tool, &machine.conf, command, has_failed);
     if (mu_setup_machine_run((const char *[]){"sh", "-c", command, NULL},
                              false)) {
-        return mu_tool_fail(tool, "cannot start this node; run \"systemctl "
-                                  "status musterd\"");
+        return mu_tool_fail(tool, "cannot start musterd on this node; see "
+                                  "\"systemctl status musterd\"");
     }
     if (!is_good) {
         return mu_tool_fail(tool, "only the reachable nodes were started");
@@ -243,8 +245,9 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
         &machine, tool->timeout_ms >= 0 ? tool->timeout_ms : START_MS);
     if (*missing) {
         return mu_tool_fail(tool,
-                            "not online yet: %s; run \"journalctl -u corosync "
-                            "-u musterd\" there",
+                            "timed out waiting for these nodes to come online: "
+                            "%s; run \"journalctl -u corosync -u musterd\" on "
+                            "them",
                             missing);
     }
     mu_output_line("All nodes are online.");

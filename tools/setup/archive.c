@@ -165,7 +165,8 @@ sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive,
             return -EBADMSG;
         }
         if (file != sums && !strstr(sums->data, line.data)) {
-            mu_errbuf_set(err, "\"%s\" does not match " SUMS, file->name);
+            mu_errbuf_set(err, "the checksum of \"%s\" does not match " SUMS,
+                          file->name);
             return -EBADMSG;
         }
     }
@@ -211,6 +212,7 @@ mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
         }
         at += length + padding_of(length);
     }
-    mu_errbuf_set(err, "it is truncated, compressed or not a tar archive");
+    mu_errbuf_set(err,
+                  "the file is truncated, compressed or not a tar archive");
     return -EBADMSG;
 }

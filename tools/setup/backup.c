@@ -48,7 +48,7 @@ directory_add(struct mu_tool *tool, struct mu_setup_archive *archive,
                                     path + strlen(directory->path)),
                        data, size);
         } else if (error != -EISDIR) {
-            code = mu_tool_fail(tool, "cannot read %s: %s", path,
+            code = mu_tool_fail(tool, "cannot read \"%s\": %s", path,
                                 strerror(-error));
         }
     }
@@ -117,7 +117,7 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc != 1 || strcmp(argv[0], "-") == 0) {
-        return mu_tool_usage(tool, "expected the name of one file");
+        return mu_tool_usage(tool, "expected one argument: FILE");
     }
     exists = stat(argv[0], &about) == 0;
     if (exists && !S_ISREG(about.st_mode)) {
@@ -139,7 +139,7 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
         code = archive_write(tool, &archive, argv[0]);
     }
     if (!code && !tool->is_quiet) {
-        mu_output_format("%s %s, which holds keys and passwords:\n",
+        mu_output_format("%s %s, which contains keys and passwords:\n",
                          tool->is_dry_run ? "Would write" : "Wrote", argv[0]);
         for (size_t i = 0; i < archive.files.count; i++) {
             mu_output_format("  %s\n", archive.files.items[i].name);

@@ -90,22 +90,26 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
     int error;
 
     if (fd == -EDESTADDRREQ) {
-        mu_errbuf_set(err, "%s: is no address", address);
+        mu_errbuf_set(err,
+                      "invalid value \"%s\" for ADDRESS: expected the IP "
+                      "address of a cluster node",
+                      address);
         return fd;
     }
     if (fd < 0) {
         mu_errbuf_set(err,
-                      "%s: %s; nobody may join there now, or a firewall closes "
-                      "TCP port %d: a new code comes from: muster cluster add",
+                      "cannot connect to %s: %s; the node is not accepting "
+                      "join requests, or a firewall blocks TCP port %d; run "
+                      "\"muster cluster add\" there to get a new join code",
                       address, strerror(-fd), MU_SETUP_CHANNEL_PORT);
         return fd;
     }
     error = channel_open(fd, key, MU_TLS_CLIENT, ret_channel);
     if (error) {
         mu_errbuf_set(err,
-                      "%s: does not take this code; it counts once and for a "
-                      "limited time: get a new one there with: muster cluster "
-                      "add",
+                      "the node at %s rejected the join code; a code is valid "
+                      "only once and for a limited time; run \"muster cluster "
+                      "add\" there to get a new one",
                       address);
     }
     return error;

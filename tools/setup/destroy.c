@@ -46,9 +46,10 @@ refusal_check(struct mu_tool *tool, const struct destroy *destroy)
         return MU_TOOL_OK;
     }
     return mu_tool_fail(tool,
-                        "cannot destroy this node alone: the quorum of %s "
-                        "counts on it; run \"muster cluster remove %s\" there, "
-                        "use --all for the whole cluster, or use --force",
+                        "cannot destroy only this node: its vote still counts "
+                        "toward the quorum of %s; run \"muster cluster remove "
+                        "%s\" on another node, use --all to destroy the whole "
+                        "cluster, or use --force",
                         destroy->others,
                         destroy->local ? destroy->local
                                        : destroy->machine.name);
@@ -65,8 +66,8 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
 
     mu_output_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
     if (!destroy->status) {
-        mu_output_line("  musterd does not answer: resources that still run "
-                       "here are not stopped");
+        mu_output_line("  musterd is not responding, so any resources that are "
+                       "running on this node will not be stopped");
     }
     if (*running) {
         mu_output_format("  stop the resources %s\n", running);
@@ -76,8 +77,8 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
                          unmanaged);
     }
     mu_output_line(destroy->keeps_corosync
-                       ? "  stop and disable musterd; Corosync and its files "
-                         "stay, as Proxmox VE or Pacemaker uses them"
+                       ? "  stop and disable musterd; keep Corosync and its "
+                         "files, because Proxmox VE or Pacemaker uses them"
                        : "  stop and disable musterd and Corosync");
     mu_output_format("  move the state%s to %s/retired\n",
                      destroy->keeps_corosync ? ""
@@ -132,8 +133,8 @@ file_retire(struct mu_tool *tool, const struct mu_setup_file *file,
         rc = rename(file->path, path);
     }
     if (rc < 0) {
-        return mu_tool_fail(tool, "cannot retire %s: %s", file->path,
-                            strerror(errno));
+        return mu_tool_fail(tool, "cannot move \"%s\" out of the way: %s",
+                            file->path, strerror(errno));
     }
     mu_output_format("Moved %s to %s\n", file->path, path);
     return MU_TOOL_OK;
@@ -154,10 +155,10 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     if (!code && destroy->is_after_all &&
         !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
         code =
-            mu_tool_fail(tool, "musterd has stopped here, but might still "
-                               "run on other nodes; no file was retired; run "
-                               "\"muster status\" there, then this command "
-                               "again");
+            mu_tool_fail(tool, "musterd has stopped on this node, but might "
+                               "still be running on other nodes; no files were "
+                               "moved; check \"muster status\" on those nodes, "
+                               "then run this command again");
     }
     if (!code && !destroy->keeps_corosync) {
         code = corosync_stop(tool, &machine->conf);
@@ -176,7 +177,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         code = file_retire(tool, &machine->files[i], retired);
     }
     if (!code) {
-        mu_output_line("This machine belongs to no Muster cluster now.");
+        mu_output_line("This machine is no longer part of a Muster cluster.");
     }
     return code;
 }
@@ -199,8 +200,9 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
         if (destroy->is_after_all &&
             mu_field_is_true(mu_live_node(destroy->status, node->name),
                              "online")) {
-            mu_output_format("Node \"%s\" has stopped and retires its files; "
-                             "see \"journalctl -u muster-destroy\" there.\n",
+            mu_output_format("Node \"%s\" has stopped and is archiving its "
+                             "cluster files; see \"journalctl -u "
+                             "muster-destroy\" on that node.\n",
                              node->name);
             continue;
         }
@@ -208,11 +210,13 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
                                    "muster cluster destroy --yes --force");
         if (cause) {
             code = mu_tool_fail(tool,
-                                "cannot destroy node \"%s\" by ssh: %s; run "
-                                "\"muster cluster destroy\" there",
+                                "cannot destroy the cluster on node \"%s\" by "
+                                "ssh: %s; run \"muster cluster destroy\" on "
+                                "that node",
                                 node->name, cause);
         } else {
-            mu_output_format("Node \"%s\" is destroyed.\n", node->name);
+            mu_output_format("Destroyed the cluster on node \"%s\".\n",
+                             node->name);
         }
     }
     return code;
@@ -245,7 +249,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
     }
     if (is_empty(tool, destroy)) {
         mu_output_line(
-            "This machine belongs to no cluster; nothing was changed.");
+            "This machine is not a cluster node; nothing was changed.");
         return MU_TOOL_OK;
     }
     plan_print(tool, destroy);
@@ -264,8 +268,8 @@ run(struct mu_tool *tool, struct destroy *destroy)
     if (!code && destroy->is_all) {
         code = others_finish(tool, destroy);
     } else if (!code && *destroy->others && !destroy->is_after_all) {
-        mu_output_format("Unless it is done already, run on another node: "
-                         "muster cluster remove %s\n",
+        mu_output_format("If you have not done so already, run on another "
+                         "node: muster cluster remove %s\n",
                          destroy->local ? destroy->local
                                         : destroy->machine.name);
     }
@@ -283,8 +287,8 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
     destroy.is_after_all = mu_arguments_has(tool, "--after-all");
     if (argc > 0) {
         return mu_tool_usage(tool,
-                             "unexpected argument \"%s\"; for another node, "
-                             "run \"muster cluster remove NODE\"",
+                             "unexpected argument \"%s\"; to remove another "
+                             "node, run \"muster cluster remove NODE\"",
                              argv[0]);
     }
     code = mu_setup_machine_begin(tool, &destroy.machine);

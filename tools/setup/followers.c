@@ -117,8 +117,9 @@ mu_followers_start(struct mu_tool *tool, const struct mu_setup_manager *to)
                              "--description=Muster handover", program, "adopt",
                              "--follower", to->is_ours ? NULL : "--back", NULL},
             false)) {
-        mu_tool_warn(tool, "cannot start the unit " UNIT "; if the change fails "
-                           "on another node, return this node by hand");
+        mu_tool_warn(tool, "cannot start systemd unit {UNIT}; if the handover "
+                           "fails on another node, you must switch this node "
+                           "back manually");
     }
 }
 

@@ -124,7 +124,7 @@ file_save(struct mu_tool *tool, const struct mu_text_buffer *text,
 
     (void)mkdir(MU_HANDOVER_DIRECTORY, 0700);
     error = mu_tool_write_file(path, text->data, text->length);
-    return error ? mu_tool_fail(tool, "cannot write %s: %s", path,
+    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s", path,
                                 strerror(-error))
                  : MU_TOOL_OK;
 }
@@ -406,7 +406,7 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
 
     if (!mu_handover_is_marked(cib)) {
         code =
-            step_run(tool, from, "start the maintenance",
+            step_run(tool, from, "enable maintenance mode",
                      (const char *[]){"cibadmin", "--modify", "--allow-create",
                                       "-o", "crm_config", "-X", mark, NULL});
     }

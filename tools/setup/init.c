@@ -41,16 +41,19 @@ mu_setup_addresses(struct mu_tool *tool, const char *text,
             *comma++ = '\0';
         }
         if (!mu_setup_machine_has_address(rest)) {
-            return mu_tool_usage(tool, "--address %s: is no address of this "
-                                       "machine",
+            return mu_tool_usage(tool,
+                                 "invalid value \"%s\" for --address: "
+                                 "expected an IP address of this machine",
                                  rest);
         }
         node->addresses[count++] = rest;
         rest = comma;
     }
     if (rest) {
-        return mu_tool_usage(tool, "--address %s: a node has at most %d", text,
-                             MU_RINGCONF_LINKS_COUNT_MAX);
+        return mu_tool_usage(tool,
+                             "invalid value \"%s\" for --address: "
+                             "expected at most %d addresses",
+                             text, MU_RINGCONF_LINKS_COUNT_MAX);
     }
     return mu_ringconf_check(node, &err)
                ? mu_tool_usage(tool, "%s", err.text)
@@ -88,18 +91,19 @@ look(struct mu_tool *tool, struct init *init)
         (init->device && (!found.device_host ||
                           strcmp(init->device, found.device_host) != 0))) {
         return mu_tool_fail(tool,
-                            "this machine is a node of the cluster \"%s\" "
-                            "already, with other settings: change them in "
-                            MU_SETUP_CONF " on all nodes, and say: "
-                            "corosync-cfgtool -R; for a new cluster, run "
-                            "\"muster cluster destroy\" first",
+                            "this machine is already a node of cluster \"%s\", "
+                            "which has different settings; to change them, "
+                            "edit " MU_SETUP_CONF " on all nodes and run "
+                            "\"corosync-cfgtool -R\"; to create a new cluster, "
+                            "run \"muster cluster destroy\" first",
                             found.cluster_name);
     }
     if (!init->machine.files[1].before) {
-        return mu_tool_fail(tool, MU_SETUP_KEY
-                            ": is missing; copy it from another node of the "
-                            "cluster \"%s\", or run \"muster cluster destroy\" "
-                            "for a new one",
+        return mu_tool_fail(tool,
+                            MU_SETUP_KEY
+                            " not found; copy it from another node of cluster "
+                            "\"%s\", or run \"muster cluster destroy\" before "
+                            "you create a new cluster",
                             found.cluster_name);
     }
     init->conf = found;
@@ -115,7 +119,8 @@ device_check(struct mu_tool *tool, const char *host)
     struct mu_errbuf err;
 
     return mu_ringconf_check(&node, &err)
-               ? mu_tool_usage(tool, "--quorum-device %s", err.text)
+               ? mu_tool_usage(tool, "invalid value for --quorum-device: %s",
+                               err.text)
                : mu_setup_machine_check_device(tool);
 }
 
@@ -128,13 +133,12 @@ name_ask(struct mu_tool *tool, const char *uuid)
     char line[MU_NAME_SIZE_MAX];
 
     if (tool->is_yes || tool->is_dry_run || !isatty(STDIN_FILENO)) {
-        mu_tool_say(tool, "Each cluster of a quorum device needs its own name; "
-                          "use --name to choose one.");
+        mu_tool_say(tool, "Clusters that share a quorum device need unique "
+                          "names; use --name to choose one.");
         return name;
     }
-    mu_output_format("Cluster name, unique among those of the quorum device "
-                     "[%s]: ",
-                     name);
+    mu_output_format(
+        "Cluster name (must be unique on the quorum device) [%s]: ", name);
     (void)fflush(stdout);
     if (!fgets(line, sizeof(line), stdin)) {
         return name;
@@ -159,8 +163,8 @@ identity_make(struct mu_tool *tool, struct init *init)
                          : init->device ? name_ask(tool, conf->cluster_uuid)
                                         : "muster";
     if (!*conf->cluster_name || strpbrk(conf->cluster_name, "{}\r\n")) {
-        return mu_tool_usage(tool, "invalid cluster name: it must not be empty, "
-                                   "nor contain a brace or a line break");
+        return mu_tool_usage(tool, "invalid cluster name: it must not be empty "
+                                   "or contain braces or line breaks");
     }
     return mu_setup_machine_use_key(&init->machine, conf);
 }
@@ -172,8 +176,9 @@ plan(struct mu_tool *tool, struct init *init)
     int code;
 
     if (!mu_pace_choose(init->failover ? init->failover : "normal", 0, &pace)) {
-        return mu_tool_usage(tool, "--failover %s: is none of fast, normal and "
-                                   "patient",
+        return mu_tool_usage(tool,
+                             "invalid value \"%s\" for --failover: "
+                             "expected fast, normal or patient",
                              init->failover);
     }
     code = look(tool, init);
@@ -184,8 +189,8 @@ plan(struct mu_tool *tool, struct init *init)
         init->address = mu_setup_machine_address(tool);
     }
     if (!init->address) {
-        return mu_tool_fail(tool, "this machine has no address that others "
-                                  "could reach; give it one");
+        return mu_tool_fail(tool, "this machine has no IP address that other "
+                                  "nodes could reach; configure one first");
     }
     if (init->device) {
         code = device_check(tool, init->device);
@@ -211,14 +216,15 @@ say_pace(const struct mu_ringconf *conf)
     uint32_t token_ms = mu_pace_token_ms(&conf->pace, nodes);
 
     if (conf->device_host) {
-        mu_output_format("  failover %s: a lost node is detected after up to %u "
-                         "ms, which includes the quorum device's timeout\n",
-                         conf->pace.name, mu_pace_device_lost_ms(&conf->pace, nodes));
+        mu_output_format("  failover %s: a node failure is detected after up "
+                         "to %u ms, including the quorum device's timeout\n",
+                         conf->pace.name,
+                         mu_pace_device_lost_ms(&conf->pace, nodes));
         return;
     }
-    mu_output_format("  failover %s: a lost node is known after %u ms (%u ms "
-                     "without a sign, %u ms to agree)\n",
-                     conf->pace.name ? conf->pace.name : "as set",
+    mu_output_format("  failover %s: a node failure is detected after %u ms "
+                     "(token timeout %u ms, consensus %u ms)\n",
+                     conf->pace.name ? conf->pace.name : "custom",
                      mu_pace_lost_ms(&conf->pace, nodes), token_ms,
                      mu_pace_lost_ms(&conf->pace, nodes) - token_ms);
 }
@@ -227,30 +233,30 @@ static void
 say_plan(const struct init *init)
 {
     if (init->is_again) {
-        mu_output_format("This machine is node %s of the cluster \"%s\" "
-                         "already.\n",
+        mu_output_format("This machine is already node %s of cluster \"%s\".\n",
                          init->machine.name, init->conf.cluster_name);
         return;
     }
-    mu_output_format("A new cluster \"%s\" begins with this machine:\n"
+    mu_output_format("Create cluster \"%s\" with this machine as its first "
+                     "node:\n"
                      "  node %s, address %s\n",
                      init->conf.cluster_name, init->node.name, init->address);
     say_pace(&init->conf);
     if (init->conf.device_host) {
         mu_output_format(
-            "  the quorum device on %s has a vote, too; it is asked "
-            "without encryption\n",
+            "  use the quorum device on %s (the connection is not encrypted)\n",
             init->conf.device_host);
     }
-    mu_output_format("  %s %s, and a new key to %s\n",
-                     init->is_example ? "replaces the example in" : "writes",
+    mu_output_format("  %s %s, and write a new key to %s\n",
+                     init->is_example ? "replace the example configuration in"
+                                      : "write",
                      MU_SETUP_CONF, MU_SETUP_KEY);
     if (mu_setup_state_has_config(init->machine.tool)) {
-        mu_output_format("  moves the configuration and state of an earlier "
+        mu_output_format("  move the configuration and state of a previous "
                          "cluster to %s/retired\n",
                          mu_setup_state_directory(init->machine.tool));
     }
-    mu_output_line("  starts corosync and musterd, now and at each boot");
+    mu_output_line("  enable and start corosync and musterd");
 }
 
 static int
@@ -261,7 +267,8 @@ set_up(struct mu_tool *tool, struct init *init)
 
     if (!init->is_again) {
         if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
-            return mu_tool_fail(tool, "the kernel gives no random numbers");
+            return mu_tool_fail(tool, "cannot get random numbers for the "
+                                      "Corosync key");
         }
         code = mu_setup_machine_write(
             &init->machine,
@@ -285,8 +292,8 @@ set_up(struct mu_tool *tool, struct init *init)
                                           init->conf.cluster_name),
                              NULL},
             true)) {
-        code = mu_tool_fail(tool, "the cluster takes no configuration; see: "
-                                  "journalctl -u musterd");
+        code = mu_tool_fail(tool, "cannot store the initial configuration; see "
+                                  "\"journalctl -u musterd\"");
     }
     if (code) {
         mu_setup_machine_undo(&init->machine);
@@ -305,7 +312,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     init.failover = mu_arguments_text(tool, "--failover");
     init.device = mu_arguments_text(tool, "--quorum-device");
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is not expected", argv[0]);
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     code = mu_setup_machine_begin(tool, &init.machine);
     if (!code) {
@@ -323,7 +330,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = set_up(tool, &init);
     if (!code) {
-        mu_output_format("The cluster \"%s\" runs and has quorum.\n",
+        mu_output_format("Cluster \"%s\" is running and has quorum.\n",
                          init.conf.cluster_name);
         code = mu_setup_admit_begin(tool, 0);
     }

@@ -40,10 +40,10 @@ look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
     if (mu_ringconf_is_example(&conf)) {
         return !tool->is_forced && mu_setup_machine_has_services(tool)
                    ? mu_tool_fail(tool,
-                                  "this machine has a cluster of its own with "
-                                  "services, which would be forgotten; keep them "
-                                  "with: muster configure save FILE, then say "
-                                  "--force")
+                                  "this machine already has its own cluster, "
+                                  "whose resource configuration would be "
+                                  "discarded; save it with \"muster configure "
+                                  "save FILE\", then use --force")
                    : MU_TOOL_OK;
     }
     code = mu_setup_machine_check_ours(&join->machine, &conf);
@@ -52,8 +52,7 @@ look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
     }
     join->cluster = conf.cluster_name;
     if (mu_setup_machine_is_quorate(tool, join->machine.name)) {
-        mu_output_format("This machine is node %s of the cluster \"%s\" "
-                         "already.\n",
+        mu_output_format("This machine is already node %s of cluster \"%s\".\n",
                          join->machine.name, conf.cluster_name);
         *ret_is_done = true;
     }
@@ -95,8 +94,9 @@ package_get(struct mu_tool *tool, struct join *join)
     }
     if (error) {
         json_decref(message);
-        return mu_tool_fail(tool, "the member does not answer any more; get a "
-                                  "new code there with: muster cluster add");
+        return mu_tool_fail(tool, "lost the connection to the cluster node; "
+                                  "run \"muster cluster add\" there to get a "
+                                  "new join code");
     }
     if (mu_field_text(message, "refused")) {
         int code =
@@ -146,8 +146,9 @@ set_up(struct mu_tool *tool, struct join *join)
         !is_same_node(&join->machine, &parsed, key, size);
     code = conf && size > 0
                ? mu_setup_machine_write(&join->machine, conf, key, size)
-               : mu_tool_fail(tool, "the member has another version; upgrade "
-                                    "the older one");
+               : mu_tool_fail(tool, "the cluster node runs an incompatible "
+                                    "version of Muster; upgrade the older of "
+                                    "the two machines");
     explicit_bzero(key, size);
     if (!code) {
         code = mu_setup_machine_start(&join->machine, join->machine.name);
@@ -175,7 +176,10 @@ finish(struct join *join, int code)
     next = mu_field_text(message, "next");
     if (next) {
         mu_output_format("%s\n    %s\n",
-                         code ? "To try again:" : "On the next machine:", next);
+                         code ? "To try again:"
+                              : "To add another node, run this "
+                                "command on it:",
+                         next);
     }
     json_decref(message);
 }
@@ -191,7 +195,10 @@ run(struct mu_tool *tool, struct join *join, const char *address,
     int code;
 
     if (mu_invite_read(code_text, code_read)) {
-        return mu_tool_fail(tool, "%s: has a typing error", code_text);
+        return mu_tool_fail(tool,
+                            "invalid join code \"%s\"; check it for a "
+                            "typing error",
+                            code_text);
     }
     if (mu_setup_channel_derive(code_read, &key) ||
         mu_setup_channel_connect(address, &key, &join->channel, &err)) {
@@ -201,13 +208,13 @@ run(struct mu_tool *tool, struct join *join, const char *address,
         mu_setup_channel_address(join->channel, ours, sizeof(ours));
         join->node.addresses[0] = mu_arena_strdup(&tool->arena, ours);
     }
-    mu_output_format("This machine joins as node %s, address %s.\n",
+    mu_output_format("Joining the cluster as node %s, address %s.\n",
                      join->machine.name, join->node.addresses[0]);
     code = package_get(tool, join);
     if (!code) {
         code = set_up(tool, join);
         if (!code) {
-            mu_output_format("It is a member of the cluster.\n");
+            mu_output_format("This node is now a member of the cluster.\n");
         }
         finish(join, code);
     }
@@ -225,8 +232,9 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc != 2) {
-        return mu_tool_usage(tool, "say the address and the code that a member "
-                                   "has printed");
+        return mu_tool_usage(tool, "expected two arguments: ADDRESS and CODE, "
+                                   "as printed by \"muster cluster init\" or "
+                                   "\"muster cluster add\"");
     }
     code = mu_setup_machine_begin(tool, &join.machine);
     if (!code) {
@@ -242,10 +250,11 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (tool->is_dry_run) {
-        mu_output_format("This machine would join as node %s: it gets "
-                         MU_SETUP_CONF " and the key from %s, and starts "
-                         "corosync and musterd, now and at each boot.\n",
-                         join.machine.name, argv[0]);
+        mu_output_format(
+            "This machine would join as node %s: it would fetch " MU_SETUP_CONF
+            " and the key from %s, then enable and "
+            "start corosync and musterd.\n",
+            join.machine.name, argv[0]);
         return MU_TOOL_OK;
     }
     return run(tool, &join, argv[0], argv[1]);

@@ -85,7 +85,7 @@ file_read(struct mu_tool *tool, const char *path, struct mu_setup_file *file)
     *file = (struct mu_setup_file){.path = path};
     error = mu_tool_read_file(tool, path, &file->before, &file->size);
     return error && error != -ENOENT
-               ? mu_tool_fail(tool, "%s: cannot be read: %s", path,
+               ? mu_tool_fail(tool, "cannot read \"%s\": %s", path,
                               strerror(-error))
                : MU_TOOL_OK;
 }
@@ -110,11 +110,12 @@ mu_setup_machine_begin(struct mu_tool *tool,
     char host[HOST_NAME_SIZE];
 
     if (geteuid() != 0) {
-        return mu_tool_fail(tool, "this changes the machine: say it as root");
+        return mu_tool_fail(tool, "permission denied: this command must be run "
+                                  "as root");
     }
     if (gethostname(host, sizeof(host)) < 0) {
-        return mu_tool_fail(tool, "this machine has no name: give it one with "
-                                  "hostnamectl");
+        return mu_tool_fail(tool, "cannot get the host name of this machine; "
+                                  "set it with hostnamectl");
     }
     host[sizeof(host) - 1] = '\0';
     host[strcspn(host, ".")] = '\0';
@@ -156,9 +157,9 @@ mu_setup_machine_check_ours(const struct mu_setup_machine *machine,
                ? MU_TOOL_OK
                : mu_tool_fail(machine->tool,
                               MU_SETUP_CONF
-                              ": describes a cluster \"%s\" without this "
-                              "machine (%s); if it is not needed, run \"muster "
-                              "cluster destroy\" first",
+                              " defines cluster \"%s\", which does not include "
+                              "this machine (%s); if that cluster is no longer "
+                              "needed, run \"muster cluster destroy\" first",
                               conf->cluster_name, machine->name);
 }
 
@@ -279,7 +280,7 @@ file_write(struct mu_setup_machine *machine, struct mu_setup_file *file,
     file->is_written = true;
     error = mu_tool_write_file(file->path, data, size);
     if (error || chmod(file->path, mode) < 0) {
-        return mu_tool_fail(machine->tool, "%s: cannot be written: %s",
+        return mu_tool_fail(machine->tool, "cannot write \"%s\": %s",
                             file->path, strerror(error ? -error : errno));
     }
     return MU_TOOL_OK;
@@ -339,8 +340,9 @@ mu_setup_machine_check_device(struct mu_tool *tool)
 {
     return access("/usr/sbin/corosync-qdevice", X_OK) == 0
                ? MU_TOOL_OK
-               : mu_tool_fail(tool, "a quorum device needs another program on "
-                                    "each node: apt install corosync-qdevice");
+               : mu_tool_fail(tool, "a quorum device requires corosync-qdevice "
+                                    "on each node; run \"apt install "
+                                    "corosync-qdevice\"");
 }
 
 /* Rereads corosync.conf after it was written. */
@@ -382,7 +384,7 @@ state_retire(struct mu_setup_machine *machine)
     machine->is_retired = !mu_setup_state_stop_daemon(tool) &&
                           !mu_setup_state_retire(tool, &machine->retired);
     if (machine->retired && has_config) {
-        mu_output_format("Moved the state of an earlier cluster to %s\n",
+        mu_output_format("Moved the state of a previous cluster to %s\n",
                          machine->retired);
     }
     return machine->is_retired ? MU_TOOL_OK : MU_TOOL_FAILED;
@@ -435,8 +437,9 @@ mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
     if (!services_start(is_with_device)) {
         return mu_tool_fail(tool, is_interrupted
                                       ? "interrupted"
-                                      : "the services do not start; see: "
-                                        "journalctl -u corosync -u musterd");
+                                      : "cannot start the cluster services; "
+                                        "see \"journalctl -u corosync -u "
+                                        "musterd\"");
     }
     while (name && !mu_setup_machine_is_quorate(tool, name)) {
         if (is_interrupted) {
@@ -444,8 +447,8 @@ mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
         }
         if (mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool,
-                                "%s has no quorum; see: journalctl -u "
-                                "corosync -u musterd%s",
+                                "timed out waiting for quorum on node \"%s\"; "
+                                "see \"journalctl -u corosync -u musterd%s\"",
                                 name,
                                 is_with_device ? " -u corosync-qdevice" : "");
         }
@@ -478,7 +481,10 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
                  ? mu_tool_write_file(file->path, file->before, file->size)
              : unlink(file->path) < 0 ? -errno
                                       : 0)) {
-            mu_tool_warn(machine->tool, "%s: cannot be put back", file->path);
+            mu_tool_warn(machine->tool,
+                         "cannot restore \"%s\" to its previous "
+                         "state",
+                         file->path);
         }
     }
     for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT && is_changed; i++) {
@@ -496,5 +502,6 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
                                        true);
         }
     }
-    mu_tool_say(machine->tool, "Everything is as it was before.");
+    mu_tool_say(machine->tool, "All changes were rolled back; this machine is "
+                               "as it was before.");
 }

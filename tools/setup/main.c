@@ -70,7 +70,8 @@ main(int argc, char **argv)
             return fflush(stdout) && !code ? MU_TOOL_FAILED : code;
         }
     }
-    (void)fputs("muster-setup: muster starts this; say: muster help cluster\n",
+    (void)fputs("muster-setup: this is an internal program of muster; run "
+                "\"muster help cluster\"\n",
                 stderr);
     mu_arena_done(&tool.arena);
     return code;

@@ -73,13 +73,13 @@ has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
             continue; /* Looked at before. */
         }
         if (!json_is_object(facts)) {
-            mu_errbuf_set(err, "%s does not answer; try again", node);
+            mu_errbuf_set(err, "node \"%s\" did not respond; try again", node);
         } else if (problem) {
             mu_errbuf_set(err, "%s: %s", node, problem);
         } else if (!mu_field_is_true(facts, "nodelist")) {
             mu_errbuf_set(err,
-                          "%s has an older version, which cannot do this; "
-                          "upgrade it first",
+                          "node \"%s\" runs an older version of Muster that "
+                          "does not support this command; upgrade it first",
                           node);
         } else {
             continue;
@@ -126,15 +126,15 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent,
     int code =
         mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &result);
 
-    mu_errbuf_set(err, "the daemon here does not answer");
+    mu_errbuf_set(err, "musterd on this node is not responding");
     json_array_foreach(json_object_get(result, "nodes"), i, one)
     {
         if (!mu_field_is_true(one, "member") &&
             !(absent && mu_field_is(one, "name", absent)) &&
             is_listed(tool, mu_field_text(one, "name"))) {
             mu_errbuf_set(err,
-                          "%s is not there to hear of the change; start it, or "
-                          "remove it, first",
+                          "node \"%s\" is offline, so its corosync.conf cannot "
+                          "be updated; start or remove that node first",
                           mu_field_text(one, "name"));
             code = MU_TOOL_FAILED;
         }
@@ -163,8 +163,8 @@ has_old_member(const json_t *machines, const char *absent,
     {
         if (is_old(one) && !(absent && mu_field_is(one, "node", absent))) {
             mu_errbuf_set(err,
-                          "node \"%s\" has an older version, which cannot do "
-                          "this; upgrade it first",
+                          "node \"%s\" runs an older version of Muster that "
+                          "does not support this command; upgrade it first",
                           mu_field_text(one, "node"));
             return true;
         }
@@ -181,7 +181,7 @@ mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
     int code = ask(tool, wish, &machines);
     int error;
 
-    mu_errbuf_set(err, "the daemon here does not answer");
+    mu_errbuf_set(err, "musterd on this node is not responding");
     error = code || has_problem(machines, NULL, err) ? -EIO : 0;
     *ret_retires = !is_old(mu_field_find(machines, "node", name));
     json_decref(machines);
@@ -196,7 +196,7 @@ mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err)
     json_t *test = json_pack("{s:b}", "stop", 0);
     bool is_able;
 
-    mu_errbuf_set(err, "the local daemon cannot reach the others");
+    mu_errbuf_set(err, "musterd on this node cannot reach the other nodes");
     is_able = ask(tool, test, &machines) == MU_TOOL_OK &&
               !has_old_member(machines, NULL, err) &&
               !has_problem(machines, NULL, err);

@@ -77,9 +77,10 @@ mu_setup_peers_check_alone(struct mu_tool *tool)
 
     return others && *others
                ? mu_tool_fail(tool,
-                              "this machine still is in a running cluster with "
-                              "%s; run \"muster cluster remove\" there, or "
-                              "\"muster cluster destroy --force\" here",
+                              "this machine is still in a running cluster with "
+                              "%s; run \"muster cluster remove\" on another "
+                              "node, or \"muster cluster destroy --force\" on "
+                              "this one",
                               others)
                : MU_TOOL_OK;
 }

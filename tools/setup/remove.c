@@ -38,18 +38,21 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
 
     if (!node) {
         return mu_tool_fail(tool,
-                            "%s: there is no such node; list them with: "
-                            "muster node show",
+                            "node \"%s\" not found; run \"muster node show\" "
+                            "to list the nodes",
                             name);
     }
     if (mu_field_is(json_object_get(status, "cluster"), "local", name)) {
-        return mu_tool_fail(tool, "%s: is this node; say it on another one",
+        return mu_tool_fail(tool,
+                            "cannot remove node \"%s\": it is the local "
+                            "node; run the command on another node",
                             name);
     }
     if (mu_field_is_true(node, "unclean")) {
         return mu_tool_fail(tool,
-                            "%s: nobody knows whether it still runs something; "
-                            "let it be fenced first, or see: muster node fence",
+                            "cannot remove node \"%s\": it is unclean and "
+                            "might still be running resources; fence it first "
+                            "with \"muster node fence\"",
                             name);
     }
     if (*unmanaged) {
@@ -61,8 +64,8 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
     }
     if (*services && !is_moving) {
         return mu_tool_fail(tool,
-                            "%s: runs %s; move these resources first, or use "
-                            "--move",
+                            "cannot remove node \"%s\": it is running %s; move "
+                            "these resources first, or use --move",
                             name, services);
     }
     return MU_TOOL_OK;
@@ -116,8 +119,8 @@ ring_leave(struct mu_tool *tool, const struct removal *removal,
         return 0;
     }
     mu_errbuf_set(err,
-                  "Corosync still runs on node \"%s\"; stop it, and run this "
-                  "command again",
+                  "Corosync is still running on node \"%s\"; stop it, then run "
+                  "this command again",
                   removal->name);
     return -EIO;
 }
@@ -138,7 +141,7 @@ node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
     if (!wait_until(tool, LEAVE_MS, is_gone, removal->name)) {
         mu_errbuf_set(err,
                       "node \"%s\" has not stopped; run \"muster cluster "
-                      "destroy --force\" there, then this command again",
+                      "destroy --force\" on it, then run this command again",
                       removal->name);
         return -EIO;
     }
@@ -160,16 +163,18 @@ edit_check(struct mu_tool *tool, struct removal *removal)
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
     if (error) {
-        return mu_tool_fail(tool, "cannot read " MU_SETUP_CONF ": %s",
+        return mu_tool_fail(tool, "cannot read \"" MU_SETUP_CONF "\": %s",
                             strerror(-error));
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     removal->node = mu_ringconf_find(&conf, removal->name);
     if (!removal->node) {
-        return mu_tool_fail(tool,
-                            "%s: is not in the nodelist of " MU_SETUP_CONF
-                            "; to delete it, run: muster node delete %s",
-                            removal->name, removal->name);
+        return mu_tool_fail(
+            tool,
+            "node \"%s\" not found in the nodelist of " MU_SETUP_CONF
+            "; to delete it from the cluster "
+            "configuration, run \"muster node delete %s\"",
+            removal->name, removal->name);
     }
     if (mu_ringconf_remove(&tool->arena, text, removal->name, &after, &err) ||
         mu_setup_members_check(tool, removal->name, &err)) {
@@ -179,9 +184,10 @@ edit_check(struct mu_tool *tool, struct removal *removal)
     if (mu_setup_peers_is_member(removal->id) && !tool->is_forced &&
         !mu_ringconf_is_quorate_without(&tool->arena, text, removal->name)) {
         return mu_tool_fail(tool,
-                            "without node \"%s\" the others have no quorum "
-                            "until Corosync has reloaded, so resources might "
-                            "restart; use --force to accept that",
+                            "cannot remove node \"%s\": the other nodes would "
+                            "lose quorum until Corosync has reloaded, so "
+                            "resources might restart; use --force to remove it "
+                            "anyway",
                             removal->name);
     }
     removal->warning = mu_ringconf_warning(&tool->arena, after);
@@ -201,8 +207,8 @@ node_remove(struct mu_tool *tool, struct removal *removal)
             (const char *[]){"muster", message, "node", "drain", name, NULL},
             true)) {
         return mu_tool_fail(tool,
-                            "%s: its services do not all leave; see why "
-                            "with: muster node drain %s",
+                            "cannot move all resources off node \"%s\"; for "
+                            "the cause, run \"muster node drain %s\"",
                             name, name);
     }
     if (mu_setup_members_change(
@@ -222,16 +228,18 @@ node_remove(struct mu_tool *tool, struct removal *removal)
             (const char *[]){"muster", message, "node", "delete", name, NULL},
             true)) {
         mu_tool_warn(tool,
-                     "if \"muster configure show\" still has the node, run "
+                     "cannot delete the node from the cluster configuration; "
+                     "if \"muster configure show\" still lists it, run "
                      "\"muster node delete %s\"",
                      name);
     }
-    mu_output_format("%s is no node of this cluster any more.\n", name);
+    mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
     mu_output_line(
         removal->is_retired
-            ? "It stops Corosync, and retires its state, corosync.conf and key."
-            : "It still has the cluster's state, corosync.conf and key. As "
-              "soon as you can, run there: muster cluster destroy");
+            ? "The node is stopping Corosync and archiving its state, "
+              "corosync.conf and key."
+            : "The node still has the cluster's state, corosync.conf and key. "
+              "Run \"muster cluster destroy\" on it as soon as possible.");
     return MU_TOOL_OK;
 }
 
@@ -244,7 +252,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
 
     removal.is_moving = mu_arguments_has(tool, "--move");
     if (argc != 1) {
-        return mu_tool_usage(tool, "name the node that is to go");
+        return mu_tool_usage(tool, "expected one argument: NODE");
     }
     removal.name = argv[0];
     code = mu_live_status(tool, &status);
@@ -259,12 +267,13 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
         code = edit_check(tool, &removal);
     }
     if (!code && tool->is_dry_run) {
-        mu_output_format("%s would %sgo out of " MU_SETUP_CONF
-                         " on all nodes and out of the configuration.\n",
+        mu_output_format("Node \"%s\" would %sbe removed from " MU_SETUP_CONF
+                         " "
+                         "on all nodes and from the cluster configuration.\n",
                          argv[0],
                          removal.is_online
-                             ? "stop its cluster services for good, retire its "
-                               "state and key, and "
+                             ? "stop and disable its cluster services, archive "
+                               "its state and key, and "
                              : "");
     } else if (!code) {
         code = node_remove(tool, &removal);

@@ -120,9 +120,9 @@ machine_check(struct mu_tool *tool, struct restore *restore)
     }
     if (!mu_ringconf_is_example(here)) {
         return mu_tool_fail(tool,
-                            "this machine is a node of another cluster \"%s\" "
-                            "than that of the backup; run \"muster cluster "
-                            "destroy\" first",
+                            "this machine is a node of cluster \"%s\", which "
+                            "is not the cluster in the backup; run \"muster "
+                            "cluster destroy\" first",
                             here->cluster_name);
     }
     if (!node || !node->addresses[0] ||
@@ -146,9 +146,9 @@ plan_print(const struct restore *restore)
     mu_output_format("Restore the cluster \"%s\":\n",
                      restore->conf.cluster_name);
     if (restore->is_node) {
-        mu_output_format("  this machine is a node of it, and keeps its "
-                         "corosync.conf%s and key\n"
-                         "  replace the cluster's configuration with that of "
+        mu_output_format("  this machine is already a node of that cluster, "
+                         "and keeps its corosync.conf%s and key\n"
+                         "  replace the cluster configuration with the one in "
                          "the backup\n",
                          strcmp(conf, restore->conf_file->data) == 0
                              ? ""
@@ -156,12 +156,12 @@ plan_print(const struct restore *restore)
         return;
     }
     mu_output_line(
-        "  write corosync.conf and the keys, and retire leftover state\n"
-        "  start corosync and musterd, now and at each boot\n"
-        "  when all nodes are online and have no resources, load the "
-        "configuration\n"
-        "If the cluster still runs on machines that this one cannot reach, its "
-        "resources will run twice.");
+        "  write corosync.conf and the keys, and archive any leftover state\n"
+        "  enable and start corosync and musterd\n"
+        "  load the configuration when all nodes are online, unless the "
+        "cluster already has resources\n"
+        "If the cluster is still running on machines that this one cannot "
+        "reach, its resources will run twice.");
 }
 
 static int
@@ -180,7 +180,7 @@ secret_write(struct mu_tool *tool, struct restore *restore, char *path,
     }
     error = mu_tool_write_file(path, file->data, file->size);
     if (error) {
-        return mu_tool_fail(tool, "cannot write %s: %s", path,
+        return mu_tool_fail(tool, "cannot write \"%s\": %s", path,
                             strerror(-error));
     }
     *mu_vec_add(&tool->arena, &restore->created) = path;
@@ -194,7 +194,8 @@ secrets_remove(struct mu_tool *tool, struct restore *restore)
         const char *path = restore->created.items[--restore->created.count];
 
         if (remove(path) < 0 && errno != ENOTEMPTY) {
-            mu_tool_warn(tool, "cannot delete %s: %s", path, strerror(errno));
+            mu_tool_warn(tool, "cannot delete \"%s\": %s", path,
+                         strerror(errno));
         }
     }
 }
@@ -274,8 +275,9 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
 
     (void)unlink(path);
     if (rc) {
-        return mu_tool_fail(tool, "the configuration was not loaded; run "
-                                  "\"muster status\", then this command again");
+        return mu_tool_fail(tool, "cannot load the configuration; check "
+                                  "\"muster status\", then run this command "
+                                  "again");
     }
     mu_output_line("The configuration is restored.");
     return MU_TOOL_OK;
@@ -290,29 +292,31 @@ finish(struct mu_tool *tool, struct restore *restore)
         &restore->machine, tool->timeout_ms >= 0 ? tool->timeout_ms : NODES_MS);
 
     if (mu_setup_machine_is_interrupted()) {
-        return mu_tool_fail(tool, "interrupted: this node runs, but the "
+        return mu_tool_fail(tool, "interrupted: this node is running, but the "
                                   "configuration was not loaded; run this "
                                   "command again");
     }
     if (!restore->is_node && mu_setup_machine_has_services(tool)) {
         mu_output_line("This node has joined the running cluster, which keeps "
-                       "its configuration. To replace that with the backup's, "
-                       "run this command again.");
+                       "its current configuration. To replace it with the one "
+                       "in the backup, run this command again.");
         return MU_TOOL_OK;
     }
     if (*missing && !restore->is_node) {
-        mu_output_format("This node is restored. The configuration is loaded "
-                         "when the last node is; not online yet: %s.\nRun this "
-                         "command on the other nodes. If one is lost, run it "
-                         "here again with --force.\n",
+        mu_output_format("This node is restored. The configuration will be "
+                         "loaded when the last node is restored; not online "
+                         "yet: %s.\n"
+                         "Run this command on the other nodes. If a node is "
+                         "permanently lost, run it again on this node with "
+                         "--force.\n",
                          missing);
         return MU_TOOL_OK;
     }
     if (*missing && !tool->is_forced) {
         return mu_tool_fail(tool,
-                            "the configuration was not loaded: not online: %s; "
-                            "restore or start them, or use --force, which may "
-                            "fence them",
+                            "cannot load the configuration while nodes are "
+                            "offline: %s; restore or start them, or use "
+                            "--force, which might fence them",
                             missing);
     }
     return configuration_load(tool, restore);
@@ -323,7 +327,7 @@ mu_setup_restore_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct restore restore = {.path = argv[0]};
     int code = argc == 1 ? mu_setup_machine_begin(tool, &restore.machine)
-                         : mu_tool_usage(tool, "expected the name of one file");
+                         : mu_tool_usage(tool, "expected one argument: FILE");
 
     if (!code) {
         code = backup_read(tool, &restore);

@@ -10,8 +10,7 @@ mu_setup_confirm(const struct mu_tool *tool, const char *question)
     if (mu_tool_ask(tool, question)) {
         return MU_TOOL_OK;
     }
-    (void)mu_tool_fail(tool,
-                       "confirmation required, nothing was changed; use --yes");
+    (void)mu_tool_fail(tool, "confirmation required; use --yes");
     return MU_TOOL_USAGE;
 }
 

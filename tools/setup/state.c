@@ -96,7 +96,7 @@ mu_setup_state_stop_daemon(struct mu_tool *tool)
     while ((fd = lock_take(directory)) == -EWOULDBLOCK) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool, "musterd has not stopped; run \"muster "
-                                      "status\" to see what it waits for");
+                                      "status\" to see what it is waiting for");
         }
         (void)usleep(PAUSE_US);
     }
@@ -140,14 +140,16 @@ exchange(struct mu_tool *tool, const char *directory, const char *back,
     if (fd < 0) {
         return fd == -ENOENT
                    ? MU_TOOL_OK
-                   : mu_tool_fail(tool, "cannot lock %s: %s", directory,
+                   : mu_tool_fail(tool, "cannot lock \"%s\": %s", directory,
                                   fd == -EWOULDBLOCK ? "musterd is running"
                                                      : strerror(-fd));
     }
     if (mu_retire_state(directory, path, &err)) {
         code = mu_tool_fail(tool, "%s", err.text);
     } else if (back && entries_move_back(back, fd)) {
-        code = mu_tool_fail(tool, "cannot move the state in %s back to %s",
+        code = mu_tool_fail(tool,
+                            "cannot move the state in \"%s\" back to "
+                            "\"%s\"",
                             back, directory);
     } else if (*path) {
         *ret_path = path;

@@ -24,13 +24,14 @@ def request(lab, timeout_s=120, **fields):
                 break
             received += data
     except socket.timeout as error:
-        raise LabError(f"lab '{lab}': no answer in {timeout_s} s") from error
+        raise LabError(f"timed out after {timeout_s} s waiting for"
+                       f' lab "{lab}"') from error
     except OSError as error:
-        raise LabError(f"lab '{lab}' is not up ({error.strerror});"
-                       f" muster-lab up 3 --name {lab}") from error
+        raise LabError(f'lab "{lab}" is not running ({error.strerror}); run'
+                       f' "muster-lab up 3 --name {lab}"') from error
     finally:
         connection.close()
-    answer = json.loads(received or b'{"ok": false, "error": "no answer"}')
+    answer = json.loads(received or b'{"ok": false, "error": "no response"}')
     if not answer["ok"]:
         raise LabError(answer["error"])
     return answer
@@ -51,7 +52,7 @@ def node_status(lab, name):
     for node in request(lab, op="status")["nodes"]:
         if node["name"] == name:
             return node
-    raise LabError(f"no node '{name}' in lab '{lab}'")
+    raise LabError(f'node "{name}" not found in lab "{lab}"')
 
 
 def ready_node(lab, name):
@@ -62,9 +63,10 @@ def ready_node(lab, name):
         time.sleep(0.02)
         node = node_status(lab, name)
     if not node["pid"]:
-        raise LabError(f"{name} is off; muster-lab boot {name}")
+        raise LabError(f'node "{name}" is off; run "muster-lab boot {name}"')
     if not node["ready"]:
-        raise LabError(f"{name} does not come up; muster-lab logs {name}")
+        raise LabError(f'node "{name}" did not boot; run'
+                       f' "muster-lab logs {name}"')
     return node
 
 

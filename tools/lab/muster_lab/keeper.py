@@ -211,7 +211,8 @@ class Keeper:
         if op in ("isolate", "rejoin"):
             self.machines.set_isolated(node, op == "isolate")
         elif not node.pid:
-            raise LabError(f"{node.name} is off; muster-lab boot {node.name}")
+            raise LabError(f'node "{node.name}" is off; run'
+                           f' "muster-lab boot {node.name}"')
         elif op == "halt":
             node.off_waiters.append(lambda: reply(ok=True))
             node.has_mains = False

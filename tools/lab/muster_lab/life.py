@@ -58,24 +58,25 @@ def own_tree(arguments):
 
 def check_can_up(arguments, places):
     if os.geteuid() != 0:
-        raise LabError("needs root; use sudo")
+        raise LabError("permission denied: a lab requires root; use sudo")
     if not 1 <= arguments.count <= NODES_MAX:
-        raise LabError(f"{arguments.count} nodes: use 1 to {NODES_MAX}")
+        raise LabError(f'invalid value "{arguments.count}" for N: expected'
+                       f" 1 to {NODES_MAX} nodes")
     if arguments.quorum_device and arguments.count < 2:
         raise LabError("a quorum device needs at least 2 nodes")
     device = ("corosync-qdevice", "corosync-qnetd") if arguments.quorum_device else ()
     for program in ("corosync", "ip", "nsenter", *device):
         if not shutil.which(program, path=PATH):
-            raise LabError(f"'{program}' is not installed; cts/packages"
-                           " installs what a lab needs")
+            raise LabError(f"'{program}' is not installed; install it, or run"
+                           " cts/packages in the source tree")
     has_daemon = (arguments.no_daemon or arguments.build or arguments.tree
                   or arguments.musterd or shutil.which("musterd", path=PATH))
     if not has_daemon:
-        raise LabError("musterd is not installed; run a build tree with"
-                       " --build DIR, or Corosync alone with --no-daemon")
+        raise LabError("musterd is not installed; use --build DIR to run a"
+                       " build tree, or --no-daemon to run only Corosync")
     if keeper_pid(places):
-        raise LabError(f"lab '{arguments.name}' is up already; muster-lab"
-                       f" down --name {arguments.name}")
+        raise LabError(f'lab "{arguments.name}" already exists; to remove it,'
+                       f' run "muster-lab down --name {arguments.name}"')
 
 
 def prepare_options(arguments, places):
@@ -172,8 +173,8 @@ def wait_quorate(lab, count, quorum_device):
             (not quorum_device or done.stdout.count(" A,V,") == count)
     for name in node_names(count):
         if not wait_until(lambda n=name: is_quorate(n), QUORUM_S):
-            raise LabError(f"{name} has no quorum after {QUORUM_S} s; see"
-                           f" muster-lab logs {name}")
+            raise LabError(f"timed out after {QUORUM_S} s waiting for quorum"
+                           f' on node "{name}"; run "muster-lab logs {name}"')
 
 
 def wait_answered(lab, count):
@@ -186,8 +187,8 @@ def wait_answered(lab, count):
         return done.returncode in (0, 127)
     for name in node_names(count):
         if not wait_until(lambda n=name: is_answered(n), QUORUM_S):
-            raise LabError(f"{name}: musterd does not answer after {QUORUM_S} s;"
-                           f" see muster-lab logs {name}")
+            raise LabError(f"timed out after {QUORUM_S} s waiting for musterd"
+                           f' on node "{name}"; run "muster-lab logs {name}"')
 
 
 def keep_logs(places, target):

@@ -51,8 +51,9 @@ class Machines:
 
     def find(self, name):
         if name not in self.nodes:
-            raise LabError(f"no node '{name}' in lab '{self.options['lab']}';"
-                           f" there are {', '.join(self.nodes)}")
+            raise LabError(f'node "{name}" not found in lab'
+                           f' "{self.options["lab"]}";'
+                           f" its nodes are {', '.join(self.nodes)}")
         return self.nodes[name]
 
     def of_namespace(self, namespace):
@@ -234,7 +235,8 @@ class Machines:
                     os.kill(pid, number)
                     found += 1
         if not found:
-            raise LabError(f"{node.name} runs no '{process}'")
+            raise LabError(f'process "{process}" not found on'
+                           f' node "{node.name}"')
         node.is_frozen = is_frozen
         self.journal.log("freeze" if is_frozen else "thaw", node=node.name,
                          process=process)

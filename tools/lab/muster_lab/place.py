@@ -26,8 +26,8 @@ class Places:
 
     def __init__(self, lab):
         if not re.fullmatch(r"[a-z][a-z0-9-]{0,23}", lab):
-            raise LabError(f"lab name '{lab}': use 1-24 of a-z, 0-9 and '-',"
-                           " a letter first")
+            raise LabError(f'invalid lab name "{lab}": expected 1 to 24 of the'
+                           " characters a-z, 0-9 and '-', starting with a letter")
         self.lab = lab
         self.run = f"{RUN_DIR}/{lab}"
         self.disk = f"{DISK_DIR}/{lab}"
@@ -47,8 +47,8 @@ class Places:
         for path in (self.run, self.disk):
             shutil.rmtree(path, ignore_errors=True)
             if os.path.exists(path):
-                raise LabError(f"cannot remove {path}; what still uses it?"
-                               " (findmnt, fuser)")
+                raise LabError(f'cannot remove "{path}": it might still be in'
+                               " use; check with findmnt and fuser")
 
 
 def node_names(count):
