@@ -177,6 +177,20 @@ step_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
 static const char *const wait_arguments[] = {"crm_resource", "--wait",
                                              "--timeout=120", NULL};
 
+static int
+idle_wait(struct mu_tool *tool, const struct mu_setup_manager *manager,
+          const char *purpose)
+{
+    int code = step_run(tool, manager, purpose, wait_arguments);
+
+    if (code && !mu_setup_machine_is_interrupted()) {
+        mu_tool_warn(tool, "a failed or blocked resource can keep the cluster "
+                           "from becoming idle; repair such resources and run "
+                           "\"crm_resource --cleanup\" before you retry");
+    }
+    return code;
+}
+
 /* ---- Plans --------------------------------------------------------------- */
 
 static bool
@@ -301,7 +315,7 @@ int
 mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
     struct mu_doc *cib = NULL;
-    int code = step_run(tool, to, "wait for the probes", wait_arguments);
+    int code = idle_wait(tool, to, "wait for the probes");
 
     if (!code) {
         code = mu_setup_manager_cib(tool, to, &cib);
@@ -419,9 +433,7 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
     if (!code && !match_find(top, top, is_saved_set)) {
         code = attributes_save(tool, from, cib);
     }
-    return code ? code
-                : step_run(tool, from, "wait for running operations",
-                           wait_arguments);
+    return code ? code : idle_wait(tool, from, "wait for running operations");
 }
 
 int
