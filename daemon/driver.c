@@ -114,7 +114,7 @@ folder_make(const char *path, mode_t mode, struct mu_errbuf *err)
     if (mkdir(path, mode) == 0 ? chmod(path, mode) < 0 : errno != EEXIST) {
         int error = -errno;
 
-        mu_errbuf_set(err, "cannot make the folder %s: %s", path,
+        mu_errbuf_set(err, "cannot create directory \"%s\": %s", path,
                       strerror(-error));
         return error;
     }
@@ -146,13 +146,15 @@ request_log(const struct mu_request *request)
         return;
     }
     /* Agents set attributes all the time. */
-    mu_log(request->type == MU_REQUEST_ATTRIBUTE ? MU_TRACE_DEBUG : MU_TRACE_INFO,
-           "%s asks for: %s%s%s%s%s%s%s (%s%s%s)", request->user, word,
-           request->name ? " " : "", request->name ? request->name : "",
-           request->resource ? " " : "", request->resource ? request->resource : "",
-           request->node ? " on " : "", request->node ? request->node : "",
-           request->program ? request->program : "a program without a name",
-           request->message ? ": " : "", request->message ? request->message : "");
+    mu_log(
+        request->type == MU_REQUEST_ATTRIBUTE ? MU_TRACE_DEBUG : MU_TRACE_INFO,
+        "user \"%s\" requested %s%s%s%s%s%s%s (%s%s%s)", request->user, word,
+        request->name ? " " : "", request->name ? request->name : "",
+        request->resource ? " " : "",
+        request->resource ? request->resource : "", request->node ? " on " : "",
+        request->node ? request->node : "",
+        request->program ? request->program : "unknown program",
+        request->message ? ": " : "", request->message ? request->message : "");
 }
 
 /* ---- Steps and effects --------------------------------------------------- */
@@ -254,6 +256,7 @@ trace_log(const struct mu_trace *trace)
         .resource = trace->resource,
         .node = trace->node,
         .operation = trace->op_name,
+        .kind = trace->kind,
     };
 
     mu_log_with(trace->level, &fields, "%s", trace->text);
@@ -358,9 +361,10 @@ driver_step(struct mu_driver *driver, struct mu_event *event)
     mu_core_step(driver->core, event, &effects);
     took_ms = mu_clock_now().ms - now.ms;
     if (took_ms >= STEP_LONG_MS) {
-        mu_log(MU_TRACE_WARNING,
-               "thinking took %lld ms, during which nothing else was done",
-               (long long)took_ms);
+        mu_log_with(MU_TRACE_WARNING,
+                    &(struct mu_log_fields){.kind = MU_LOG_EVENT_LOOP_BLOCKED},
+                    "event loop blocked for %lld ms while processing one event",
+                    (long long)took_ms);
     }
     for (uint32_t i = 0; i < effects.count; i++) {
         effect_perform(driver, &effects.items[i]);
@@ -401,7 +405,7 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
     if (!error) {
         error = mu_store_open(&config, &driver->store, err);
         if (error == -EBUSY) {
-            mu_errbuf_wrap(err, "another musterd runs on this node");
+            mu_errbuf_wrap(err, "another musterd is running on this node");
         }
     }
     if (!error) {
@@ -461,12 +465,13 @@ open_exec(struct mu_driver *driver, struct mu_errbuf *err)
         mu_fence_checks_new(driver->exec, node_reply_send, driver);
     count = mu_exec_recover(driver->exec);
     if (count > 0) {
-        mu_log(MU_TRACE_INFO,
-               "%d operations of a daemon before this one are still running",
-               count);
+        mu_log(
+            MU_TRACE_INFO,
+            "%d operations started by the previous musterd are still running",
+            count);
     } else if (count < 0) {
         mu_log(MU_TRACE_WARNING,
-               "cannot look for operations of a daemon before this one: %s",
+               "cannot check for operations left by the previous musterd: %s",
                strerror(-count));
     }
     return 0;
@@ -693,9 +698,9 @@ on_changed(void *user)
     if (trouble) {
         mu_text_format(status, sizeof(status), "%s", trouble);
     } else if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE) {
-        mu_text_format(status, sizeof(status), "%s, %u of %u nodes present",
+        mu_text_format(status, sizeof(status), "%s, %u of %u nodes online",
                        mu_core_is_quorate(driver->core) ? "quorate"
-                                                        : "without quorum",
+                                                        : "no quorum",
                        state->members_count, mu_state_count_voters(state));
     }
     if (strcmp(status, driver->status) != 0) {
@@ -788,7 +793,9 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->journal = mu_event_log_open(driver->config.settings->state_folder,
                                         on_kept, driver->api);
     if (!driver->journal) {
-        mu_log(MU_TRACE_WARNING, "history will not outlive this daemon: %s",
+        mu_log(MU_TRACE_WARNING,
+               "cannot open the event history file, so the "
+               "history will be lost when musterd exits: %s",
                strerror(errno));
     }
     mu_text_format(path, sizeof(path), "%s/musterd.sock",
@@ -805,7 +812,7 @@ request_refuse(struct mu_driver *driver, uint64_t client, uint64_t request)
         .client = client,
         .request = request,
         .error = -ENOTCONN,
-        .text = trouble ? trouble : "this node is not part of the cluster yet",
+        .text = trouble ? trouble : "this node has not joined the cluster yet",
     };
 
     mu_api_reply(driver->api, &reply);
@@ -845,7 +852,8 @@ transfer_query_send(void *user, const struct mu_request *request)
                                       .client = request->client,
                                       .request = request->request,
                                       .error = -EAGAIN,
-                                      .text = "too many requests are waiting; try again later"});
+                                      .text = "too many requests are pending; "
+                                              "try again later"});
     }
     arm_once(&driver->work, 0);
 }
@@ -971,7 +979,9 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
     for (uint32_t i = 0; i < map->nodes_count; i++) {
         before += map->nodes[i].id < driver->node_id;
     }
-    mu_log(MU_TRACE_INFO, "Corosync's nodelist has changed: %u nodes",
+    mu_log(MU_TRACE_INFO,
+           "the Corosync nodelist has changed and now has %u "
+           "nodes",
            map->nodes_count);
     driver->map_digest = map_digest(map);
     if (mu_ring_map_find(map, driver->node_id)) {
@@ -992,11 +1002,15 @@ state_retire(struct mu_driver *driver, const char *why)
     static char path[PATH_MAX]; /* Too large for the stack. */
 
     if (mu_retire_state(driver->config.settings->state_folder, path, &err) < 0) {
-        mu_log(MU_TRACE_ERROR, "%s, and cannot be retired: %s", why, err.text);
+        mu_log(MU_TRACE_ERROR, "%s, and it cannot be moved aside: %s", why,
+               err.text);
         driver_exit(driver, MU_DRIVER_EXIT_FAILED);
         return;
     }
-    mu_log(MU_TRACE_ERROR, "%s; it was moved to %s; to use it again, see musterd(8)", why, path);
+    mu_log(MU_TRACE_ERROR,
+           "%s; moved it to \"%s\"; to restore it, see FILES "
+           "in musterd(8)",
+           why, path);
     driver_exit(driver, MU_DRIVER_EXIT_RETIRED);
 }
 
@@ -1033,16 +1047,17 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         /* Names are how the configuration speaks of nodes: without one there
          * is nothing we could do, and much that we could do wrong. */
         mu_log(MU_TRACE_ERROR,
-               "node %u, which is us, is not in the nodelist of "
-               "corosync.conf: add it, with its name, and run "
-               "\"corosync-cfgtool -R\"; %s",
+               "this node (ID %u) is not in the nodelist of corosync.conf; add "
+               "it with its name and run \"corosync-cfgtool -R\"; %s",
                node_id,
-               driver->is_booted ? "going on as before" : "waiting for that");
+               driver->is_booted ? "continuing with the previous nodelist"
+                                 : "musterd waits until then");
         return;
     }
     if (!driver->is_booted) {
-        mu_log(MU_TRACE_INFO, "this is node %u (%s) of the cluster \"%s\"",
-               node_id, name, map->cluster_name);
+        mu_log(MU_TRACE_INFO,
+               "running as node ID %u (\"%s\") of cluster \"%s\"", node_id,
+               name, map->cluster_name);
         driver->node_id = node_id;
         mu_exec_node_set(driver->exec, name, node_id);
         driver->map_digest = map_digest(map);
@@ -1055,15 +1070,15 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
     /* Who we are is part of everything that the core has said so far. */
     if (driver->node_id != node_id) {
         mu_log(MU_TRACE_ERROR,
-               "Corosync says that we are node %u and no longer node %u: "
-               "starting anew",
+               "Corosync changed this node's ID to %u from %u; restarting "
+               "musterd",
                node_id, driver->node_id);
         driver_exit(driver, MU_DRIVER_EXIT_AGAIN);
         return;
     }
     if (!driver->is_renamed &&
         mu_digest_is_equal(map_digest(map), driver->map_digest)) {
-        mu_log(MU_TRACE_INFO, "Corosync's nodelist is as it was");
+        mu_log(MU_TRACE_INFO, "the Corosync nodelist is unchanged");
         map_tell(driver, map); /* The quorum options may have changed. */
         return;
     }
@@ -1071,10 +1086,25 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
 }
 
 static void
+quorum_log(bool is_quorate)
+{
+    if (is_quorate) {
+        mu_log_with(MU_TRACE_INFO, &(struct mu_log_fields){.kind = MU_LOG_QUORUM_ACQUIRED},
+                    "quorum acquired");
+    } else {
+        mu_log_with(MU_TRACE_WARNING, &(struct mu_log_fields){.kind = MU_LOG_QUORUM_LOST},
+                    "quorum lost: this node's partition has too few votes");
+    }
+}
+
+static void
 quorum_step(struct mu_driver *driver, struct mu_event_quorum quorum)
 {
     struct mu_event event = {.type = MU_EVENT_QUORUM, .quorum = quorum};
 
+    if (quorum.is_quorate != driver->contest.quorum.is_quorate) {
+        quorum_log(quorum.is_quorate);
+    }
     if (mu_ring_contest_quorum(&driver->contest, &quorum)) {
         mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event.quorum);
     }
@@ -1200,8 +1230,8 @@ on_again(void *user)
     if (!driver->is_renamed && is_map_taken(driver)) {
         return;
     }
-    mu_log(MU_TRACE_WARNING, "starting anew to take Corosync's nodelist over; "
-                             "services go on");
+    mu_log(MU_TRACE_WARNING, "restarting musterd to apply the new Corosync "
+                             "nodelist; resources keep running");
     driver_exit(user, MU_DRIVER_EXIT_AGAIN);
 }
 

@@ -35,17 +35,22 @@ struct options {
 static const char usage[] =
     "usage: musterd [-f] [-v] [--config FILE]\n"
     "\n"
-    "The cluster manager's daemon. It needs a running Corosync and waits for\n"
-    "it; \"muster status\" shows what it does.\n"
+    "Run the Muster cluster daemon. If Corosync is not running, musterd waits\n"
+    "for it. Use \"muster status\" to show the state of the cluster.\n"
     "\n"
-    "  -f, --foreground   log to standard error, also under systemd\n"
-    "  -v, --verbose      log details for developers\n"
-    "      --config FILE  settings (default /etc/muster/muster.conf)\n"
+    "  -f, --foreground   log to standard error, even under systemd\n"
+    "  -v, --verbose      log debug messages\n"
+    "      --config FILE  read settings from FILE (default: "
+    "/etc/muster/muster.conf)\n"
     "      --version      print the version and exit\n"
-    "  -h, --help         print this and exit\n"
+    "  -h, --help         print this help and exit\n"
     "\n"
-    "exit status: 0 asked to stop; 1 cannot start; 2 wrong options or\n"
-    "settings; 3 another musterd runs here; 4 wants to be started again\n";
+    "exit status:\n"
+    "  0  stopped on request\n"
+    "  1  failed\n"
+    "  2  invalid option or setting\n"
+    "  3  another musterd is running on this node\n"
+    "  4  restart required\n";
 
 /* Returns a negative number to go on, or what to exit with. */
 static int
@@ -85,8 +90,7 @@ options_read(int argc, char **argv, struct options *ret_options)
     }
     if (optind < argc) {
         fprintf(stderr,
-                "musterd: \"%s\" is not expected; see "
-                "\"musterd --help\"\n",
+                "musterd: unexpected argument \"%s\"; see \"musterd --help\"\n",
                 argv[optind]);
         return MU_DRIVER_EXIT_USAGE;
     }
@@ -179,7 +183,8 @@ pid_file_write(const struct mu_settings *settings)
     pid_file_path(settings, path, sizeof(path));
     file = fopen(path, "we");
     if (!file || fprintf(file, "%d\n", (int)getpid()) < 0) {
-        mu_log(MU_TRACE_WARNING, "cannot write %s: %s", path, strerror(errno));
+        mu_log(MU_TRACE_WARNING, "cannot write \"%s\": %s", path,
+               strerror(errno));
     }
     if (file) {
         fclose(file);
@@ -190,11 +195,12 @@ static void
 on_signal(void *user, int number)
 {
     if (number == SIGTERM && mu_unit_job_is_restart()) {
-        mu_log(MU_TRACE_INFO, "systemd restarts this daemon: services go on");
+        mu_log(MU_TRACE_INFO, "systemd is restarting musterd; resources keep "
+                              "running");
         mu_driver_leave(user);
         return;
     }
-    mu_log(MU_TRACE_INFO, "asked to stop by signal %d", number);
+    mu_log(MU_TRACE_INFO, "received signal %d; shutting down", number);
     mu_driver_shutdown(user);
 }
 
@@ -215,9 +221,10 @@ daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
     };
 
     if (!boot_id_read(boot_id)) {
-        mu_log(MU_TRACE_ERROR, "cannot find the boot identity: neither "
-                               "MUSTER_BOOT_ID nor "
-                               "/proc/sys/kernel/random/boot_id is of use");
+        mu_log(MU_TRACE_ERROR,
+               "cannot determine the boot ID: MUSTER_BOOT_ID "
+               "is too long, or it is unset and "
+               "/proc/sys/kernel/random/boot_id cannot be read");
         return MU_DRIVER_EXIT_FAILED;
     }
     error = mu_driver_new(&config, &driver, &err);
@@ -228,7 +235,7 @@ daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
     pid_file_write(settings);
     if (mu_loop_signal_add(loop, SIGTERM, on_signal, driver) < 0 ||
         mu_loop_signal_add(loop, SIGINT, on_signal, driver) < 0) {
-        mu_log(MU_TRACE_ERROR, "cannot watch for signals");
+        mu_log(MU_TRACE_ERROR, "cannot install signal handlers");
         mu_driver_free(driver);
         return MU_DRIVER_EXIT_FAILED;
     }
@@ -270,11 +277,15 @@ main(int argc, char **argv)
             mu_log(MU_TRACE_ERROR, "out of memory");
             return MU_DRIVER_EXIT_FAILED;
         }
-        mu_log(MU_TRACE_INFO, "musterd %s starts", PACKAGE_VERSION);
+        mu_log_with(MU_TRACE_INFO,
+                    &(struct mu_log_fields){.kind = MU_LOG_DAEMON_STARTED},
+                    "musterd %s starting", PACKAGE_VERSION);
         exit_code = daemon_run(loop, &settings);
         mu_loop_free(loop);
     } while (exit_code == MU_DRIVER_EXIT_RETIRED);
-    mu_log(MU_TRACE_INFO, "musterd ends with exit status %d", exit_code);
+    mu_log_with(MU_TRACE_INFO,
+                &(struct mu_log_fields){.kind = MU_LOG_DAEMON_STOPPED},
+                "musterd exiting with status %d", exit_code);
     mu_log_done();
     return exit_code;
 }

@@ -293,7 +293,7 @@ class Chaos:
             for line in log[self.read_logs.get(name, 0):].splitlines():
                 if BAD_LINES.search(line):
                     self.find("daemon", f"{name}: {line}")
-                if "starts the cluster from its disk" in line and not may_forget:
+                if "starting the cluster from its stored state" in line and not may_forget:
                     self.find("forgot", f"{name}: the state of a running cluster was thrown"
                               f" away: {line}")
             self.read_logs[name] = len(log)

@@ -96,10 +96,10 @@ class Daemon(LabTest):
         here = {name for name, (node, _) in self.services().items()
                 if node == "node2"}
         self.assertTrue(here)
-        before = self.log("node2").count("exit status 0")
+        before = self.log("node2").count("exiting with status 0")
         self.lab.stop_daemon("node2")
         self.lab.wait(lambda: not self.daemon("node2"), "it ends")
-        self.assertEqual(self.log("node2").count("exit status 0"), before + 1)
+        self.assertEqual(self.log("node2").count("exiting with status 0"), before + 1)
         self.lab.wait(lambda: all(
             self.services().get(name, ("node2",))[0] != "node2"
             for name in here), "its services run elsewhere")
@@ -197,7 +197,7 @@ class Daemon(LabTest):
                       "node1 says what is wrong")
         self.assertEqual(self.daemon("node1"), pid)
         self.reload_before(["node1"])
-        self.lab.wait(lambda: "is as it was" in self.log("node1"),
+        self.lab.wait(lambda: "nodelist is unchanged" in self.log("node1"),
                       "node1 sees that all is well")
         self.assertEqual(self.daemon("node1"), pid)
         self.assertEqual(self.services(), before)

@@ -115,7 +115,7 @@ property stonith-enabled=true
 @unittest.skipUnless(shutil.which("nft"), "nftables is not installed")
 class OneWayLink(LabTest):
     def losses_seen(self):
-        return sum(self.lab.log(node, "musterd.log").count("has left the membership")
+        return sum(self.lab.log(node, "musterd.log").count("left the membership unexpectedly")
                    for node in self.lab.nodes)
 
     def test_a_node_that_still_answers_rejoins_and_is_not_fenced(self):
@@ -238,7 +238,7 @@ primitive fabric stonith:fence_fabric \\
         self.assertEqual([nodes[name]["can_be_fenced"] for name in
                           self.lab.nodes], [False] * 3, nodes)
         self.assertIn("no light", nodes["node1"]["devices"][0]["text"])
-        self.assertIn("it is here", nodes["node2"]["devices"][0]["text"])
+        self.assertIn("although it is online", nodes["node2"]["devices"][0]["text"])
         self.assertEqual(nodes["node3"]["devices"], [])
         self.assertIn('"node3.example.test:p3" in pcmk_host_map', nodes["node3"]["hint"])
 

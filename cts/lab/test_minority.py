@@ -124,7 +124,7 @@ class DeadQuorumDevice(Minority):
         self.wait_running("node1")
         self.lab.boot("qnetd")
         self.lab.boot("node2")
-        self.lab.wait(lambda: "votes back" in self.lab.log("node1", "musterd.log"), "the advice")
+        self.lab.wait(lambda: "restored the votes" in self.lab.log("node1", "musterd.log"), "the advice")
         self.lab.shell("node1", "corosync-qdevice </dev/null >/dev/null 2>&1")
         self.lab.wait(lambda: self.lab.cluster("node1").get("tolerates") == 1,
                       "the device has its vote again")

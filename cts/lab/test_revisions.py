@@ -85,7 +85,7 @@ class Revisions(LabTest):
                           ("primitive b", "added")})
         done = self.tool("diff", "0.99999")
         self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, r"kept are 0\.\d+ to 0\.\d+")
+        self.assertRegex(done.stderr, r"revisions 0\.\d+ to 0\.\d+ are available")
 
     def test_rollback_shows_asks_and_goes_back(self):
         self.define("a", "b")

@@ -125,7 +125,7 @@ class Ring(LabTest):
         before = len(self.lines("node2"))
         done = self.lab.run("node2", "corosync-cfgtool", "-H", check=False)
         self.assertIn("Could not shutdown", done.stderr)
-        self.wait_each(["node2"], "warning: Corosync was asked to stop",
+        self.wait_each(["node2"], "warning: refused a request to shut down Corosync",
                        "node2 says what to do instead", before)
         self.assertEqual(len(self.lines("node2")), before + 1)
         self.lab.shell("node2", "pkill ring_watch")

@@ -21,6 +21,7 @@ from lab import SKIPPED, run_tests  # noqa: E402
 
 BUILD = os.path.abspath(os.environ.get("MUSTER_BUILD", "."))
 TREE = os.environ.get("MUSTER_TREE")
+KINDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../lib/base/log_kind.def")
 BOOT_S = 150
 BOOTS_COUNT = 5
 WAIT_S = 150
@@ -342,6 +343,23 @@ class Systemd(unittest.TestCase):
         self.assertIn("/nowhere, is missing", said)
         self.assertEqual(said.count("is missing or not executable"), 1, said)
 
+    def check_message_ids(self):
+        """The journal selects messages by ID, and explains them from the catalog."""
+        with open(KINDS, encoding="utf-8") as file:
+            ids = dict(re.findall(r'^LOG_KIND\((\w+), "(\w+)"\)', file.read(), re.M))
+        run = self.machine.run
+        run("journalctl --update-catalog && journalctl --sync")
+        self.assertLessEqual(set(ids.values()), set(run("journalctl --list-catalog").split()))
+        for kind, message, explanation in (
+                ("DAEMON_STARTED", r"musterd \S+ starting", "Cluster daemon started"),
+                ("QUORUM_ACQUIRED", "quorum acquired", "Quorum acquired"),
+                ("NODE_JOINED", 'node "solo" is active', "Node solo joined"),
+                ("OPERATION_FAILED", 'monitor of resource "good" on node "solo" failed',
+                 "muster resource cleanup good")):
+            query = f"journalctl -q -u musterd MESSAGE_ID={ids[kind]}"
+            self.assertRegex(run(f"{query} -o cat"), rf"\A({message}.*\n?)+\Z")
+            self.assertIn(explanation, run(f"{query} -x"))
+
     def test_musterd_under_its_unit(self):
         """Services outlive the daemon, are taken over again, and are stopped
         before Corosync when the daemon is stopped."""
@@ -374,6 +392,7 @@ class Systemd(unittest.TestCase):
         # What the operator finds by the name of the resource.
         wait("journalctl -q -u musterd MUSTER_RESOURCE=good | grep good",
              "the journal has it")
+        self.check_message_ids()
 
         main = run("systemctl show -p MainPID --value test-good")
         other = run("pgrep -fx '/bin/sleep 54321'")

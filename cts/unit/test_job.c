@@ -196,7 +196,7 @@ START_TEST(nodes_that_may_still_take_it)
     nodes[2].obstacle = "it is down";
     ck_assert_uint_eq(pick(&scene, &entries), 0);
     ck_assert_str_eq(mu_job_why(&scene, mu_job_table_find(&jobs, id), &scratch),
-                     "node3: it is down, and others cannot run it");
+                     "node3: it is down, and the other nodes cannot run the job");
     rooms[2][0].capacity = 0;
     ck_assert_uint_eq(pick(&scene, &entries), 1);
     ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_GIVE_UP);
@@ -405,7 +405,7 @@ START_TEST(flood)
             (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job_of(1)});
         ck_assert_int_eq(answer.error, i < MU_JOBS_COUNT_MAX ? 0 : -ENOSPC);
     }
-    ck_assert_ptr_nonnull(strstr(answer.text, "no more fit"));
+    ck_assert_ptr_nonnull(strstr(answer.text, "job table is full"));
     ck_assert_uint_eq(jobs.jobs_count, MU_JOBS_COUNT_MAX);
     end(grant(1, 1, 1), 1, MU_JOB_EXITED, 0);
     ck_assert_uint_eq(submit(job_of(1)), MU_JOBS_COUNT_MAX + 1);
@@ -479,25 +479,25 @@ START_TEST(why_it_waits)
 
     job.needs = &need;
     job.needs_count = 1;
-    ck_assert_str_eq(why(submit(job)), "needs memory=64, at most 16 is free, on node1");
+    ck_assert_str_eq(why(submit(job)), "needs memory=64, but at most 16 is free (on node1)");
     need.name = "licence";
     ck_assert_str_eq(why(submit(job)),
-                     "needs licence=64, and no node says how much it has; tell it: muster "
-                     "node utilization node1 set licence AMOUNT");
+                     "needs licence=64, but no node defines this capacity; run \"muster "
+                     "node utilization node1 set licence AMOUNT\"");
     need.name = "memory";
     job.node = "node3";
     ck_assert_str_eq(why(submit(job)), "node3: it is in standby");
     job.node = "node9";
-    ck_assert_str_eq(why(submit(job)), "there is no node node9");
+    ck_assert_str_eq(why(submit(job)), "node \"node9\" not found");
     job.node = "";
     job.resource = "db";
     ck_assert_str_eq(why(submit(job)), "db is not active");
     job.is_held = true;
-    ck_assert_str_eq(why(submit(job)), "held; 'muster job release 6' lets it run");
+    ck_assert_str_eq(why(submit(job)), "held; run \"muster job release 6\" to release it");
     need.amount = 1;
     job.is_held = false;
     job.resource = "";
-    ck_assert_str_eq(why(submit(job)), "others come first");
+    ck_assert_str_eq(why(submit(job)), "queued behind other jobs");
 }
 END_TEST
 

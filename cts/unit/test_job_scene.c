@@ -162,7 +162,7 @@ START_TEST(job_gives_way_to_a_start)
     ck_assert_uint_eq(state.jobs.jobs[0].failed.count, 0);
     scene = mu_job_scene_make(&state, 1000, &scratch);
     ck_assert_str_eq(mu_job_why(&scene, &state.jobs.jobs[0], &scratch),
-                     "needs cpu=3, at most 2 is free, on b");
+                     "needs cpu=3, but at most 2 is free (on b)");
 }
 END_TEST
 

@@ -52,7 +52,7 @@ check_log(int ear, const char *line)
     mu_log(MU_TRACE_ERROR, "it goes on");
     heard = drain(ear);
     ck_assert_ptr_nonnull(strstr(heard, "it goes on\n"));
-    heard = strstr(heard, " lines before this are missing");
+    heard = strstr(heard, " earlier log messages were dropped");
     ck_assert_ptr_nonnull(heard);
     while (heard > text && heard[-1] >= '0' && heard[-1] <= '9') {
         heard--;

@@ -277,7 +277,7 @@ START_TEST(the_last_hundred_are_kept)
     ck_assert(mu_revision_is_sound(&state.revisions, 300));
     ck_assert_str_eq(content("201"), config(20, 1201));
     ck_assert_ptr_null(mu_revision_find(&state, "100", &err));
-    ck_assert_ptr_nonnull(strstr(err.text, "kept are 0.173 to 0.300"));
+    ck_assert_ptr_nonnull(strstr(err.text, "0.173 to 0.300 are available"));
 }
 END_TEST
 
@@ -303,8 +303,8 @@ START_TEST(content_is_bounded_in_bytes)
     ck_assert(mu_revision_is_sound(&state.revisions, 10));
     ck_assert_ptr_nonnull(mu_revision_find(&state, "8", NULL));
     ck_assert_ptr_null(mu_revision_find(&state, "1", &err));
-    ck_assert_ptr_nonnull(strstr(err.text, "no longer kept; the oldest that is "
-                                           "kept is 0.7"));
+    ck_assert_ptr_nonnull(strstr(err.text, "no longer stored; the oldest available "
+                                           "revision is 0.7"));
 }
 END_TEST
 

@@ -34,7 +34,10 @@ START_TEST(lines_are_taken_as_people_write_them)
     ck_assert_int_eq(take("   # log_level = error\n"), 0);
     ck_assert_int_eq(take("  log_level=Debug \r\n"), 0);
     ck_assert_int_eq(take("memory_lock = yes"), 0);
-    ck_assert_int_eq(take("state_folder = /srv/a b\n"), 0);
+    ck_assert_int_eq(take("fence_folder = /old"), 0);
+    ck_assert_int_eq(take("fence_directory = /new"), 0);
+    ck_assert_str_eq(settings.fence_folder, "/new");
+    ck_assert_int_eq(take("state_directory = /srv/a b\n"), 0);
     ck_assert_int_eq(take("ocf_root = /ocf#1   # agents\n"), 0);
     ck_assert_int_eq(take("lsb_folder = \"/lsb # x\"  # scripts\n"), 0);
     ck_assert_int_eq(settings.transfer_port, 5406);

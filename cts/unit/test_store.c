@@ -371,7 +371,7 @@ START_TEST(second_daemon_is_refused)
     struct mu_errbuf err;
 
     ck_assert_int_eq(mu_store_open(&config, &second, &err), -EBUSY);
-    ck_assert_ptr_nonnull(strstr(err.text, "in use by another daemon"));
+    ck_assert_ptr_nonnull(strstr(err.text, "locked by another process"));
 }
 END_TEST
 

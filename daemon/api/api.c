@@ -92,7 +92,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     number = api->host.submit(api->host.context, &wish);
     if (number == 0 || !mu_api_wait(api, call->client, number)) {
         mu_api_respond_error(api, call->client, -EAGAIN,
-                             "too many changes wait; try again in a moment");
+                             "too many changes are pending; try again later");
         return;
     }
     if (wish.type == MU_REQUEST_NODE_QUERY) {
@@ -147,8 +147,8 @@ mu_api_request(struct mu_api *api, uint64_t client,
     mu_arena_reset(&api->scratch);
     if (!json_is_object(request)) {
         mu_api_respond_error(api, client, -EBADMSG,
-                      "the request is no JSON object; is the tool of another "
-                      "version?");
+                             "invalid request: expected a JSON object; compare "
+                             "versions with \"muster version\"");
     } else {
         answer_request(api, &(struct mu_api_call){client, credentials, request});
     }

@@ -137,7 +137,8 @@ mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
                       size_t size)
 {
     static const char nothing[] =
-        "{\"error\":{\"code\":-13,\"text\":\"the answer is not for you\"}}";
+        "{\"error\":{\"code\":-13,\"text\":\"permission denied: your roles do "
+        "not allow you to read the response\"}}";
     struct mu_acl_view *view = limits_of(api, client);
     char *clean;
 

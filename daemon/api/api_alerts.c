@@ -17,13 +17,13 @@ mu_api_alerts_begin(struct mu_api *api, uint64_t client, const char *id,
     if (!api->host.alert_test || !core ||
         (mu_core_get_phase(core) != MU_CORE_ACTIVE &&
          !mu_core_list_awaited(core, &api->scratch))) {
-        mu_errbuf_set(err, "this node has not received the state of the cluster "
-                           "yet; try again in a moment");
+        mu_errbuf_set(err, "this node has not received the cluster state yet; "
+                           "try again later");
         return -EAGAIN;
     }
     if (test->results) {
-        mu_errbuf_set(err, "somebody else tests the alerts now; try again in a "
-                           "moment");
+        mu_errbuf_set(err,
+                      "another alert test is in progress; try again later");
         return -EBUSY;
     }
     /* What cannot even be started is told at once. */
@@ -37,12 +37,12 @@ mu_api_alerts_begin(struct mu_api *api, uint64_t client, const char *id,
     test->results = NULL;
     if (id) {
         mu_errbuf_set(err,
-                      "there is no alert \"%.64s\" that is enabled; see which there "
-                      "are: muster configure show type:alert",
+                      "alert \"%.64s\" not found or not enabled; run \"muster "
+                      "configure show type:alert\" to list the alerts",
                       id);
     } else {
-        mu_errbuf_set(err, "there is no alert that is enabled; make one: muster "
-                           "configure alert ID PROGRAM to RECIPIENT");
+        mu_errbuf_set(err, "no alert is enabled; add one with \"muster "
+                           "configure alert ID PROGRAM to RECIPIENT\"");
     }
     return -ENOENT;
 }

@@ -115,7 +115,10 @@ answer_wait(struct mu_api *api, const struct mu_api_call *call)
     if (core && mu_core_is_at_rest(core)) {
         mu_api_respond(api, call->client, json_pack("{s:b}", "idle", 1));
     } else if (!mu_api_wait(api, call->client, 0)) {
-        mu_api_respond_error(api, call->client, -EAGAIN, "too many clients wait");
+        mu_api_respond_error(api, call->client, -EAGAIN,
+                             "too many clients are waiting for "
+                             "the cluster to become idle; try "
+                             "again later");
     }
 }
 
@@ -126,7 +129,8 @@ answer_events(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond(api, call->client, json_pack("{s:b}", "subscribed", 1));
     } else {
         mu_api_respond_error(api, call->client, -EAGAIN,
-                             "too many clients listen");
+                             "too many clients are subscribed to events; try "
+                             "again later");
     }
 }
 
@@ -163,7 +167,9 @@ configuration_tell(struct mu_api *api, uint64_t client, const struct mu_sight *s
     if (text) {
         mu_api_access_respond(api, client, text, size);
     } else {
-        mu_api_respond_error(api, client, -ENOMEM, "the answer could not be made");
+        mu_api_respond_error(api, client, -ENOMEM,
+                             "cannot build the response: out of "
+                             "memory");
     }
     free(text);
 }
@@ -193,8 +199,8 @@ answer_timeline(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond(api, call->client, one);
     } else {
         mu_api_respond_error(api, call->client, -ENOENT,
-                      "no such timeline is known on this node; see which there "
-                      "are: muster timeline");
+                             "timeline not found on this node; run \"muster "
+                             "timeline\" to list the timelines");
     }
 }
 
@@ -206,9 +212,10 @@ answer_state(struct mu_api *api, const struct mu_api_call *call)
     struct mu_span picture;
 
     if (!core || mu_core_get_phase(core) != MU_CORE_ACTIVE) {
-        mu_api_respond_error(api, call->client, -EAGAIN,
-                      "this node has not received the state of the cluster "
-                      "yet; try again in a moment");
+        mu_api_respond_error(
+            api, call->client, -EAGAIN,
+            "this node has not received the cluster state yet; try "
+            "again later");
         return;
     }
     picture = mu_state_dump_encode(mu_core_get_state(core),

@@ -11,7 +11,8 @@
 #include "job/job.h"
 #include "node/core.h"
 
-static const char unknown_job[] = "no such job is known; see: muster job list --all";
+static const char unknown_job[] = "job not found; run \"muster job list "
+                                  "--all\" to list the jobs";
 
 /* Answers with what is about jobs; takes the reference. */
 static void
@@ -51,8 +52,8 @@ refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
 
     mu_api_access_refuse(api, call->client, -EAGAIN,
                          trouble ? trouble
-                                 : "this node has not received the state of the cluster "
-                                   "yet; try again in a moment");
+                                 : "this node has not received the cluster "
+                                   "state yet; try again later");
 }
 
 /* Returns the state, or null if it cannot answer for job 'id' (0: for all jobs). Until
@@ -98,7 +99,7 @@ submit(struct mu_api *api, const struct mu_api_call *call,
 
     if (number == 0 || !mu_api_wait(api, call->client, number)) {
         mu_api_access_refuse(api, call->client, -EAGAIN,
-                             "too many requests wait; try again in a moment");
+                             "too many requests are pending; try again later");
         return;
     }
     api->waiters[api->waiters_count - 1].is_job = true;
@@ -205,7 +206,8 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
         bool is_known = job && !is_hidden(api, call, id);
 
         mu_api_access_refuse(api, call->client, is_known ? -EACCES : -ENOENT,
-                             is_known ? "what a job prints is for its owner and root"
+                             is_known ? "permission denied: only the job's "
+                                        "owner and root can read its output"
                                       : unknown_job);
         return;
     }
@@ -216,10 +218,12 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(
             api, call->client, node ? -EHOSTDOWN : -ENODATA,
             node ? mu_text_make(&api->scratch,
-                                "what it printed lies on %s, which is not in the cluster "
-                                "now; ask again when it is back",
+                                "the job's output is stored on node \"%s\", "
+                                "which is offline; try again when the node is "
+                                "online",
                                 node->name)
-                 : "this part has not run yet, or so long ago that nothing is kept");
+                 : "no output is available: the task has not run yet, or its "
+                   "output has expired");
         return;
     }
     query.run = number;
@@ -227,7 +231,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     number = api->host.job_output(api->host.context, call->client, &query);
     if (number == 0 || !mu_api_wait(api, call->client, number)) {
         mu_api_access_refuse(api, call->client, -EAGAIN,
-                             "too many requests wait; try again in a moment");
+                             "too many requests are pending; try again later");
         return;
     }
     api->waiters[api->waiters_count - 1].is_for_facts = true;

@@ -13,7 +13,7 @@ static void
 respond(struct mu_api *api, uint64_t client, json_t *answer)
 {
     static const char failed[] =
-        "{\"error\":{\"code\":-12,\"text\":\"the answer could not be made\"}}";
+        "{\"error\":{\"code\":-12,\"text\":\"cannot build the response\"}}";
     char *text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
 
     /* Texts of agents that are no UTF-8 cannot be told in JSON. */
@@ -66,7 +66,7 @@ mu_api_respond_not_ready(struct mu_api *api, uint64_t client)
     respond(api, client,
             json_pack("{s:{s:i, s:s, s:b}}", "error", "code", -EAGAIN, "text",
                       trouble ? trouble
-                              : "this node has not received the state of the "
-                                "cluster yet; try again in a moment",
+                              : "this node has not received the cluster state "
+                                "yet; try again later",
                       "soon", !trouble || is_joining));
 }

@@ -184,7 +184,7 @@ client_queue(struct client *client, enum mu_frame_kind kind, const char *data,
         malloc(sizeof(*output) + MU_FRAME_HEADER_SIZE + size);
 
     if (!output) {
-        client_doom(client, "there is no memory for what it asked for");
+        client_doom(client, "out of memory for the response");
         return;
     }
     *output = (struct output){.size = MU_FRAME_HEADER_SIZE + size};
@@ -214,11 +214,11 @@ mu_ipc_send(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind kind,
         return;
     }
     if (size > MU_FRAME_RESPONSE_SIZE_MAX) {
-        client_doom(client, "the answer is too long");
+        client_doom(client, "the response is too large");
         return;
     }
     if (client->output_size > EVENTS_SIZE_MAX) {
-        client_doom(client, "it does not read what it is sent");
+        client_doom(client, "the client is not reading its responses");
         return;
     }
     if (kind == MU_FRAME_RESPONSE) {
@@ -249,8 +249,8 @@ client_handle(struct client *client)
     }
     rc = mu_frame_reader_next(&client->reader, &frame);
     if (rc < 0 || (rc > 0 && frame.kind != MU_FRAME_REQUEST)) {
-        client_doom(client, rc == -E2BIG ? "its request is too long"
-                                         : "it does not speak our language");
+        client_doom(client, rc == -E2BIG ? "the request is too large"
+                                         : "protocol error");
         return;
     }
     if (rc == 0) {
@@ -295,7 +295,7 @@ input_make_room(struct mu_ipc *ipc)
             }
         }
         if (size > INPUT_SIZE_MAX && largest) {
-            client_doom(largest, "unfinished requests take too much memory");
+            client_doom(largest, "incomplete requests use too much memory");
         }
     } while (size > INPUT_SIZE_MAX && largest);
 }
@@ -309,7 +309,7 @@ client_read(struct client *client)
     ssize_t count;
 
     if (!data) {
-        client_doom(client, "there is no memory for its request");
+        client_doom(client, "out of memory for the request");
         return;
     }
     input_make_room(client->ipc);
@@ -401,7 +401,9 @@ static void
 client_drop(struct client *client)
 {
     if (client->doom[0] != '\0') {
-        mu_log(MU_TRACE_WARNING, "client %d of %s is dropped: %s",
+        mu_log(MU_TRACE_WARNING,
+               "disconnecting client (pid %d, user \"%s\"): "
+               "%s",
                client->credentials.pid, client->credentials.user, client->doom);
         if (!client->output_first) {
             refuse(client->fd, client->doom);
@@ -440,10 +442,10 @@ client_sweep(struct client *client, struct mu_instant now)
     bool is_out_of_tokens = client->tokens_milli < 1000;
 
     if (is_unfinished && now.ms - client->request_since.ms >= STALL_MS) {
-        client_doom(client, "its request never ends");
+        client_doom(client, "timed out waiting for the rest of the request");
     } else if (client->output_first &&
                now.ms - client->output_moved.ms >= STALL_MS) {
-        client_doom(client, "it does not read what it is sent");
+        client_doom(client, "the client is not reading its responses");
     }
     client_count_tokens(client, now);
     if (is_out_of_tokens && !client->doom) {
@@ -515,7 +517,7 @@ ipc_accept(void *user, int fd, const struct mu_api_credentials *peer, const char
 
     if (!refusal && (ipc->clients_count >= CLIENTS_COUNT_MAX ||
                      (peer->uid != 0 && ipc->others_count >= OTHERS_COUNT_MAX))) {
-        refusal = "too many clients: try again later";
+        refusal = "too many clients; try again later";
     }
     if (!refusal) {
         int error = client_new(ipc, fd, peer);
@@ -523,7 +525,8 @@ ipc_accept(void *user, int fd, const struct mu_api_credentials *peer, const char
         if (!error) {
             return;
         }
-        mu_errbuf_set(&err, "cannot take another client: %s", strerror(-error));
+        mu_errbuf_set(&err, "cannot accept a client connection: %s",
+                      strerror(-error));
         refusal = err.text;
     }
     refuse(fd, refusal);
@@ -560,7 +563,7 @@ ipc_listen(struct mu_ipc *ipc, struct mu_errbuf *err)
         chmod(ipc->path, 0666) < 0 || listen(ipc->fd, CLIENTS_COUNT_MAX) < 0) {
         int error = -errno;
 
-        mu_errbuf_set(err, "cannot listen at %s: %s", ipc->path,
+        mu_errbuf_set(err, "cannot listen on socket \"%s\": %s", ipc->path,
                       strerror(-error));
         return error;
     }
@@ -581,7 +584,7 @@ mu_ipc_new(struct mu_loop *loop, const char *path,
     int error;
 
     if (strlen(path) >= sizeof(ipc->path)) {
-        mu_errbuf_set(err, "the path of the socket is too long: %s", path);
+        mu_errbuf_set(err, "socket path \"%s\" is too long", path);
         return -ENAMETOOLONG;
     }
     ipc = calloc(1, sizeof(*ipc));

@@ -109,8 +109,9 @@ user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names
     peer->is_unnamed = !names->user;
     if (!mu_credentials_grant(peer, names->groups)) {
         mu_errbuf_set(err,
-                      "%s may not use the cluster: log in again after being added to "
-                      "the group \"%s\", or \"%s\" for reading only%s%s",
+                      "permission denied: user \"%s\" has no access to the "
+                      "cluster; add the user to the group \"%s\" (or \"%s\" "
+                      "for read-only access) and log in again%s%s",
                       peer->user, MU_GROUP_CHANGE, MU_GROUP_VIEW,
                       names->incomplete ? "; " : "",
                       names->incomplete ? names->incomplete : "");
@@ -180,7 +181,8 @@ mu_ipc_peers_identify(struct mu_ipc_peers *peers, int fd)
         peers->waiting[peers->waiting_count++] = connection;
         return;
     } else {
-        mu_errbuf_set(&err, "too many clients wait for the name service: try again later");
+        mu_errbuf_set(&err, "too many clients are waiting for a name service "
+                            "lookup; try again later");
     }
     free(connection.gids);
     peers->function(peers->user, fd, NULL, err.text);

@@ -152,7 +152,7 @@ on_confchg(cpg_handle_t handle, const struct cpg_name *name,
     /* Corosync removes a member that it believes dead, even if it is us. */
     if (ring->view.has_ring &&
         !mu_ring_view_has(&ring->view, ring->node_id, (uint32_t)getpid())) {
-        ring->lost = "Corosync removed us from it";
+        ring->lost = "Corosync removed this daemon from the group";
     }
 }
 
@@ -237,11 +237,11 @@ on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
 
     (void)corosync_cfg_replyto_shutdown(handle, COROSYNC_CFG_SHUTDOWN_FLAG_NO);
     mu_log(MU_TRACE_WARNING,
-           is_asked ? "Corosync was asked to stop and goes on, as the cluster "
-                      "manager runs; \"systemctl stop musterd corosync\" moves "
-                      "services away first"
-                    : "Corosync was made to stop while the cluster manager "
-                      "runs: the other nodes will fence this one");
+           is_asked ? "refused a request to shut down Corosync while musterd "
+                      "is running; use \"systemctl stop musterd corosync\", "
+                      "which moves the resources away first"
+                    : "Corosync was forced to shut down while musterd is "
+                      "running; the other nodes will fence this node");
 }
 
 static void
@@ -289,9 +289,13 @@ ring_lose(struct mu_ring *ring, const char *why)
 
     if (!ring->is_waiting_logged) {
         ring->is_waiting_logged = true;
-        mu_log(MU_TRACE_WARNING, "out of the group: %s", why);
+        mu_log_with(MU_TRACE_WARNING,
+                    &(struct mu_log_fields){.kind = MU_LOG_COROSYNC_LOST},
+                    "left the Corosync process group: %s", why);
     }
-    mu_text_format(ring->trouble, sizeof(ring->trouble), "out of the group: %s",
+    mu_text_format(ring->trouble, sizeof(ring->trouble),
+                   "left the Corosync process group: "
+                   "%s",
                    why);
     if (ring->state == RING_JOINED) {
         ring->left_at = mu_clock_now();
@@ -322,8 +326,8 @@ dispatch_goes_on(struct mu_ring *ring, cs_error_t error, const char *what)
     if (error != CS_ERR_TRY_AGAIN && error != CS_ERR_TIMEOUT) {
         char why[128];
 
-        mu_text_format(why, sizeof(why), "%s connection: %s", what,
-                       error == CS_ERR_LIBRARY ? "Corosync is gone"
+        mu_text_format(why, sizeof(why), "%s connection failed: %s", what,
+                       error == CS_ERR_LIBRARY ? "Corosync has exited"
                                                : cs_text(error));
         ring_lose(ring, why);
     }
@@ -560,7 +564,7 @@ ring_wait(struct mu_ring *ring, const char *why)
                        why);
     } else {
         mu_text_format(ring->trouble, sizeof(ring->trouble),
-                       "waiting for Corosync: it does not answer yet");
+                       "waiting for Corosync: not responding yet");
     }
     if (!ring->is_absence_logged || is_absent != ring->is_absent) {
         ring->is_absence_logged = true;
@@ -583,7 +587,7 @@ ring_join(struct mu_ring *ring)
     if (error == CS_ERR_TRY_AGAIN || error == CS_ERR_EXIST) {
         /* Corosync is forming a ring, or has not seen our old self leave. */
         mu_text_format(ring->trouble, sizeof(ring->trouble),
-                       "waiting for Corosync: it is forming a ring");
+                       "waiting for Corosync: a new membership is forming");
         mu_loop_timer_arm(&ring->retry,
                           mu_instant_after(mu_clock_now(), RETRY_JOIN_MS));
         return;
@@ -595,7 +599,8 @@ ring_join(struct mu_ring *ring)
     if (error != CS_OK) {
         char why[128];
 
-        mu_text_format(why, sizeof(why), "it refuses us: %s", cs_text(error));
+        mu_text_format(why, sizeof(why),
+                       "Corosync refused the join request: %s", cs_text(error));
         ring_lose(ring, why);
         return;
     }
@@ -635,10 +640,12 @@ ring_connect(struct mu_ring *ring)
     if (error != CS_OK) {
         ring_close(ring);
         if (error == CS_ERR_LIBRARY || error == CS_ERR_TRY_AGAIN) {
-            mu_text_format(why, sizeof(why), "it is not running here");
+            mu_text_format(why, sizeof(why), "not running on this node");
         } else {
-            mu_text_format(why, sizeof(why), "its %s service says: %s", what,
-                           cs_text(error));
+            mu_text_format(why, sizeof(why),
+                           "the %s service returned an error: "
+                           "%s",
+                           what, cs_text(error));
         }
         ring_wait(ring, why);
         return;
@@ -683,7 +690,7 @@ ring_map_settled(void *user)
     struct mu_ring *ring = user;
 
     if (ring->cmap_fd >= 0 && ring_read_map(ring) != CS_OK) {
-        mu_log(MU_TRACE_WARNING, "cannot read Corosync's nodelist again");
+        mu_log(MU_TRACE_WARNING, "cannot reload the Corosync nodelist");
     }
 }
 
@@ -727,8 +734,8 @@ mu_ring_send(struct mu_ring *ring, const struct mu_effect_send *send)
     if (error) {
         /* A hole in our own sequence would confuse everybody: start over. */
         mu_log(MU_TRACE_ERROR,
-               "cannot queue a message of %zu bytes behind %zu waiting ones "
-               "(%s): joining the group again",
+               "cannot queue a message of %zu bytes with %zu already queued "
+               "(%s); rejoining the Corosync process group",
                send->bytes.size, ring->queue.size, strerror(-error));
         mu_ring_rejoin(ring);
     }
@@ -749,7 +756,7 @@ window_is_open(struct mu_ring *ring)
     }
     /* Corosync accepts messages and may drop them without a word. */
     mu_log(MU_TRACE_WARNING,
-           "Corosync has not delivered %u of our messages for %lld ms",
+           "Corosync has not delivered %u messages from this node for %lld ms",
            ring->window_count, (long long)(now.ms - ring->window_moved.ms));
     window_reset(ring);
     return true;
@@ -796,10 +803,12 @@ mu_ring_flush(struct mu_ring *ring)
             return;
         }
         if (error != CS_OK) {
-            mu_log(MU_TRACE_WARNING, "cannot send to the group: %s",
+            mu_log(MU_TRACE_WARNING,
+                   "cannot send to the Corosync process "
+                   "group: %s",
                    cs_text(error));
             /* From the loop: the caller may be in the middle of a step. */
-            ring->lost = "sending to it failed";
+            ring->lost = "a message could not be sent";
             mu_loop_timer_arm(&ring->resend, mu_clock_now());
             return;
         }
@@ -823,9 +832,14 @@ mu_ring_evict(struct mu_ring *ring, uint32_t node_id)
         (void)corosync_cfg_finalize(handle);
     }
     if (error == CS_OK) {
-        mu_log(MU_TRACE_WARNING, "made Corosync on node %u stop", node_id);
+        mu_log(MU_TRACE_WARNING,
+               "shut down Corosync on node ID %u, which was "
+               "fenced but was still a member",
+               node_id);
     } else {
-        mu_log(MU_TRACE_ERROR, "cannot make Corosync on node %u stop: %s",
+        mu_log(MU_TRACE_ERROR,
+               "cannot shut down Corosync on fenced node ID "
+               "%u: %s",
                node_id, cs_text(error));
     }
 }
@@ -837,7 +851,7 @@ mu_ring_rejoin(struct mu_ring *ring)
         return;
     }
     mu_ring_queue_clear(&ring->queue);
-    ring->lost = "joining it again";
+    ring->lost = "rejoining to resynchronize";
     mu_loop_timer_arm(&ring->resend, mu_clock_now());
 }
 

@@ -98,9 +98,11 @@ mu_ring_unblock_end(uint32_t *device_votes)
 {
     if (*device_votes > 0 && device_votes_set(*device_votes) == CS_OK) {
         mu_log(MU_TRACE_WARNING,
-               "the quorum device has its votes back after a forced start; %s",
+               "restored the votes of the quorum device after a forced start; "
+               "%s",
                device_restart() ? "restarting corosync-qdevice"
-                                : "restart corosync-qdevice on this node");
+                                : "run \"systemctl restart corosync-qdevice\" "
+                                  "on this node");
         *device_votes = 0;
     }
 }

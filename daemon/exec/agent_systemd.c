@@ -115,7 +115,7 @@ on_reloaded(sd_bus_message *message, void *user, sd_bus_error *error)
     systemd->reload_slot = sd_bus_slot_unref(systemd->reload_slot);
     systemd->reload_covered = 0;
     if (sd_bus_message_is_method_error(message, NULL)) {
-        mu_log(MU_TRACE_WARNING, "systemd cannot reload its units: %s",
+        mu_log(MU_TRACE_WARNING, "cannot reload the systemd configuration: %s",
                sd_bus_message_get_error(message)->message);
     }
     for (struct mu_agent_systemd_op *op = systemd->ops; op; op = op->next) {
@@ -231,7 +231,7 @@ on_bus_broken(void *user)
 {
     struct mu_agent_systemd *systemd = user;
 
-    mu_log(MU_TRACE_WARNING, "the connection to systemd is lost, trying again");
+    mu_log(MU_TRACE_WARNING, "lost the connection to systemd; reconnecting");
     for (struct mu_agent_systemd_op *op = systemd->ops; op; op = op->next) {
         if (op->step != STEP_ANSWER) {
             op->slot = sd_bus_slot_unref(op->slot);
@@ -421,6 +421,7 @@ on_loaded(sd_bus_message *message, void *user, sd_bus_error *error)
     }
     if (sd_bus_message_read(message, "o", &path) < 0 ||
         !mu_text_format(op->unit_path, sizeof(op->unit_path), "%s", path)) {
+        /* Frozen: see base/phrase.h. */
         op_reason(op, "systemd's answer for %s makes no sense", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
         return 0;
@@ -507,7 +508,9 @@ unit_release(struct mu_agent_systemd_op *op)
     int rc = mu_agent_unit_release(systemd->config.drop_in_folder, op->unit);
 
     if (rc < 0) {
-        mu_log(MU_TRACE_WARNING, "%s: its drop-in cannot be removed: %s",
+        mu_log(MU_TRACE_WARNING,
+               "cannot remove the drop-in file of unit "
+               "\"%s\": %s",
                op->unit, strerror(-rc));
     }
     if (rc > 0) {
@@ -573,8 +576,8 @@ unit_take(struct mu_agent_systemd_op *op)
 
     if (rc < 0) {
         mu_log(MU_TRACE_WARNING,
-               "%s: systemd may stop it before us at shutdown: cannot write "
-               "its drop-in: %s",
+               "cannot write the drop-in file of unit \"%s\": %s; at shutdown, "
+               "systemd might stop the unit before musterd does",
                op->unit, strerror(-rc));
     }
     if (rc > 0 || (op->is_outdated && op->verb == VERB_START)) {
@@ -618,6 +621,7 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
     }
     op->active_state[0] = '\0';
     if (states_read(op, message) < 0 || op->active_state[0] == '\0') {
+        /* Frozen: see base/phrase.h. */
         op_reason(op, "systemd's answer for %s makes no sense", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
     } else if (op->step == STEP_JUDGE) {
@@ -659,6 +663,7 @@ on_job(sd_bus_message *message, void *user, sd_bus_error *error)
     }
     if (sd_bus_message_read(message, "o", &path) < 0 ||
         !mu_text_format(op->job_path, sizeof(op->job_path), "%s", path)) {
+        /* Frozen: see base/phrase.h. */
         op_reason(op, "systemd's answer for %s makes no sense", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
     }

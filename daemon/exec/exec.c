@@ -68,9 +68,9 @@ helpers_validate(struct mu_exec *exec)
     if (access(mu_text_make(&exec->arena, "%s/crm_attribute", folder), X_OK) <
         0) {
         mu_log(MU_TRACE_WARNING,
-               "agents will not be able to set attributes and promotion "
-               "scores: %s has no program crm_attribute; install it there, or "
-               "set helpers_folder in muster.conf",
+               "program crm_attribute not found in \"%s\", so agents cannot "
+               "set attributes or promotion scores; install it there, or set "
+               "helpers_directory in muster.conf",
                folder);
     }
 }
@@ -98,8 +98,8 @@ folders_make(struct mu_exec *exec, struct mu_errbuf *err)
     if (mkdir(exec->ops_folder, 0700) < 0 && errno != EEXIST) {
         int error = errno;
 
-        mu_errbuf_set(err, "cannot make %s: %s", exec->ops_folder,
-                      strerror(error));
+        mu_errbuf_set(err, "cannot create directory \"%s\": %s",
+                      exec->ops_folder, strerror(error));
         return -error;
     }
     helpers_validate(exec);
@@ -446,7 +446,8 @@ recover_one(struct mu_exec *exec, const struct mu_exec_record *record)
     mu_log_with(MU_TRACE_WARNING,
                 &(struct mu_log_fields){.resource = record->resource,
                                         .operation = record->op_name},
-                "%s: %s of the daemon before us still runs (pid %d)",
+                "resource \"%s\": %s operation started by the previous musterd "
+                "is still running (pid %d)",
                 record->resource, record->op_name, (int)found.pid);
     return true;
 }
@@ -740,8 +741,8 @@ own_tell(const struct mu_exec_op *op)
                     &(struct mu_log_fields){.resource = op->request.op.resource,
                                             .node = op->request.target,
                                             .operation = op->request.op.name},
-                    "%s was switched off and stays so: %s cannot switch it on: "
-                    "%s",
+                    "node \"%s\" was powered off and remains off: fence device "
+                    "\"%s\" cannot power it on: %s",
                     op->request.target, op->request.op.resource, op->reason);
     }
 }

@@ -286,7 +286,8 @@ learn(struct mu_exec_op *op)
         (void)agent_keep(op->exec, op->request.type, &ability);
     } else {
         mu_log(MU_TRACE_WARNING,
-               "%s does not say what it can do: it is taken to reboot",
+               "cannot read the metadata of fence agent \"%s\"; assuming that "
+               "it supports the reboot action",
                op->request.type);
     }
     if (strcmp(op->request.op.name, "metadata") == 0) {
@@ -328,10 +329,12 @@ list_judge(struct mu_exec_op *op)
             op->request.op.resource, wanted_of(op));
     } else if (rc == -ENOENT) {
         mu_exec_op_reason(op,
+                          /* Frozen: see base/phrase.h. */
                           "%s does not know %s: its list has no such name; "
                           "pcmk_host_map says what a device calls a node",
                           op->request.op.resource, wanted_of(op));
     } else if (op->reason[0] == '\0') {
+        /* Frozen: see base/phrase.h. */
         mu_exec_op_reason(op, "%s does not say which nodes it knows",
                           op->request.op.resource);
     }

@@ -67,7 +67,7 @@ static void
 on_metadata(void *user, const struct mu_exec_result *result)
 {
     struct mu_exec_ocf *agent = user;
-    struct mu_errbuf err = {.text = "it does not answer"};
+    struct mu_errbuf err = {.text = "the meta-data action failed"};
 
     agent->is_asked = false;
     agent->until = MU_INSTANT_NEVER;
@@ -76,8 +76,8 @@ on_metadata(void *user, const struct mu_exec_result *result)
             0) {
         agent->until = mu_instant_after(mu_clock_now(), AGAIN_MS);
         mu_log(MU_TRACE_WARNING,
-               "%s does not say which parameters it can reload: each change of "
-               "one will restart its resources (%s)",
+               "cannot determine the reloadable parameters of agent \"%s\", so "
+               "any parameter change will restart its resources: %s",
                agent->name, err.text);
     }
     for (struct mu_exec_queue *queue = agent->exec->queues; queue;

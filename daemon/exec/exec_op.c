@@ -337,8 +337,8 @@ on_timer(void *user)
     mu_log_with(MU_TRACE_WARNING,
                 &(struct mu_log_fields){.resource = op->record.resource,
                                         .operation = op->record.op_name},
-                "%s: %s has not ended in time, killing it", op->record.resource,
-                op->record.op_name);
+                "resource \"%s\": %s operation timed out; killing the agent",
+                op->record.resource, op->record.op_name);
     mu_exec_op_stop(op, MU_OP_END_TIMEOUT);
 }
 
@@ -423,8 +423,8 @@ op_retry(struct mu_exec_op *op)
                 &(struct mu_log_fields){.resource = op->request.op.resource,
                                         .node = op->request.target,
                                         .operation = op->request.op.name},
-                "%s: %s failed, trying again: %s", op->request.op.resource,
-                op->request.op.name, op->reason);
+                "fence device \"%s\": %s operation failed, retrying: %s",
+                op->request.op.resource, op->request.op.name, op->reason);
     mu_exec_op_close(op);
     op->reason[0] = '\0';
     op_launch(op);
@@ -444,8 +444,10 @@ op_killed(struct mu_exec_op *op, const struct mu_exec_exit *exit)
     if (exit->has_survivors) {
         mu_exec_op_reason(op, "could not be killed: a process hangs in the "
                               "kernel");
-        mu_log(MU_TRACE_ERROR, "%s: %s %s", op->record.resource,
-               op->record.op_name, op->reason);
+        mu_log(MU_TRACE_ERROR,
+               "cannot kill the %s operation of resource \"%s\": a process is in "
+               "uninterruptible sleep",
+               op->record.op_name, op->record.resource);
     }
     record_settle(op);
     if (op->is_preempted) {
@@ -493,7 +495,9 @@ leader_linger(struct mu_exec_op *op)
     op->exec->lingers = linger;
     if (mu_loop_fd_add(op->exec->config.loop, linger->pidfd, POLLIN, on_linger,
                        linger) < 0) {
-        mu_log(MU_TRACE_WARNING, "process %d will stay a zombie",
+        mu_log(MU_TRACE_WARNING,
+               "cannot monitor process %d for its exit; it "
+               "will remain a zombie",
                (int)linger->pid);
     }
 }

@@ -159,7 +159,10 @@ begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (mu_job_spec_read(job->spec, &arena, &order.spec) < 0) {
         /* From a newer version: the parent refuses an order without a command. */
-        mu_log(MU_TRACE_ERROR, "job %" PRIu64 ": what it is to run cannot be read", job->id);
+        mu_log(MU_TRACE_ERROR,
+               "cannot run job %" PRIu64 ": cannot decode its "
+               "specification",
+               job->id);
         order.spec = (struct mu_job_spec){.folder = "", .output = ""};
     }
     mu_job_run_begin(link->runner, &order);

@@ -291,6 +291,7 @@ command_become(struct run *run, int print_fd, int refuse_fd)
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     (void)umask(022);
     if (chdir(folder) < 0) {
+        /* Frozen: see base/phrase.h. */
         command_refuse(refuse_fd, "folder %s on %s: %s", folder, run->order.node,
                        strerror(errno));
     }
@@ -554,7 +555,9 @@ main(int argc, char **argv)
         return mu_job_tidy(argv[2]);
     }
     if (argc != 2 || chdir(argv[1]) < 0) {
-        (void)fputs("usage: muster-job [--tidy] FOLDER (musterd calls it)\n", stderr);
+        (void)fputs("usage: muster-job [--tidy] DIRECTORY (internal helper of "
+                    "musterd)\n",
+                    stderr);
         return EXIT_FAILURE;
     }
     setting_write("/proc/self/oom_score_adj", 0);

@@ -312,8 +312,10 @@ mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order)
         run = run_add(runner, order->number);
         rc = order_write(runner, order);
         if (rc < 0) {
-            mu_log(MU_TRACE_ERROR, "job %" PRIu64 ": cannot write to %s: %s", order->job,
-                   runner->config.folder, strerror(-rc));
+            mu_log(MU_TRACE_ERROR,
+                   "cannot start job %" PRIu64 ": cannot write "
+                   "\"%s\": %s",
+                   order->job, runner->config.folder, strerror(-rc));
         }
     }
     if (run) {
@@ -435,7 +437,8 @@ mu_job_runner_new(const struct mu_job_run_config *config, struct mu_job_runner *
     if (mkdir(config->folder, 0700) < 0 && errno != EEXIST) {
         int rc = -errno;
 
-        mu_errbuf_set(err, "cannot make %s for jobs: %s", config->folder, strerror(-rc));
+        mu_errbuf_set(err, "cannot create job directory \"%s\": %s",
+                      config->folder, strerror(-rc));
         mu_job_runner_free(runner);
         return rc;
     }

@@ -85,7 +85,8 @@ book_read(struct mu_alerts *alerts)
     if (data && mu_alert_queue_decode(&alerts->book,
                                       (struct mu_span){data, size}) < 0) {
         mu_log(MU_TRACE_WARNING,
-               "%s is not readable: alerts begin anew, and some may be missing",
+               "cannot load the alert queue \"%s\"; starting with an empty "
+               "queue, so some alerts might be lost",
                path);
     }
     free(data);
@@ -110,8 +111,8 @@ book_keep(struct mu_alerts *alerts)
     rc = book_write(alerts, bytes);
     if (rc < 0) {
         mu_log(MU_TRACE_ERROR,
-               "cannot write to %s: %s; alerts go on, but a daemon that ends now "
-               "may leave some out",
+               "cannot save the alert queue in \"%s\": %s; alerts are still "
+               "delivered, but pending alerts might be lost if musterd exits",
                alerts->folder, strerror(-rc));
         return;
     }
@@ -202,7 +203,7 @@ mu_alerts_new(const struct mu_alerts_config *config,
         (mkdir(alerts->folder, 0700) < 0 && errno != EEXIST)) {
         int error = -errno;
 
-        mu_errbuf_set(err, "cannot make the folder %s: %s", alerts->folder,
+        mu_errbuf_set(err, "cannot create directory \"%s\": %s", alerts->folder,
                       strerror(-error));
         mu_alerts_free(alerts);
         return error;
@@ -255,8 +256,8 @@ lost_tell(struct mu_alerts *alerts, uint32_t lost)
 {
     if (lost > 0 && !alerts->is_lost_told) {
         mu_log(MU_TRACE_ERROR,
-               "%d alerts wait already: more are dropped until their programs "
-               "have caught up",
+               "the alert queue is full (%d alerts); dropping new alerts until "
+               "the alert agents catch up",
                MU_ALERT_RUNS_MAX);
     }
     alerts->is_lost_told = lost > 0;

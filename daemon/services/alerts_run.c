@@ -57,9 +57,11 @@ run_end(struct mu_alerts *alerts, uint64_t number,
         const struct mu_alerts_result *result)
 {
     if (result->fault) {
-        mu_log(MU_TRACE_WARNING, "alert %s%s%s: %s: %s", result->alert,
-               *result->recipient ? " to " : "", result->recipient, result->path,
-               result->fault);
+        mu_log_with(MU_TRACE_WARNING,
+                    &(struct mu_log_fields){.kind = MU_LOG_ALERT_FAILED},
+                    "cannot deliver alert \"%s\"%s%s: %s: %s", result->alert,
+                    *result->recipient ? " to " : "", result->recipient,
+                    result->path, result->fault);
     }
     test_tell(alerts, result, number);
     mu_alert_queue_remove(&alerts->book, number);
@@ -126,16 +128,17 @@ on_agent_exit(void *user, const struct mu_exec_exit *exit)
     const char *fault = NULL;
 
     if (exit->has_survivors) {
-        fault = "not done in time, and could not be killed: a process hangs in the kernel";
+        fault = "timed out and could not be killed: a process is in "
+                "uninterruptible sleep";
     } else if (exit->is_killed) {
-        fault = "not done in time, killed";
+        fault = "timed out and was killed";
     } else if (exit->status != 0) {
         const char *errors = process->agent.streams[MU_EXEC_STDERR].tail;
 
         mu_text_format(text, sizeof(text), "%s %d%s%s",
-                       exit->signal ? "ended by signal" : "exit code",
-                       exit->signal ? exit->signal : exit->status, *errors ? ": " : "",
-                       errors);
+                       exit->signal ? "killed by signal" : "exit code",
+                       exit->signal ? exit->signal : exit->status,
+                       *errors ? ": " : "", errors);
         fault = text;
     }
     process_end(process, fault);
@@ -219,7 +222,7 @@ run_start(struct mu_alerts *alerts, const struct mu_alert_run *run)
     if (rc < 0) {
         char text[128];
 
-        mu_text_format(text, sizeof(text), "cannot be run: %s", strerror(-rc));
+        mu_text_format(text, sizeof(text), "cannot execute: %s", strerror(-rc));
         process_end(process, text);
         return;
     }

@@ -134,6 +134,7 @@ on_answer(void *user, const struct mu_exec_result *result)
         (void)json_object_set_new(question->way, "text",
                                   json_string(result->exit_reason
                                                   ? result->exit_reason
+                                                  /* Frozen: see base/phrase.h. */
                                                   : "it does not say why"));
     }
     check->waiting--;

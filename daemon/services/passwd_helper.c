@@ -169,7 +169,9 @@ main(int argc, char **argv)
 
     list = open_memstream(&groups, &size);
     if (argc < 3 || !list) {
-        (void)fputs("usage: muster-passwd UID GID... (musterd runs it)\n", stderr);
+        (void)fputs("usage: muster-passwd UID GID... (internal helper of "
+                    "musterd)\n",
+                    stderr);
         return EXIT_FAILURE;
     }
     uid = (uid_t)strtoul(argv[1], NULL, 10);

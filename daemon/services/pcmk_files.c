@@ -120,9 +120,10 @@ result_log(struct mu_pcmk_files *files, size_t writer, int result)
                result == ENOEXEC ? "bzip2 is missing or has failed"
                                  : strerror(result),
                writer == CIB_WRITER
-                   ? "until that is fixed, \"pcs config backup\" saves an "
+                   ? "until this is fixed, \"pcs config backup\" saves an "
                      "outdated configuration"
-                   : "to save no scheduler inputs, set pe-input-series-max=0");
+                   : "to disable saving scheduler inputs, set "
+                     "pe-input-series-max=0");
     }
     *last = result;
 }

@@ -194,7 +194,7 @@ on_timer(void *user)
     if (error) {
         /* Nothing depends on it; the next change tries again. */
         mu_log(MU_TRACE_WARNING,
-               "cannot find out what the cluster would survive: %s",
+               "cannot analyze which failures the cluster tolerates: %s",
                strerror(-error));
     }
 }

@@ -50,7 +50,7 @@ mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop,
     if (watchdog->fd < 0) {
         int error = -errno;
 
-        mu_errbuf_set(err, "cannot open the watchdog %s: %s", path,
+        mu_errbuf_set(err, "cannot open watchdog device \"%s\": %s", path,
                       strerror(-error));
         return error;
     }
@@ -60,7 +60,7 @@ mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop,
         timeout_s = TIMEOUT_S;
     }
     watchdog->timeout_ms = (int64_t)timeout_s * 1000;
-    mu_log(MU_TRACE_INFO, "the watchdog %s resets this machine after %d s",
+    mu_log(MU_TRACE_INFO, "using watchdog device \"%s\" with a timeout of %d s",
            path, timeout_s);
     watchdog_meal(watchdog);
     return 0;

@@ -146,8 +146,8 @@ mu_identity_store(const char *directory, const struct mu_identity *identity)
         (void)close(fd);
     }
     if (error) {
-        mu_log(MU_TRACE_WARNING, "cannot write %s/%s: %s", directory, file_name,
-               strerror(-error));
+        mu_log(MU_TRACE_WARNING, "cannot write \"%s/%s\": %s", directory,
+               file_name, strerror(-error));
     }
 }
 
@@ -173,8 +173,8 @@ mu_identity_bind(const char *directory, struct mu_identity *identity,
     if (mu_identity_load(directory, &stored) &&
         !mu_identity_is_same(&stored, identity, access(MARK_FILE, F_OK) == 0)) {
         mu_errbuf_set(err,
-                      "the stored state belongs to another cluster (\"%s\", "
-                      "with another name, UUID or key)",
+                      "the stored state belongs to another cluster (\"%s\"): "
+                      "the name, UUID or key differs",
                       stored.name);
         return -ESTALE;
     }

@@ -104,7 +104,10 @@ folders_open(struct mu_store *store, struct mu_errbuf *err)
     if (flock(store->folder_fd, LOCK_EX | LOCK_NB) < 0) {
         rc = errno == EWOULDBLOCK ? -EBUSY : -errno;
         if (rc == -EBUSY) {
-            mu_errbuf_set(err, "%s is in use by another daemon", store->path);
+            mu_errbuf_set(err,
+                          "state directory \"%s\" is locked by another "
+                          "process",
+                          store->path);
             return rc;
         }
         goto out;
@@ -133,7 +136,7 @@ folders_open(struct mu_store *store, struct mu_errbuf *err)
     rc = 0;
 out:
     if (rc < 0) {
-        mu_errbuf_set(err, "cannot open %s%s%s: %s", store->path,
+        mu_errbuf_set(err, "cannot open \"%s%s%s\": %s", store->path,
                       what == store->path ? "" : "/",
                       what == store->path ? "" : what, strerror(-rc));
     }
@@ -431,7 +434,7 @@ mu_store_open(const struct mu_store_config *config, struct mu_store **ret_store,
     if (rc == 0) {
         rc = worker_start(store);
         if (rc < 0) {
-            mu_errbuf_set(err, "cannot start the thread that writes: %s",
+            mu_errbuf_set(err, "cannot start the storage thread: %s",
                           strerror(-rc));
         }
     }
@@ -452,15 +455,19 @@ set_aside(struct mu_store *store, int folder, const char *name)
     (void)mu_text_format(aside, sizeof(aside), "%s.%" PRId64, name,
                          mu_clock_wall_ms());
     if (renameat(folder, name, store->conflict_fd, aside) < 0) {
-        mu_log(MU_TRACE_ERROR, "%s: %s is damaged and cannot be set aside: %s",
-               store->path, name, strerror(errno));
+        mu_log_with(MU_TRACE_ERROR,
+                    &(struct mu_log_fields){.kind = MU_LOG_STATE_CORRUPT},
+                    "state directory \"%s\": file \"%s\" is corrupt "
+                    "and cannot be moved aside: %s",
+                    store->path, name, strerror(errno));
         (void)unlinkat(folder, name, 0);
         return;
     }
-    mu_log(MU_TRACE_ERROR,
-           "%s: %s is damaged, set aside as conflict/%s; the state will be "
-           "taken from the other nodes",
-           store->path, name, aside);
+    mu_log_with(
+        MU_TRACE_ERROR, &(struct mu_log_fields){.kind = MU_LOG_STATE_CORRUPT},
+        "state directory \"%s\": file \"%s\" is corrupt and was moved to "
+        "\"conflict/%s\"; the state will be recovered from the other nodes",
+        store->path, name, aside);
 }
 
 static int
@@ -578,7 +585,8 @@ mu_store_load(struct mu_store *store, struct mu_store_content *ret_content,
         rc = steps_load(store, revision);
     }
     if (rc < 0) {
-        mu_errbuf_set(err, "cannot read %s: %s", store->path, strerror(-rc));
+        mu_errbuf_set(err, "cannot read \"%s\": %s", store->path,
+                      strerror(-rc));
         return rc;
     }
     *ret_content = (struct mu_store_content){

@@ -69,17 +69,18 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
     }
     if (view->is_blind) {
         mu_errbuf_set(err,
-                      "%s may not see anything of the cluster: no role permits "
-                      "it; root can give one: muster configure acl_target "
-                      "%s ROLE",
+                      "permission denied: user \"%s\" has no role that grants "
+                      "read access; root can assign one with \"muster "
+                      "configure acl_target %s ROLE\"",
                       view->user.name, view->user.name);
         return -EACCES;
     }
     if (kind->is_whole && !view->is_open) {
         mu_errbuf_set(err,
-                      "%s may not see all of the cluster, which this needs; "
-                      "its roles are shown by: muster configure show "
-                      "type:role type:acl_target",
+                      "permission denied: this request requires read access to "
+                      "the whole cluster, which user \"%s\" does not have; to "
+                      "list the roles, run \"muster configure show type:role "
+                      "type:acl_target\"",
                       view->user.name);
         return -EACCES;
     }
@@ -87,15 +88,17 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
         mu_acl_get(view->acl, mu_doc_first_named(mu_doc_root(view->cib), "configuration"),
                    NULL) != MU_ACL_WRITE) {
         mu_errbuf_set(err,
-                      "%s may not submit jobs: no role lets it change the whole "
-                      "configuration; the group muster-job is for jobs alone",
+                      "permission denied: user \"%s\" cannot submit jobs; this "
+                      "requires a role with write access to the whole "
+                      "configuration, or the group \"muster-job\"",
                       view->user.name);
         return -EACCES;
     }
     if (kind->is_raw && !view->is_writer) {
         mu_errbuf_set(err,
-                      "%s may not see passwords, which are in the replicated state; "
-                      "root can ask for it",
+                      "permission denied: user \"%s\" cannot read the "
+                      "replicated state, because it contains passwords; run "
+                      "the command as root",
                       view->user.name);
         return -EACCES;
     }
@@ -105,7 +108,7 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
         const struct mu_doc_element *alerts = mu_doc_first_named(configuration, "alerts");
 
         return mu_acl_check_write(view->acl, alerts ? alerts : configuration,
-                                  "run what is in", err);
+                                  "run the agents in", err);
     }
     return 0;
 }
@@ -127,14 +130,18 @@ mu_authorize_request(const struct mu_authorize_client *client,
     const struct mu_api_credentials *who = client->who;
 
     if (needs_change_right(kind, request) && !who->may_change) {
-        mu_errbuf_set(err, "%s may only look; changes are for root and the group muster",
+        mu_errbuf_set(err,
+                      "permission denied: user \"%s\" has read-only "
+                      "access; changes require root or the group "
+                      "\"muster\"",
                       who->user);
         return -EPERM;
     }
     if (who->is_job_only && !kind->is_job && !kind->is_open) {
         mu_errbuf_set(err,
-                      "%s may submit jobs and see its own, and nothing else; to see the "
-                      "cluster is for the group muster-view",
+                      "permission denied: user \"%s\" can only submit jobs and "
+                      "view their own jobs; read access to the cluster "
+                      "requires the group \"muster-view\"",
                       who->user);
         return -EPERM;
     }
@@ -169,7 +176,7 @@ config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct m
     int rc = mu_doc_parse(xml, &wanted, err);
 
     if (rc == 0 && !mu_doc_is(mu_doc_root(wanted), "configuration")) {
-        mu_errbuf_set(err, "the request holds no configuration");
+        mu_errbuf_set(err, "the request contains no configuration");
         rc = -EBADMSG;
     }
     if (rc == 0) {
@@ -181,8 +188,9 @@ config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct m
         } else {
             /* A client that sees only the status cannot know what it replaces. */
             mu_errbuf_set(err,
-                          "%s may not change the configuration: no role "
-                          "permits to see any of it",
+                          "permission denied: user \"%s\" cannot change the "
+                          "configuration without a role that grants read "
+                          "access to it",
                           view->user.name);
             rc = -EACCES;
         }
@@ -312,7 +320,8 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
         return 0;
     }
     if (!view->cib) {
-        mu_errbuf_set(err, "who may change what cannot be judged now; try again");
+        mu_errbuf_set(err, "cannot evaluate the access control lists at the "
+                           "moment; try again later");
         return -EAGAIN;
     }
     if (change->type == MU_REQUEST_CONFIG) {
@@ -359,8 +368,8 @@ mu_authorize_job_change(const struct mu_api_credentials *who, struct mu_errbuf *
         return 0;
     }
     mu_errbuf_set(err,
-                  "%s may not submit jobs: that is for root and the groups muster and "
-                  "muster-job",
+                  "permission denied: user \"%s\" cannot submit jobs; this "
+                  "requires root, or the group \"muster\" or \"muster-job\"",
                   who->user);
     return -EPERM;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/fence_answers.h"
+#include "base/phrase.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -28,14 +29,15 @@ fault_of(const json_t *way, bool is_member)
     }
     if (state && strcmp(state, "off") == 0) {
         return is_member && !json_is_true(json_object_get(way, "was_away"))
-                   ? "says that the node is off, but it is here: it switches another "
-                     "machine, or has not let it in"
+                   ? "reports the node as off although it is online; check "
+                     "pcmk_host_map, or unfence the node"
                    : NULL;
     }
     if (state && strcmp(state, "nobody") == 0) {
-        return "no node may run its agent: see its location constraints";
+        return "no node is allowed to run the fence agent; check the device's "
+               "location constraints";
     }
-    return text ? text : "does not answer";
+    return text ? text : "does not respond";
 }
 
 /* Adds what a node has found out about a device for 'node'. */
@@ -47,11 +49,16 @@ way_add(json_t *ways, const json_t *way, const char *node, const char *by,
     const char *fault = fault_of(way, is_member);
 
     if (target && strcmp(target, node) == 0) {
+        struct mu_arena arena;
+
+        mu_arena_init(&arena, 64 << 20);
+        fault = mu_phrase_translate(&arena, fault);
         (void)json_array_append_new(
             ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?}", "device",
                             text_of(way, "device"), "level", level_of(way),
                             "by", by, "state", text_of(way, "state"), "good",
                             !fault, "text", fault));
+        mu_arena_done(&arena);
     }
 }
 

@@ -42,7 +42,10 @@ form_text(struct form *form, const char *name)
     const json_t *value = json_object_get(form->json, name);
 
     if (value && !json_is_null(value) && !json_is_string(value)) {
-        form_refuse(form, "\"%s\" of a job must be a text", name);
+        form_refuse(form,
+                    "invalid value for job field \"%s\": expected a "
+                    "string",
+                    name);
     }
     return json_is_string(value)
                ? mu_arena_strdup(form->arena, json_string_value(value))
@@ -58,7 +61,9 @@ form_number(struct form *form, const char *name, int64_t min, int64_t max)
 
     if (value && !json_is_null(value) &&
         (!json_is_integer(value) || number < min || number > max)) {
-        form_refuse(form, "\"%s\" of a job must be a number from %" PRId64 " to %" PRId64,
+        form_refuse(form,
+                    "invalid value for job field \"%s\": expected a "
+                    "number from %" PRId64 " to %" PRId64,
                     name, min, max);
         return 0;
     }
@@ -71,7 +76,10 @@ form_flag(struct form *form, const char *name)
     const json_t *value = json_object_get(form->json, name);
 
     if (value && !json_is_null(value) && !json_is_boolean(value)) {
-        form_refuse(form, "\"%s\" of a job must be true or false", name);
+        form_refuse(form,
+                    "invalid value for job field \"%s\": expected true "
+                    "or false",
+                    name);
     }
     return json_is_true(value);
 }
@@ -87,7 +95,8 @@ form_command(struct form *form, struct mu_job_spec *spec)
         const char *word = json_string_value(json_array_get(words, i));
 
         if (!word) {
-            form_refuse(form, "\"command\" of a job must be an array of texts");
+            form_refuse(form, "invalid value for job field \"command\": "
+                              "expected an array of strings");
             return;
         }
         spec->words[spec->words_count++] = mu_arena_strdup(form->arena, word);
@@ -109,7 +118,10 @@ form_environment(struct form *form, struct mu_job_spec *spec)
     json_object_foreach(environment, name, value)
     {
         if (!json_is_string(value) || !name[0] || strchr(name, '=')) {
-            form_refuse(form, "\"%.64s\" cannot be set in an environment", name);
+            form_refuse(form,
+                        "invalid environment variable \"%.64s\": "
+                        "expected a name without \"=\" and a string value",
+                        name);
             return;
         }
         spec->environment[spec->environment_count++] =
@@ -130,12 +142,15 @@ form_needs(struct form *form, struct mu_job *job)
     {
         if (!json_is_integer(value) || json_integer_value(value) < 1 ||
             json_integer_value(value) > INT32_MAX) {
-            form_refuse(form, "what is needed of \"%.64s\" must be a number from 1 on",
+            form_refuse(form,
+                        "invalid amount for job requirement \"%.64s\": "
+                        "expected a positive integer",
                         name);
             return;
         }
         if (job->needs_count == MU_JOB_NEEDS_MAX) {
-            form_refuse(form, "a job has at most %d needs", MU_JOB_NEEDS_MAX);
+            form_refuse(form, "a job can have at most %d capacity requirements",
+                        MU_JOB_NEEDS_MAX);
             return;
         }
         job->needs[job->needs_count++] = (struct mu_job_need){
@@ -149,14 +164,16 @@ form_after(struct form *form, struct mu_job *job)
     const json_t *after = json_object_get(form->json, "after");
 
     if (json_array_size(after) > MU_JOB_AFTER_MAX) {
-        form_refuse(form, "a job can wait for at most %d others", MU_JOB_AFTER_MAX);
+        form_refuse(form, "a job can depend on at most %d other jobs",
+                    MU_JOB_AFTER_MAX);
         return;
     }
     for (size_t i = 0; i < json_array_size(after); i++) {
         const json_t *id = json_array_get(after, i);
 
         if (!json_is_integer(id) || json_integer_value(id) < 1) {
-            form_refuse(form, "\"after\" of a job must be an array of job numbers");
+            form_refuse(form, "invalid value for job field \"after\": expected "
+                              "an array of job IDs");
             return;
         }
         job->after[job->after_count++] = (uint64_t)json_integer_value(id);
@@ -184,7 +201,9 @@ form_check_names(struct form *form)
             is_known = is_known || strcmp(names[i], name) == 0;
         }
         if (!is_known) {
-            form_refuse(form, "a job has no \"%.64s\"; is the tool newer than musterd?",
+            form_refuse(form,
+                        "unknown job field \"%.64s\"; the client might "
+                        "be newer than musterd",
                         name);
         }
     }
@@ -204,11 +223,15 @@ form_user(struct form *form, const struct mu_api_credentials *credentials,
         return;
     }
     if (credentials->uid != 0) {
-        form_refuse(form, "%s may not submit jobs for %s; only root may submit for "
-                          "others",
+        form_refuse(form,
+                    "permission denied: user \"%s\" cannot submit jobs "
+                    "as user \"%s\"; this requires root",
                     credentials->user, user);
     } else if (!json_is_integer(uid)) {
-        form_refuse(form, "\"uid\" must say which number user %s has", user);
+        form_refuse(form,
+                    "missing job field \"uid\": expected the user ID of "
+                    "user \"%s\"",
+                    user);
     } else {
         job->user = user;
         spec->uid = (uint32_t)form_number(form, "uid", 0, UINT32_MAX);
@@ -249,7 +272,8 @@ submission_read(struct form *form, const struct mu_api_credentials *credentials,
     job->is_held = form_flag(form, "held");
     job->is_once = form_flag(form, "once");
     if (job->series[0] && credentials->uid != 0) {
-        form_refuse(form, "only root may submit what a schedule does");
+        form_refuse(form, "permission denied: only root can submit jobs for a "
+                          "schedule");
     }
     if (form->rc < 0) {
         return form->rc;
@@ -285,7 +309,8 @@ word_read(const json_t *request, const struct mu_api_credentials *credentials,
             return 0;
         }
     }
-    mu_errbuf_set(err, "\"word\" must be cancel, hold, release or retry");
+    mu_errbuf_set(err, "invalid value for field \"word\": expected cancel, "
+                       "hold, release or retry");
     return -EINVAL;
 }
 
@@ -317,9 +342,10 @@ mu_job_request_check_count(const struct mu_jobs *jobs,
     if (credentials->uid == 0 || count < OWN_JOBS_MAX) {
         return 0;
     }
-    mu_errbuf_set(err, "%s has %d jobs that have not ended, and one user may not have "
-                       "more; wait for some, or submit one with many parts: muster "
-                       "job submit --array 1-N",
+    mu_errbuf_set(err,
+                  "user \"%s\" has reached the limit of %d unfinished "
+                  "jobs; wait for some to finish, or submit a job array "
+                  "with \"muster job submit --array 1-N\"",
                   credentials->user, OWN_JOBS_MAX);
     return -EDQUOT;
 }

@@ -60,7 +60,7 @@ mu_request_read(const json_t *wish, const char *user,
         at++;
     }
     if (at == count) {
-        mu_errbuf_set(err, "no change is called \"%.64s\"",
+        mu_errbuf_set(err, "unknown change request \"%.64s\"",
                       name ? name : "");
         return -ENOSYS;
     }
@@ -77,8 +77,8 @@ mu_request_read(const json_t *wish, const char *user,
     if (delay && (mu_text_parse_duration(delay, &ret_request->delay_ms) < 0 ||
                   ret_request->delay_ms < 0 ||
                   ret_request->delay_ms > DELAY_MS_MAX)) {
-        mu_errbuf_set(err, "\"delay\" is no duration of at most 3 weeks, such as "
-                           "\"5s\"");
+        mu_errbuf_set(err, "invalid value for field \"delay\": expected a "
+                           "duration of at most 3 weeks, such as \"5s\"");
         return -EINVAL;
     }
     if (ret_request->type == MU_REQUEST_CONFIG) {
@@ -87,7 +87,8 @@ mu_request_read(const json_t *wish, const char *user,
                                            json_string_length(xml)),
                              json_string_length(xml)};
         if (ret_request->xml.size == 0 && !json_object_get(wish, "digest")) {
-            mu_errbuf_set(err, "the request holds no configuration (\"xml\")");
+            mu_errbuf_set(err, "the request contains no configuration (field "
+                               "\"xml\")");
             return -EINVAL;
         }
     }
@@ -129,8 +130,9 @@ mu_request_complete(const json_t *wish, struct mu_span in_force,
         mu_digest_to_text(mu_digest_of(whole, size), found);
     }
     if (strcmp(found, digest) != 0) {
-        mu_errbuf_set(err, "what \"head\" and \"tail\" say is not about the "
-                           "configuration in force as you see it: send the whole");
+        mu_errbuf_set(err, "fields \"head\" and \"tail\" do not match the "
+                           "current configuration; send the complete "
+                           "configuration");
         return -EBADMSG;
     }
     return 0;

@@ -131,7 +131,7 @@ mu_request_kind_find(const json_t *request, const struct mu_request_kind **ret_k
     const char *name = json_string_value(json_object_get(request, "request"));
 
     if (!name) {
-        mu_errbuf_set(err, "the request has no member \"request\"");
+        mu_errbuf_set(err, "invalid request: missing field \"request\"");
         return -EBADMSG;
     }
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
@@ -140,7 +140,9 @@ mu_request_kind_find(const json_t *request, const struct mu_request_kind **ret_k
             return 0;
         }
     }
-    mu_errbuf_set(err, "no request is called \"%.64s\"; is the tool of another version?",
+    mu_errbuf_set(err,
+                  "unknown request \"%.64s\"; compare versions with "
+                  "\"muster version\"",
                   name);
     return -ENOSYS;
 }
@@ -188,21 +190,25 @@ mu_request_kind_check(const struct mu_request_kind *kind, json_t *request,
         }
         if (!field) {
             mu_errbuf_set(err,
-                          "\"%s\" takes no member \"%.64s\"; is the tool newer "
-                          "than musterd? See muster-api(7)",
+                          "request \"%s\" has no field \"%.64s\"; the client "
+                          "might be newer than musterd; see muster-api(7)",
                           kind->name, key);
             return -EINVAL;
         }
         if (!json_is_null(value) && !is_of_type(value, field->type)) {
-            mu_errbuf_set(err, "member \"%s\" of \"%s\" must be a %s", key,
-                          kind->name, type_name(field->type));
+            mu_errbuf_set(err,
+                          "invalid value for field \"%s\" of request "
+                          "\"%s\": expected type %s",
+                          key, kind->name, field->type == MU_API_TEXT   ? "string"
+                          : field->type == MU_API_FLAG ? "boolean"
+                                                       : type_name(field->type));
             return -EINVAL;
         }
     }
     for (const struct mu_request_field *one = kind->fields; one->name; one++) {
         value = json_object_get(request, one->name);
         if (one->is_required && (!value || json_is_null(value))) {
-            mu_errbuf_set(err, "the request \"%s\" needs the member \"%s\"",
+            mu_errbuf_set(err, "request \"%s\" requires the field \"%s\"",
                           kind->name, one->name);
             return -EINVAL;
         }

@@ -28,9 +28,10 @@ mu_response_hello(const json_t *request, const struct mu_api_credentials *who,
     if (json_is_integer(wanted) &&
         (json_integer_value(wanted) < 1 || json_integer_value(wanted) > MU_API_VERSION)) {
         mu_errbuf_set(err,
-                      "musterd %s speaks version %d of the interface, not %lld; upgrade "
-                      "this node",
-                      version, MU_API_VERSION, (long long)json_integer_value(wanted));
+                      "musterd %s supports API version %d, but the client "
+                      "requires version %lld; upgrade this node",
+                      version, MU_API_VERSION,
+                      (long long)json_integer_value(wanted));
         return -EPROTONOSUPPORT;
     }
     *ret_result = json_pack("{s:s, s:s, s:i, s:s, s:b, s:o}", "program", "musterd",

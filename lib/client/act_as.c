@@ -31,9 +31,9 @@ on_connect(struct mu_errbuf *err)
     int error = mu_act_as_now(pending_name);
 
     if (error) {
-        mu_errbuf_set(err, "%s=%s: %s; unset it to act as yourself", pending_origin,
-                      pending_name,
-                      error == -ENOENT ? "there is no such user"
+        mu_errbuf_set(err, "%s=%s: %s; unset it to act as yourself",
+                      pending_origin, pending_name,
+                      error == -ENOENT ? "user not found"
                                        : "only root can act as another user");
     }
     return error ? -EACCES : 0;

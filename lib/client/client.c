@@ -118,10 +118,12 @@ muster_ask(struct muster *muster, const struct muster_value *request,
     int error;
 
     if (!muster->ipc) {
-        return fail(muster, -ENOTCONN, "the connection could not be opened");
+        return fail(muster, -ENOTCONN, "not connected to musterd");
     }
     if (!request) {
-        return fail(muster, -EINVAL, "there is no request: out of memory?");
+        return fail(muster, -EINVAL,
+                    "the request is null; building it might "
+                    "have run out of memory");
     }
     error = mu_connection_ask(muster->ipc, json_of(request), timeout_ms, &answer, &err);
     if (error) {
@@ -136,8 +138,9 @@ muster_ask(struct muster *muster, const struct muster_value *request,
         *ret_answer = (struct muster_value *)json_incref(
             json_object_get(answer, "result"));
     } else {
-        error = fail(muster, -EBADMSG, "the answer holds no result: is musterd of "
-                                       "another version?");
+        error = fail(muster, -EBADMSG,
+                     "the response contains no result; "
+                     "musterd might be a different version");
     }
     json_decref(answer);
     return error;
@@ -153,7 +156,7 @@ muster_next_event(struct muster *muster, int timeout_ms,
     int error;
 
     if (!muster->ipc) {
-        return fail(muster, -ENOTCONN, "the connection could not be opened");
+        return fail(muster, -ENOTCONN, "not connected to musterd");
     }
     error = mu_connection_next_event(muster->ipc, timeout_ms, &text, &err);
     if (error) {
@@ -162,7 +165,8 @@ muster_next_event(struct muster *muster, int timeout_ms,
     event = json_loads(text, JSON_ALLOW_NUL, NULL);
     free(text);
     if (!event) {
-        return fail(muster, -EBADMSG, "an event came that is no JSON");
+        return fail(muster, -EBADMSG,
+                    "received an event that is not valid JSON");
     }
     *ret_event = (struct muster_value *)event;
     return 0;

@@ -37,7 +37,7 @@ struct mu_connection {
 };
 
 static const char reconnect_hint[] =
-    "see \"systemctl status musterd\" and the journal";
+    "check \"systemctl status musterd\" and \"journalctl -u musterd\"";
 
 /* ---- Deadlines ----------------------------------------------------------- */
 
@@ -85,19 +85,21 @@ static int
 connect_error(int error, const char *path, struct mu_errbuf *err)
 {
     if (error == -ENOENT && access(RING_CONF, F_OK) < 0) {
-        mu_errbuf_set(err, "this machine is in no cluster (there is no "
-                           RING_CONF "): begin one with \"muster cluster "
-                           "init\", or join one with \"muster cluster join\"");
+        mu_errbuf_set(err,
+                      "this machine is not part of a cluster (" RING_CONF " "
+                      "does not exist); run \"muster cluster init\" to "
+                      "create a cluster, or \"muster cluster join\" to "
+                      "join one");
     } else if (error == -ENOENT || error == -ECONNREFUSED) {
         mu_errbuf_set(err,
-                      "musterd does not run on this node (nobody listens "
-                      "at %s): start it with \"systemctl start musterd\"",
+                      "musterd is not running on this node (cannot connect to "
+                      "\"%s\"); run \"systemctl start musterd\"",
                       path);
     } else if (error == -EACCES || error == -EPERM) {
-        mu_errbuf_set(err, "not allowed to talk to musterd: become root or a "
-                           "member of the group muster");
+        mu_errbuf_set(err, "permission denied: connecting to musterd requires "
+                           "root or the group \"muster\"");
     } else {
-        mu_errbuf_set(err, "cannot connect to musterd at %s: %s", path,
+        mu_errbuf_set(err, "cannot connect to musterd at \"%s\": %s", path,
                       strerror(-error));
     }
     return error;
@@ -196,15 +198,14 @@ static int
 connection_error(int error, struct mu_errbuf *err)
 {
     if (error == -ETIMEDOUT) {
-        mu_errbuf_set(err, "musterd has not answered in time: %s",
-                      reconnect_hint);
+        mu_errbuf_set(err, "timed out waiting for musterd; %s", reconnect_hint);
     } else if (error == -ECONNRESET) {
-        mu_errbuf_set(err, "musterd closed the connection: %s", reconnect_hint);
+        mu_errbuf_set(err, "musterd closed the connection; %s", reconnect_hint);
     } else if (error == -EBADMSG || error == -E2BIG) {
-        mu_errbuf_set(err, "musterd answered in a way that this program does "
-                           "not understand: are both of the same version?");
+        mu_errbuf_set(err, "invalid response from musterd; check that musterd "
+                           "and this program are the same version");
     } else {
-        mu_errbuf_set(err, "the connection to musterd broke: %s",
+        mu_errbuf_set(err, "lost the connection to musterd: %s",
                       strerror(-error));
     }
     return error;
@@ -316,7 +317,7 @@ frame_wait(struct mu_connection *connection, enum mu_frame_kind kind,
         int error = frame_next(connection, deadline_ms, &frame);
 
         if (!error && frame.kind == MU_FRAME_REFUSAL) {
-            mu_errbuf_set(err, "musterd refuses: %.*s",
+            mu_errbuf_set(err, "musterd refused the connection: %.*s",
                           (int)(frame.size < 400 ? frame.size : 400),
                           (const char *)frame.data);
             return -EACCES;
@@ -351,8 +352,8 @@ mu_connection_request_bytes(struct mu_connection *connection, const char *json,
 
     if (size > MU_FRAME_REQUEST_SIZE_MAX) {
         mu_errbuf_set(err,
-                      "the request of %zu bytes is longer than the %d "
-                      "that musterd takes",
+                      "the request is too large: %zu bytes, but musterd "
+                      "accepts at most %d",
                       size, MU_FRAME_REQUEST_SIZE_MAX);
         return -E2BIG;
     }
@@ -402,7 +403,7 @@ mu_connection_ask(struct mu_connection *connection, const json_t *request, int64
     int error = 0;
 
     if (!text) {
-        mu_errbuf_set(err, "the words are not UTF-8; check the input");
+        mu_errbuf_set(err, "the input is not valid UTF-8");
         return -EINVAL;
     }
     for (;;) {
@@ -420,8 +421,8 @@ mu_connection_ask(struct mu_connection *connection, const json_t *request, int64
     }
     free(text);
     if (!error && !answer) {
-        mu_errbuf_set(err, "musterd gave no answer that this version of the tool "
-                           "understands; see: muster version");
+        mu_errbuf_set(err, "invalid response from musterd; compare versions "
+                           "with \"muster version\"");
         error = -EPROTO;
     }
     if (!error) {

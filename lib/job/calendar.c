@@ -34,7 +34,7 @@ static const char *const weekday_words[] = {"sunday",    "monday",   "tuesday",
 static const struct field second_field = {"second", NULL, 0, 0, 59};
 static const struct field minute_field = {"minute", NULL, 0, 0, 59};
 static const struct field hour_field = {"hour", NULL, 0, 0, 23};
-static const struct field day_field = {"day of a month", NULL, 0, 1, 31};
+static const struct field day_field = {"day of the month", NULL, 0, 1, 31};
 static const struct field month_field = {"month", month_words, 1, 1, 12};
 static const struct field year_field = {"year", NULL, 0, MU_CALENDAR_YEAR_MIN,
                                         MU_CALENDAR_YEAR_MAX};
@@ -124,10 +124,11 @@ value_read(const struct field *field, const char **at, int *ret_value)
 static int
 refuse(const struct field *field, const char *item, struct mu_errbuf *err)
 {
-    mu_errbuf_set(err, "\"%s\" is no %s: these go from %d to %d, as in \"%d\", "
-                       "\"%d,%d\" or \"*\"",
-                  item, field->name, field->min, field->max, field->min, field->min,
-                  field->min + 1);
+    mu_errbuf_set(err,
+                  "invalid value \"%s\" for the %s: expected %d to %d, "
+                  "such as \"%d\", \"%d,%d\" or \"*\"",
+                  item, field->name, field->min, field->max, field->min,
+                  field->min, field->min + 1);
     return -EBADMSG;
 }
 
@@ -168,7 +169,9 @@ item_read(const struct field *field, const char *item, struct mu_calendar_set *s
     if (*at == '/') {
         at++;
         if (!value_read(&second_field, &at, &step) || step == 0) {
-            mu_errbuf_set(err, "\"%s\": a number from 1 on must follow the slash",
+            mu_errbuf_set(err,
+                          "invalid step in \"%s\": expected a positive "
+                          "number after the slash",
                           item);
             return -EBADMSG;
         }
@@ -177,8 +180,9 @@ item_read(const struct field *field, const char *item, struct mu_calendar_set *s
         return refuse(field, item, err);
     }
     if (first > last) {
-        mu_errbuf_set(err, "\"%s\" ends before it begins; write two ranges with a "
-                           "comma between them",
+        mu_errbuf_set(err,
+                      "invalid range \"%s\": the end is before the start; "
+                      "use two ranges separated by a comma",
                       item);
         return -EBADMSG;
     }
@@ -266,8 +270,9 @@ date_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
     if (!is_left) {
         day = strrchr(text, '-');
         if (!day) {
-            mu_errbuf_set(err, "\"%s\" is no date; write it as 2026-12-24 or *-*-24, and "
-                               "a time as 02:30",
+            mu_errbuf_set(err,
+                          "invalid date \"%s\": expected a date such as "
+                          "2026-12-24 or *-*-24, or a time such as 02:30",
                           text);
             return -EBADMSG;
         }
@@ -299,7 +304,8 @@ time_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
     int rc;
 
     if (!minutes) {
-        mu_errbuf_set(err, "\"%s\" is no time; write it as 02:30", text);
+        mu_errbuf_set(err, "invalid time \"%s\": expected a time such as 02:30",
+                      text);
         return -EBADMSG;
     }
     *minutes++ = '\0';
@@ -336,8 +342,9 @@ words_read(char **parts, int count, struct mu_calendar *calendar,
         rc = time_read(i < count ? parts[i++] : midnight, calendar, err);
     }
     if (rc == 0 && i < count) {
-        mu_errbuf_set(err, "\"%s\" is too much after the time; a time zone is given on "
-                           "its own, and cron has five fields",
+        mu_errbuf_set(err,
+                      "unexpected \"%s\" after the time; specify the time "
+                      "zone separately, or use five fields for cron format",
                       parts[i]);
         rc = -EBADMSG;
     }
@@ -363,7 +370,10 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
         }
     }
     if (!mu_text_format(copy, sizeof(copy), "%s", means)) {
-        mu_errbuf_set(err, "a calendar has at most %d characters", TEXT_SIZE_MAX - 1);
+        mu_errbuf_set(err,
+                      "a calendar expression can have at most %d "
+                      "characters",
+                      TEXT_SIZE_MAX - 1);
         return -EBADMSG;
     }
     for (char *part = strtok_r(copy, " \t\n", &rest);
@@ -371,9 +381,10 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
         parts[count++] = part;
     }
     if (count == 0 || count > CRON_FIELDS_COUNT || parts[0][0] == '@') {
-        mu_errbuf_set(err, "\"%s\" is no calendar; write it as cron does (\"30 2 * * *\", "
-                           "five fields, or \"@daily\") or as systemd does (\"Mon..Fri "
-                           "02:30\")",
+        mu_errbuf_set(err,
+                      "invalid calendar expression \"%s\": expected cron "
+                      "format (\"30 2 * * *\" or \"@daily\") or systemd "
+                      "format (\"Mon..Fri 02:30\")",
                       text);
         return -EBADMSG;
     }
@@ -381,7 +392,10 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
                                     : words_read(parts, count, ret_calendar, err);
     if (rc == 0 &&
         mu_calendar_next_s(ret_calendar, &utc, -1) == MU_CALENDAR_NEVER) {
-        mu_errbuf_set(err, "\"%s\" never comes: there is no such day", text);
+        mu_errbuf_set(err,
+                      "calendar expression \"%s\" never matches: the date "
+                      "does not exist",
+                      text);
         rc = -EBADMSG;
     }
     return rc;

@@ -141,32 +141,37 @@ int
 mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
 {
     if ((job->parts < 1 && !*job->series) || job->parts > MU_JOB_PARTS_MAX) {
-        mu_errbuf_set(err, "a job has 1 to %d parts, not %u; submit several jobs",
+        mu_errbuf_set(err,
+                      "a job must have 1 to %d tasks, not %u; split it "
+                      "into several jobs",
                       MU_JOB_PARTS_MAX, job->parts);
         return -E2BIG;
     }
     if (job->spec.size > MU_JOB_SPEC_SIZE_MAX) {
-        mu_errbuf_set(err, "the command and its environment have %zu bytes, and %d "
-                           "are allowed; put them into a script",
+        mu_errbuf_set(err,
+                      "the command and its environment are too large (%zu "
+                      "bytes, limit %d); put them in a script",
                       job->spec.size, MU_JOB_SPEC_SIZE_MAX);
         return -E2BIG;
     }
     if (job->needs_count > MU_JOB_NEEDS_MAX || job->after_count > MU_JOB_AFTER_MAX ||
         has_long_name(job)) {
-        mu_errbuf_set(err, "at most %d needs, %d jobs to wait for, and names of %d "
-                           "characters are allowed",
+        mu_errbuf_set(err,
+                      "a job is limited to %d capacity requirements, %d "
+                      "dependencies, and names of %d characters",
                       MU_JOB_NEEDS_MAX, MU_JOB_AFTER_MAX, MU_NAME_SIZE_MAX - 1);
         return -E2BIG;
     }
     for (uint32_t i = 0; i < job->needs_count; i++) {
         if (job->needs[i].amount < 0 || !*job->needs[i].name) {
-            mu_errbuf_set(err, "a need is a name with a number from 0, such as cpu=2");
+            mu_errbuf_set(err, "invalid capacity requirement: expected a name "
+                               "and a non-negative number, such as cpu=2");
             return -EINVAL;
         }
     }
     if (job->is_once && job->retries > 0) {
-        mu_errbuf_set(err, "a job that is begun at most once cannot be tried again; "
-                           "leave one of the two out");
+        mu_errbuf_set(err, "a job that runs at most once cannot have retries; "
+                           "specify only one of the two");
         return -EINVAL;
     }
     return 0;
@@ -183,14 +188,14 @@ after_settle(const struct work *work, struct mu_job *job)
 
         if (!before) {
             return refuse(work, -ENOENT,
-                          "job %llu, after which this one is to run, is not known "
-                          "(any more); see 'muster job list --all'",
+                          "cannot depend on job %llu: job not found; run "
+                          "\"muster job list --all\" to list the jobs",
                           (unsigned long long)job->after[i]);
         }
         if (before->ended_ms != 0 && before->failed.count > 0) {
             return refuse(work, -EPROTO,
-                          "job %llu, after which this one is to run, has ended "
-                          "without success; 'muster job retry %llu' first",
+                          "cannot depend on job %llu: it did not succeed; run "
+                          "\"muster job retry %llu\" first",
                           (unsigned long long)before->id,
                           (unsigned long long)before->id);
         }
@@ -264,10 +269,11 @@ room_check(const struct work *work, const struct mu_job *job)
     if (totals->open >= MU_JOBS_COUNT_MAX ||
         totals->parts + job->parts > MU_JOBS_PARTS_MAX ||
         totals->size + job_size(job) > MU_JOBS_SIZE_MAX) {
-        return refuse(work, -ENOSPC,
-                      "%u jobs are waiting or running, and no more fit; wait until "
-                      "some have ended, or submit one with many parts (--array)",
-                      totals->open);
+        return refuse(
+            work, -ENOSPC,
+            "the job table is full (%u jobs pending or running); "
+            "wait for some to finish, or submit a job array (--array)",
+            totals->open);
     }
     return done;
 }
@@ -399,7 +405,9 @@ submit_apply(const struct work *work)
     if (*job.series) {
         series = series_put(work, job.series);
         if (!series) {
-            return refuse(work, -ENOSPC, "there are %d schedules already; remove some",
+            return refuse(work, -ENOSPC,
+                          "the limit of %d schedules has been "
+                          "reached; remove a schedule first",
                           MU_JOB_SERIES_MAX);
         }
         if (series->newest_due_ms >= job.due_ms) {
@@ -512,13 +520,13 @@ static struct mu_job_answer
 job_retry(const struct work *work, struct mu_job *job)
 {
     if (job->failed.count == 0) {
-        return refuse(work, -EALREADY, "no part of job %llu has failed",
+        return refuse(work, -EALREADY, "job %llu has no failed tasks",
                       (unsigned long long)job->id);
     }
     if (job->is_once) {
         return refuse(work, -EPROTO,
-                      "job %llu is begun at most once; submit it anew if it may run "
-                      "a second time",
+                      "cannot retry job %llu: it was submitted to run at most "
+                      "once; submit a new job if a second run is safe",
                       (unsigned long long)job->id);
     }
     for (uint32_t i = 0; i < job->failed.count; i++) {
@@ -545,16 +553,18 @@ word_apply(const struct work *work)
 
     if (!job) {
         return refuse(work, -ENOENT,
-                      "job %llu is not known (any more); see 'muster job list --all'",
+                      "job %llu not found; run \"muster job list --all\" to "
+                      "list the jobs",
                       id);
     }
     if (strcmp(entry->user, "root") != 0 && strcmp(entry->user, job->user) != 0) {
         return refuse(work, -EACCES,
-                      "job %llu belongs to %s: only that user and root may change it",
+                      "permission denied: job %llu belongs to user \"%s\"; "
+                      "only its owner and root can change it",
                       id, job->user);
     }
     if (job->ended_ms != 0 && entry->word != MU_JOB_RETRY) {
-        return refuse(work, -EALREADY, "job %llu has ended already", id);
+        return refuse(work, -EALREADY, "job %llu has already finished", id);
     }
     switch (entry->word) {
     case MU_JOB_CANCEL:

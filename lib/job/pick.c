@@ -151,26 +151,28 @@ job_obstacle(const struct mu_job_scene *scene, const struct mu_job *job,
     char moment[MU_TIME_SIZE];
 
     if (job->is_held) {
-        return mu_text_make(arena, "held; 'muster job release %llu' lets it run",
+        return mu_text_make(arena,
+                            "held; run \"muster job release %llu\" to "
+                            "release it",
                             (unsigned long long)job->id);
     }
     if (job->after_count > 0) {
         before = mu_job_table_find(scene->jobs, job->after[0]);
-        return mu_text_make(
-            arena, before && before->ended_ms == 0 ? "waits for job %llu"
-                                                   : "job %llu has not succeeded",
-            (unsigned long long)job->after[0]);
+        return mu_text_make(arena,
+                            before && before->ended_ms == 0
+                                ? "waiting for job %llu"
+                                : "job %llu has not succeeded",
+                            (unsigned long long)job->after[0]);
     }
     if (job->not_before_ms > scene->wall_ms) {
         mu_time_format(job->not_before_ms, moment);
-        return mu_text_make(arena, "not to begin before %s", moment);
+        return mu_text_make(arena, "deferred until %s", moment);
     }
     if (scene->obstacle) {
         return scene->obstacle;
     }
     if (job->at_once > 0 && job->running >= job->at_once) {
-        return mu_text_make(arena, "%u of its parts run, and no more are to run at "
-                                   "once",
+        return mu_text_make(arena, "limit of %u concurrent tasks reached",
                             job->running);
     }
     return NULL;
@@ -528,28 +530,35 @@ node_why(const struct pick *pick, const struct mu_job *job)
         }
     }
     if (most && !is_declared(scene, need->name)) {
-        return mu_text_make(pick->arena, "needs %s=%d, and no node says how much it has; "
-                                         "tell it: muster node utilization %s set %s "
-                                         "AMOUNT",
+        return mu_text_make(pick->arena,
+                            "needs %s=%d, but no node defines "
+                            "this capacity; run \"muster node "
+                            "utilization %s set %s AMOUNT\"",
                             need->name, need->amount, most->name, need->name);
     }
     if (most) {
-        return mu_text_make(pick->arena, "needs %s=%d, at most %d is free, on %s",
+        return mu_text_make(pick->arena,
+                            "needs %s=%d, but at most %d is free "
+                            "(on %s)",
                             need->name, need->amount, left, most->name);
     }
     if (shut) {
         return mu_text_make(pick->arena, "%s: %s%s", shut->name, shut->obstacle,
-                            job->refused_count > 0 ? ", and others cannot run it" : "");
+                            job->refused_count > 0
+                                ? ", and the other nodes cannot run "
+                                  "the job"
+                                : "");
     }
     if (!is_asked && job->refused_count > 0) {
-        return "no node can run it as it is meant";
+        return "no node can run the job as submitted";
     }
     if (!is_asked && *job->resource) {
         return mu_text_make(pick->arena, "%s is not active%s%s", job->resource,
                             *job->node ? " on " : "", job->node);
     }
-    return is_asked ? "others come first"
-                    : mu_text_make(pick->arena, "there is no node %s", job->node);
+    return is_asked
+               ? "queued behind other jobs"
+               : mu_text_make(pick->arena, "node \"%s\" not found", job->node);
 }
 
 const char *
@@ -577,12 +586,15 @@ mu_job_why(const struct mu_job_scene *scene, const struct mu_job *job,
     }
     pick = pick_make(&copy, arena, 1);
     if (node_choose(&pick, job) < copy.nodes_count) {
-        return "others come first";
+        return "queued behind other jobs";
     }
     queue = queue_find(&copy, job->queue);
     for (uint32_t i = 0; queue < copy.queues_count && i <= copy.nodes_count; i++) {
         if (i == copy.nodes_count) {
-            return mu_text_make(arena, "queue %s runs as many as it may", job->queue);
+            return mu_text_make(arena,
+                                "queue %s has reached its limit of "
+                                "running tasks",
+                                job->queue);
         }
         if (queue_has_room(&pick, queue, i)) {
             break;

@@ -116,8 +116,9 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
     }
     /* The last one may need help to end what it runs. */
     if (core->is_shutting && mu_view_has_successor(core) && !is_kept_by_agent(core)) {
-        reply_add(core, event->client, event->request, -EPROTO,
-                  "this node is about to leave the cluster; ask another one");
+        reply_add(
+            core, event->client, event->request, -EPROTO,
+            "this node is shutting down; run the command on another node");
         return;
     }
     if (event->type == MU_REQUEST_FORCE_START) {
@@ -258,19 +259,19 @@ static const char *
 expiry_explain(const struct mu_core *core, const struct mu_outbox_entry *owed)
 {
     if (mu_client_is_outdated(core, owed)) {
-        return "the node has joined again since this was said: look at 'muster "
-               "status', and if it is still wanted, say it again";
+        return "request cancelled: the node has rejoined the cluster; check "
+               "\"muster status\" before you retry";
     }
     if (is_outcome_unknown(core, owed)) {
-        return "no answer in time; whether it was done is not known: look at "
-               "the state before you try again";
+        return "the request timed out, and it is unknown whether it was "
+               "applied; check the cluster state before you retry";
     }
     if (!owed->obstacle && core->membership.shows_stored) {
         return waiting_text;
     }
     return owed->obstacle ? owed->obstacle
-                          : "this node is not in the cluster at the moment, and "
-                            "nothing was done; see 'muster status'";
+                          : "request not applied: this node is not currently a "
+                            "cluster member; see \"muster status\"";
 }
 
 void

@@ -76,7 +76,8 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
             "revision %lld.%lld on this node conflicts with the cluster's "
             "configuration; it is kept as a revision and in conflict/ of the "
             "state directory, and is not applied",
-            (long long)newest->admin_epoch, (long long)newest->config_epoch);
+            (long long)newest->admin_epoch, (long long)newest->config_epoch)
+            ->kind = MU_LOG_CONFIG_CONFLICT;
     }
     return true;
 }

@@ -266,9 +266,9 @@ plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
 
     if (plan->oscillating) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
-                      "%s would be stopped and started again and again: it is left as "
-                      "it is until something changes; its constraints contradict each "
-                      "other",
+                      "resource \"%s\" has conflicting constraints that would "
+                      "restart it endlessly; no action is taken on it until "
+                      "the configuration or cluster state changes",
                       plan->oscillating);
     }
     return plan;
@@ -413,8 +413,8 @@ plan_make(struct mu_core *core)
         }
         if (core->coordination.plan_repeats == 1 && decide.actions_count > 0) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_PLAN,
-                          "the same plan came out again: it does not get "
-                          "anywhere; it is tried again in %lld s",
+                          "the cluster is making no progress: the scheduler "
+                          "produced the same plan again; retrying in %lld s",
                           (long long)(hold_ms / 1000));
         }
         core->coordination.plan_repeats++;
@@ -512,8 +512,8 @@ mu_coordination_tick(struct mu_core *core, const struct mu_body_tick *body)
     mu_lease_renew(&core->lease, core->now);
     if (core->coordination.is_clock_doubted && is_coordinator(core) &&
         core->wall_ms - body->wall_ms < CLOCK_AHEAD_MS) {
-        mu_view_rejoin(core, "the clock of this node is ahead of the cluster's "
-                             "time: another node is to coordinate");
+        mu_view_rejoin(core, "this node's clock is ahead of the cluster time, "
+                             "so another node must become the coordinator");
         return;
     }
     if (body->digest_position != 0 &&

@@ -195,8 +195,8 @@ consider(struct mu_core *core)
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&
         mu_instant_is_due(core->shutdown_deadline, core->now)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-                      "this node's work could not be moved away in time; "
-                      "leaving anyway");
+                      "timed out moving resources off this node "
+                      "(shutdown-escalation); leaving the cluster anyway");
         mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
         core->phase = MU_CORE_ENDED;
     }
@@ -385,7 +385,7 @@ mu_core_add(struct mu_core *core, enum mu_effect_type type)
     return effect;
 }
 
-void
+struct mu_trace *
 mu_core_trace(struct mu_core *core, enum mu_trace_level level,
               enum mu_topic topic, const char *format, ...)
 {
@@ -397,6 +397,7 @@ mu_core_trace(struct mu_core *core, enum mu_trace_level level,
     va_start(args, format);
     effect->trace.text = mu_text_vmake(&core->scratch, format, args);
     va_end(args);
+    return &effect->trace;
 }
 
 struct mu_apply

@@ -69,9 +69,10 @@ struct mu_core {
 
 /* core.c: effects and the story. */
 struct mu_effect *mu_core_add(struct mu_core *core, enum mu_effect_type type);
+/* Returns the new trace, so that the caller can set its kind. */
 MU_PRINTF(4, 5)
-void mu_core_trace(struct mu_core *core, enum mu_trace_level level,
-                   enum mu_topic topic, const char *format, ...);
+struct mu_trace *mu_core_trace(struct mu_core *core, enum mu_trace_level level,
+                               enum mu_topic topic, const char *format, ...);
 /* Reads the outcomes of an apply with our own identity in mind. */
 void mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply);
 /* Prepares an apply of a message by 'node_id'. */

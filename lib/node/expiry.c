@@ -194,6 +194,7 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
             }
         } else if (is_idle && mu_plan_is_empty(plan)) {
             end_add(endings, one,
+                    /* Frozen: see base/phrase.h. */
                     "is given up: the cluster is at rest, and it has not come "
                     "about");
         }

@@ -7,13 +7,15 @@
 
 #include <string.h>
 
+#include "base/phrase.h"
 #include "model/params.h"
 #include "node/core_private.h"
 
 static void
 reset_self(struct mu_core *core, const char *why)
 {
-    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why);
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why)->kind =
+        MU_LOG_SELF_FENCING;
     (void)mu_core_add(core, MU_EFFECT_RESET);
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
     core->phase = MU_CORE_ENDED;
@@ -94,10 +96,13 @@ mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
     if (event->end != MU_OP_END_NOT_INSTALLED &&
         (event->end != MU_OP_END_EXITED ||
          (event->rc != MU_RC_OK && event->rc != MU_RC_NOT_INSTALLED))) {
-        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-                      "cannot stop resource \"%s\" on this node, which was fenced: %s",
-                      exec->op.resource,
-                      event->exit_reason ? event->exit_reason : "the agent gave no reason");
+        mu_core_trace(
+            core, MU_TRACE_ERROR, MU_TOPIC_SELF,
+            "cannot stop resource \"%s\" on this node, which was fenced: %s",
+            exec->op.resource,
+            event->exit_reason
+                ? mu_phrase_translate(&core->scratch, event->exit_reason)
+                : "the agent gave no reason");
         active_add(core, exec->op.resource);
     }
     round_finish(core);
@@ -150,8 +155,8 @@ mu_fenced_consider(struct mu_core *core)
     struct mu_config_options options;
 
     if (core->has_watchdog && core->phase == MU_CORE_ACTIVE && is_out_of_reach(core)) {
-        reset_self(core, "this node must be fenced, and nobody can do it: it "
-                         "resets itself, as it has a watchdog");
+        reset_self(core, "self-fencing by watchdog: this node must be fenced "
+                         "and no other node can fence it");
         return;
     }
     if (core->execution.is_fenced || core->phase != MU_CORE_ACTIVE || !self || !self->was_fenced ||
@@ -162,13 +167,14 @@ mu_fenced_consider(struct mu_core *core)
     core->execution.is_fenced = true;
     mu_config_options_at(core->state.config, core->wall_ms, &options, NULL);
     if (strcmp(options.fencing_reaction, "panic") == 0) {
-        reset_self(core, "this node was fenced and still runs: it resets itself "
-                         "(fence-reaction=panic)");
+        reset_self(core, "self-fencing: this node was fenced but is still "
+                         "running; resetting it (fence-reaction=panic)");
         return;
     }
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-                  "this node was fenced and still runs: it ends its services "
-                  "and leaves the cluster (fence-reaction=stop)");
+                  "this node was fenced but is still running; stopping its "
+                  "resources and leaving the cluster (fence-reaction=stop)")
+        ->kind = MU_LOG_FENCED_BUT_RUNNING;
     core->is_shutting = true;
     core->shutdown_deadline = mu_instant_after(core->now, options.shutdown_escalation_ms);
     stop_all(core);

@@ -191,7 +191,7 @@ mu_force_confirm(struct mu_core *core, const struct mu_request *event)
                          event->node ? event->node : "",
                          !node      ? "node not found; see \"muster status\""
                          : obstacle ? obstacle
-                                    : "it is a member of the ring"));
+                                    : "the node is a Corosync member"));
         return;
     }
     if (!is_confirmed(core, node->id)) {
@@ -210,8 +210,9 @@ mu_force_confirm(struct mu_core *core, const struct mu_request *event)
     }
     mu_client_reply(
         core, event, 0,
-        is_complete ? "confirmed; the cluster starts once Corosync has quorum"
-                    : "confirmed; the cluster still waits for other nodes");
+        is_complete
+            ? "confirmed; the cluster starts once Corosync has quorum"
+            : "confirmed; the cluster is still waiting for other nodes");
 }
 
 /* Quorum that rests on nodes without a daemon is no mandate for the few with one. Nor is

@@ -529,12 +529,12 @@ mu_gather_consider(struct mu_core *core)
     choice = source_choose(core);
     if (!choice.source) {
         if (!core->membership.is_waiting_told) {
-            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                          "%u of %u nodes are here%s: too few to know the newest "
-                          "configuration; waiting for more",
-                          core->membership.hellos_count, core->nodelist_count,
-                          is_anybody_damaged(core) ? ", not all with a sound disk"
-                                                   : "");
+            mu_core_trace(
+                core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                "waiting for more nodes: %u of %u are online%s, too "
+                "few to determine the latest configuration",
+                core->membership.hellos_count, core->nodelist_count,
+                is_anybody_damaged(core) ? " (some with corrupt state)" : "");
             stored_show(core);
         }
         core->membership.is_waiting_told = true;

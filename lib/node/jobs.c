@@ -43,7 +43,7 @@ request_refuse(const struct mu_core *core, const struct mu_job_entry *entry,
 {
     *ret_error = -EPROTO;
     if (core->is_shutting) {
-        return "this node is about to leave the cluster; ask another one";
+        return "this node is shutting down; run the command on another node";
     }
     *ret_error =
         entry->type == MU_JOB_ENTRY_SUBMIT ? mu_job_check(&entry->job, err) : 0;

@@ -126,8 +126,8 @@ message_hold(struct mu_core *core, const struct mu_core_held *message)
     struct mu_core_held *held;
 
     if (core->outbox.held_arena.used + message->body.size > MU_LONG_SIZE_MAX / 2) {
-        mu_view_rejoin(core, "too much has happened while the state was on its "
-                             "way");
+        mu_view_rejoin(core, "too many messages arrived during the state "
+                             "transfer");
         return;
     }
     held = mu_vec_add(&core->outbox.held_arena, &core->outbox.held);

@@ -240,9 +240,9 @@ kept_load(struct mu_core *core)
         state->tickets_count = 0;
         state->removed_count = 0;
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-                      "what was written of nodes that left in order and of "
-                      "tickets cannot be read: nothing waits for those nodes, "
-                      "and no ticket is granted");
+                      "cannot read the stored shutdown locks and tickets; no "
+                      "resource stays locked to a node, and no ticket is "
+                      "granted");
     }
 }
 
@@ -304,8 +304,8 @@ mu_storage_load(struct mu_core *core)
         !mu_revision_is_sound(&record.revisions, record.index) ||
         mu_state_set_config(state, record.xml, NULL) < 0) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
-                      "the configuration on disk is not valid any more; "
-                      "starting without one");
+                      "the stored configuration is no longer valid; starting "
+                      "without a configuration");
         return;
     }
     state->admin_epoch = record.admin_epoch;
@@ -366,7 +366,7 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
 
         mu_apply_node_forget(apply, node);
         mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN,
-                            "it was down before the cluster stopped");
+                            "it was already down when the cluster stopped");
     }
     mu_apply_completeness(apply);
 }
@@ -960,8 +960,10 @@ config_answered(struct mu_core *core, int error)
     core->storage.config_hold = mu_instant_after(core->now, RETRY_MS);
     core->storage.failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
-                  "a configuration cannot be %s: %s",
-                  is_drop ? "removed" : "stored", error_text(error));
+                  "cannot %s a configuration revision in the state directory: "
+                  "%s",
+                  is_drop ? "delete" : "store", error_text(error))
+        ->kind = MU_LOG_STATE_NOT_WRITABLE;
     if (is_saving) {
         return;
     }
@@ -993,8 +995,10 @@ mu_storage_stored(struct mu_core *core, const struct mu_event_stored *event)
         core->storage.is_kept_stored = false;
         core->storage.epoch_hold = mu_instant_after(core->now, RETRY_MS);
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
-                      "the epoch cannot be stored: %s",
-                      error_text(event->error));
+                      "cannot store the membership epoch in the state "
+                      "directory: %s",
+                      error_text(event->error))
+            ->kind = MU_LOG_STATE_NOT_WRITABLE;
         return;
     }
     core->storage.promised_epoch = core->storage.epoch_persist_epoch;

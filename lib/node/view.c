@@ -188,7 +188,8 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
         core->membership.quorum_lost = core->now;
         if (event->linked_count > 0) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                          "quorum is lost; %u of %u nodes answer on Corosync's links",
+                          "this partition has no quorum, although %u of %u "
+                          "nodes are reachable on Corosync's links",
                           event->linked_count, core->nodelist_count);
         }
     }
@@ -251,8 +252,8 @@ mu_view_lost(struct mu_core *core)
 static void
 overtaken_yield(struct mu_core *core)
 {
-    mu_view_rejoin(core, "others may have changed the configuration while this "
-                         "node was cut off");
+    mu_view_rejoin(core, "the configuration might have changed while this node "
+                         "was disconnected");
 }
 
 /* The HELLO of a daemon that is in the group now; null when it is gone, or has been
@@ -350,9 +351,11 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
     if (!core->membership.is_decided && hello->is_hot && (hello->state_view & MU_HELLO_NO_QUORUM) == 0 &&
         node && node->state == MU_NODE_STATE_DOWN && node->was_fenced) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
-                      "split brain: node \"%s\" was taken to be off, but has been running with "
-                      "quorum; resources might have run twice; see muster-recovery(7)",
-                      node->name);
+                      "split brain: node \"%s\" was assumed to be off, but has "
+                      "been running with quorum; resources might have run on "
+                      "two nodes at once; see muster-recovery(7)",
+                      node->name)
+            ->kind = MU_LOG_SPLIT_BRAIN;
         split_record(core, node_id);
     }
 }
@@ -361,10 +364,11 @@ static void
 unsupported_report(struct mu_core *core, uint32_t node_id, uint32_t level)
 {
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
-                  "the musterd of node id %u is older than release 0.2 (feature level %u) and "
-                  "cannot share a cluster with this version; upgrade all nodes to 0.2 first, or "
-                  "restart them all with this version in maintenance mode, which leaves the "
-                  "services untouched; see ROLLING UPGRADE in muster-setup(7)",
+                  "musterd on node ID %u is older than release 0.2 (feature "
+                  "level %u) and cannot share a cluster with this version; "
+                  "upgrade all nodes to 0.2 first, or restart them all with "
+                  "this version in maintenance mode, which keeps the resources "
+                  "running; see ROLLING UPGRADE in muster-setup(7)",
                   node_id, level);
     core->is_changed = true;
 }
@@ -452,7 +456,8 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
     core->membership.objection_deadline = mu_instant_after(core->now, OBJECTION_MS);
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
     mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                  "the daemon of node id %u does not answer and is left out",
+                  "musterd on node ID %u is not responding; excluding it from "
+                  "the membership",
                   exclude.node_id);
 }
 
@@ -601,8 +606,8 @@ join_finish(struct mu_core *core)
     } else if (core->membership.synced_due.ms == 0) {
         core->membership.synced_due = mu_instant_after(core->now, late_ms);
         mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_FENCE,
-                      "a fence device was told to switch this node and may still do it: "
-                      "no work is taken for %lld s",
+                      "an earlier fencing operation against this node might "
+                      "still take effect; not running resources for %lld s",
                       (long long)((late_ms + 999) / 1000));
     }
 }
@@ -707,8 +712,8 @@ admission_await(struct mu_core *core, const struct mu_body_view *view)
         core->phase = MU_CORE_GATHERING;
     }
     mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                  "the others have a view without this node; waiting to "
-                  "be let in");
+                  "the other nodes formed a membership without this node; "
+                  "waiting to be admitted");
 }
 
 void
@@ -763,7 +768,8 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
         return;
     }
     if (!view.is_cold && !is_sequel(core, &view)) {
-        mu_view_rejoin(core, "a view was announced that does not follow ours");
+        mu_view_rejoin(core, "received a membership view that is out of "
+                             "sequence");
         return;
     }
     core->membership.is_decided = true;
@@ -810,7 +816,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
         return;
     }
     if (mu_state_decode(&core->state, snapshot.state) < 0) {
-        mu_view_rejoin(core, "the state that was sent cannot be read");
+        mu_view_rejoin(core, "cannot decode the received cluster state");
         return;
     }
     core->phase = MU_CORE_ACTIVE;
@@ -827,7 +833,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
     mu_execution_say_moves(core);
     mu_outbox_resend(core, true);
     mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
-                  "got the state of view %llu (%zu bytes)",
+                  "received the cluster state of view %llu (%zu bytes)",
                   (unsigned long long)core->state.view, snapshot.state.size);
 }
 
@@ -995,7 +1001,7 @@ mu_view_consider(struct mu_core *core)
     }
     if (core->phase == MU_CORE_SYNCING &&
         mu_instant_is_due(core->membership.sync_deadline, core->now)) {
-        mu_view_rejoin(core, "the state did not arrive in time");
+        mu_view_rejoin(core, "the state transfer timed out");
         return;
     }
     if (core->membership.is_view_sent &&
@@ -1126,7 +1132,7 @@ void
 mu_view_rejoin(struct mu_core *core, const char *why)
 {
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
-                  "%s; joining again from the beginning", why);
+                  "%s; rejoining the cluster", why);
     state_give_up(core);
     mu_view_lost(core);
     (void)mu_core_add(core, MU_EFFECT_REJOIN);

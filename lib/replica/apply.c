@@ -87,7 +87,7 @@ synced_apply(struct mu_apply *apply, const struct mu_body_synced *body)
     node->has_run = true;
     node->joined_view = state->view;
     mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE,
-                        "it has the cluster's state");
+                        "it has received the cluster state");
 }
 
 static void
@@ -106,8 +106,8 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
     mu_apply_completeness(apply);
     if (state->is_complete && !was_complete) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
-                       "epoch %llu is on enough disks: the configuration may "
-                       "be changed",
+                       "epoch %llu is stored on enough nodes; configuration "
+                       "changes are allowed",
                        (unsigned long long)state->epoch);
     }
 }
@@ -146,7 +146,8 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
             node->grace_until_ms <= state->time_ms) {
             mu_apply_node_lost(apply, node);
             mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN,
-                                "its daemon did not come back in time");
+                                "its musterd did not return within the grace "
+                                "period");
         }
     }
     mu_dampen_tick(apply);
@@ -160,7 +161,7 @@ decide_apply(struct mu_apply *apply, const struct mu_body_decide *body)
     if (body->version != apply->state->version ||
         body->number != apply->state->plan_number) {
         mu_apply_trace(apply, MU_TRACE_DEBUG, MU_TOPIC_PLAN, NULL,
-                       "a plan for version %llu came too late",
+                       "discarding an outdated plan for state version %llu",
                        (unsigned long long)body->version);
         return;
     }
@@ -225,18 +226,31 @@ mu_apply_touch(struct mu_apply *apply)
     mu_runner_drop(apply);
 }
 
+static enum mu_log_kind
+node_log_kind(enum mu_node_state to)
+{
+    if (to == MU_NODE_STATE_ACTIVE) {
+        return MU_LOG_NODE_JOINED;
+    }
+    if (to == MU_NODE_STATE_LOST_GRACE) {
+        return MU_LOG_NODE_DAEMON_LOST;
+    }
+    return to == MU_NODE_STATE_UNCLEAN ? MU_LOG_NODE_LOST : MU_LOG_PLAIN;
+}
+
 void
 mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
                     enum mu_node_state to, const char *why)
 {
-    const struct mu_trace about = {.node = node->name};
+    const struct mu_trace about = {.node = node->name,
+                                   .kind = node_log_kind(to)};
     bool is_bad = to == MU_NODE_STATE_UNCLEAN || to == MU_NODE_STATE_LOST_GRACE;
 
     if (node->state == to) {
         return;
     }
     mu_apply_trace(apply, is_bad ? MU_TRACE_WARNING : MU_TRACE_INFO,
-                   MU_TOPIC_VIEW, &about, "node %s is %s: %s", node->name,
+                   MU_TOPIC_VIEW, &about, "node \"%s\" is %s: %s", node->name,
                    mu_state_node_word(to), why);
     node->state = to;
     node->is_unheard = false;
@@ -385,6 +399,7 @@ mu_apply_trace(struct mu_apply *apply, enum mu_trace_level level,
     va_list args;
 
     if (about) {
+        outcome->trace.kind = about->kind;
         outcome->trace.resource =
             mu_arena_strdup(apply->scratch, about->resource);
         outcome->trace.node = mu_arena_strdup(apply->scratch, about->node);

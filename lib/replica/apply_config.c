@@ -14,6 +14,7 @@
 #include "replica/difference.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
+#include "replica/revision.h"
 #include "wire/delta.h"
 
 static const char empty_xml[] =
@@ -30,7 +31,9 @@ nodes_count_check(const struct mu_state *state, const struct mu_config *config,
         (state->config && config->nodes_count <= state->config->nodes_count)) {
         return 0;
     }
-    mu_errbuf_set(err, "too many nodes: a cluster can have at most %d; remove unused ones",
+    mu_errbuf_set(err,
+                  "too many nodes: a cluster can have at most %d; remove "
+                  "unused nodes",
                   MU_NODES_COUNT_MAX);
     return -E2BIG;
 }
@@ -100,21 +103,20 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body,
     }
     if (strlen(body->user) + strlen(body->program) + strlen(body->message) >
         MU_CHANGE_TEXT_SIZE_MAX) {
-        mu_errbuf_set(err, "the message is longer than %d bytes; say it in "
-                           "fewer words",
+        mu_errbuf_set(err, "the change message is too long (limit %d bytes)",
                       MU_CHANGE_TEXT_SIZE_MAX);
         return -E2BIG;
     }
     if (state->proposal.is_present) {
         state->is_config_waiting = state->proposal.is_jobs;
-        mu_errbuf_set(err, "not changed: another change is being stored; "
-                           "try again");
+        mu_errbuf_set(err, "configuration not changed: another change is in "
+                           "progress; try again");
         return -EAGAIN;
     }
     if (*body->base_revision && strcmp(body->base_revision, revision) != 0) {
         mu_errbuf_set(err,
-                      "the configuration has changed meanwhile: it is at "
-                      "revision %s, not %s; look at it and try again",
+                      "the configuration was changed concurrently: it is at "
+                      "revision %s, not %s; review it and try again",
                       revision, body->base_revision);
         return -ESTALE;
     }
@@ -162,7 +164,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     if (mu_state_find_request(state, apply->sender_incarnation,
                               body->request)) {
         mu_apply_answer(apply, body->request, 0,
-                        "the configuration is in force");
+                        "the configuration has been applied");
         return;
     }
     if (proposal->is_present && !proposal->is_jobs &&
@@ -330,9 +332,11 @@ proposal_reject(struct mu_apply *apply)
     outcome->incarnation = proposal.origin_incarnation;
     outcome->request = proposal.request;
     outcome->error = -ENOSPC; /* A withdrawn one has no client any more. */
-    outcome->text = mu_text_make(
-        apply->scratch, "not changed: too few nodes could store it: %s",
-        proposal.refusal);
+    outcome->text =
+        mu_text_make(apply->scratch,
+                     "configuration not changed: too few nodes could store "
+                     "it: %s",
+                     proposal.refusal);
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_CONFIG, NULL, "%s",
                    outcome->text);
 }
@@ -425,17 +429,18 @@ proposal_commit(struct mu_apply *apply)
     outcome = mu_apply_add(apply, MU_OUTCOME_ANSWER);
     outcome->incarnation = proposal.origin_incarnation;
     outcome->request = proposal.request;
-    outcome->text = mu_text_make(apply->scratch, "durable on %u of %u nodes",
-                                 proposal.acked_count, mu_state_count_voters(state));
+    outcome->text =
+        mu_text_make(apply->scratch, "stored on %u of %u nodes",
+                     proposal.acked_count, mu_state_count_voters(state));
     outcome->revision =
         mu_text_make(apply->scratch, "%lld.%lld", (long long)state->admin_epoch,
                      (long long)state->config_epoch);
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_CONFIG, NULL,
-                   "configuration %s is in force, by %s%s%s",
+                   "configuration revision %s committed by %s%s%s",
                    outcome->revision,
                    *proposal.author.user ? proposal.author.user : "?",
                    *proposal.author.message ? ": " : "",
-                   proposal.author.message);
+                   mu_revision_message(apply->scratch, &proposal.author));
     mu_apply_touch(apply);
 }
 
@@ -496,9 +501,10 @@ incomplete_explain(const struct mu_state *state, const char *what,
             mu_state_find_node(state, state->members[i].node_id);
 
         if (!state->members[i].has_promised && node) {
-            mu_errbuf_set(err, "not changed: node %s has not confirmed the "
-                               "membership on its disk; look at its log and "
-                               "try again",
+            mu_errbuf_set(err,
+                          "cannot apply the change: node \"%s\" has not "
+                          "stored the new membership on disk yet; check "
+                          "its log and try again",
                           node->name);
             break;
         }
@@ -511,8 +517,9 @@ mu_apply_may_change(const struct mu_state *state, const char *what,
                     struct mu_errbuf *err)
 {
     if (!state->is_quorate) {
-        mu_errbuf_set(err, "this partition has no quorum: %s cannot be changed; "
-                           "bring enough nodes back and try again",
+        mu_errbuf_set(err,
+                      "cannot change %s: this partition has no quorum; "
+                      "start more nodes and try again",
                       what);
         return -EPROTO;
     }

@@ -73,19 +73,20 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry,
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
-    int r = mu_apply_may_change(state, "the table of jobs", err);
+    int r = mu_apply_may_change(state, "the job table", err);
 
     if (r < 0) {
         return r;
     }
     if (!state->config) {
-        mu_errbuf_set(err, "the cluster has no configuration yet: make one first, "
-                           "see 'muster configure'");
+        mu_errbuf_set(err, "the cluster has no configuration yet; create one "
+                           "with \"muster configure\"");
         return -EPROTO;
     }
     if (state->job_entries_count >= WAITING_COUNT_MAX ||
         waiting_size(state) > WAITING_SIZE_MAX) {
-        mu_errbuf_set(err, "too much about jobs waits to be stored; try again");
+        mu_errbuf_set(err, "too many job updates are waiting to be committed; "
+                           "try again later");
         return -EAGAIN;
     }
     switch (entry->type) {
@@ -273,7 +274,8 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
     const struct mu_job_answer answer = {
         .error = -ENOSPC,
         .text = mu_text_make(apply->scratch,
-                             "nothing done: too few nodes could store it: %s",
+                             "job update rejected: too few nodes could store "
+                             "it: %s",
                              proposal->refusal)};
     struct batch batch = {0};
 

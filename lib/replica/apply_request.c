@@ -47,8 +47,9 @@ nodes_find(struct mu_apply *apply, const char *name, struct mu_errbuf *err)
     if (!*name || mu_state_find_node_by_name(apply->state, name)) {
         return 0;
     }
-    mu_errbuf_set(err, "node \"%s\": there is no such node; see 'muster node "
-                       "show'",
+    mu_errbuf_set(err,
+                  "node \"%s\" not found; run \"muster node show\" to "
+                  "list the nodes",
                   name);
     return -ENOENT;
 }
@@ -280,14 +281,14 @@ cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
 
     if (unreached) {
         mu_errbuf_set(err,
-                      "the cleanup did not reach node %s: this partition has no quorum; "
-                      "repeat it when quorum is back",
+                      "cannot clean up on node \"%s\": this partition has no "
+                      "quorum; repeat the cleanup when quorum is restored",
                       unreached->name);
         return -EHOSTUNREACH;
     }
-    mu_errbuf_set(err, is_changed ? "failures are forgotten; the state is "
-                                    "looked at again"
-                                  : "there was nothing to clean up");
+    mu_errbuf_set(err, is_changed ? "failures cleared; the resource state will "
+                                    "be probed again"
+                                  : "nothing to clean up");
     return 0;
 }
 
@@ -309,7 +310,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
         return r;
     }
     if (*resource && !is_known(state, resource)) {
-        mu_errbuf_set(err, "resource \"%s\": there is no such resource", resource);
+        mu_errbuf_set(err, "resource \"%s\" not found", resource);
         return -ENOENT;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -346,7 +347,9 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
         return -ENOENT;
     }
     if (!*body->name || strlen(body->name) >= MU_NAME_SIZE_MAX) {
-        mu_errbuf_set(err, "attribute \"%.40s\": not a name", body->name);
+        mu_errbuf_set(err,
+                      "invalid attribute name \"%.40s\": empty or too long",
+                      body->name);
         return -EBADMSG;
     }
     node = mu_state_get_node(state, found->id);
@@ -362,7 +365,7 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (is_shutdown && body->has_value && strcmp(body->value, "0") != 0 &&
         node->state == MU_NODE_STATE_ACTIVE) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_LEAVING,
-                            "it was asked to stop");
+                            "shutdown was requested");
         if (!state->config) {
             struct mu_errbuf ignored;
 
@@ -386,15 +389,17 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
         return -ENOENT;
     }
     if (!state->config || !state->config->options.fencing_enabled) {
-        mu_errbuf_set(err, "node \"%s\": fencing is disabled; set the property "
-                           "fencing-enabled=true",
+        mu_errbuf_set(err,
+                      "cannot fence node \"%s\": fencing is disabled; set "
+                      "the property fencing-enabled=true",
                       body->node);
         return -EPROTO;
     }
     (void)mu_state_set_attribute(state, mu_state_get_node(state, found->id),
                                  "terminate", "true");
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
-                   "%s asks for fencing of %s", body->user, body->node);
+                   "user \"%s\" requested fencing of node \"%s\"", body->user,
+                   body->node);
     mu_apply_touch(apply);
     return 0;
 }
@@ -435,8 +440,10 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
     }
     node = mu_state_get_node(state, found->id);
     if (mu_state_get_member(state, node->id)) {
-        mu_errbuf_set(err, "node \"%s\": it is a member and plainly not down; "
-                           "to fence it use 'muster node fence %s'",
+        mu_errbuf_set(err,
+                      "cannot confirm that node \"%s\" is down: it is a "
+                      "cluster member; to fence it, run \"muster node "
+                      "fence %s\"",
                       node->name, node->name);
         return -EPROTO;
     }
@@ -482,7 +489,8 @@ ticket_do(struct mu_apply *apply, const struct mu_body_request *body,
     int r;
 
     if (!*body->name || strlen(body->name) >= MU_NAME_SIZE_MAX) {
-        mu_errbuf_set(err, "ticket \"%.40s\": not a name", body->name);
+        mu_errbuf_set(err, "invalid ticket name \"%.40s\": empty or too long",
+                      body->name);
         return -EBADMSG;
     }
     ticket = ticket_find(state, body->name);
@@ -521,7 +529,9 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
                                    .op.name = "asyncmon"};
 
     if (!last) {
-        mu_errbuf_set(err, "resource \"%s\": it is not known on node \"%s\"",
+        mu_errbuf_set(err,
+                      "resource \"%s\" has no operation history on node "
+                      "\"%s\"",
                       body->resource, body->node);
         return -ENOENT;
     }
@@ -560,7 +570,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
         return 0;
     }
     if (!asker || mu_text_parse_int64(body->name, &request) < 0) {
-        mu_errbuf_set(err, "facts that nobody has asked for");
+        mu_errbuf_set(err, "received a reply to an unknown node query");
         return -EBADMSG;
     }
     outcome = mu_apply_add(apply, MU_OUTCOME_NODE_REPLY);
@@ -577,7 +587,8 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
 {
     switch (body->type) {
     case MU_REQUEST_CONFIG:
-        mu_errbuf_set(err, "a configuration travels in a message of its own");
+        mu_errbuf_set(err,
+                      "a configuration must be sent as a separate message");
         return -EBADMSG;
     case MU_REQUEST_CLEANUP:
         return cleanup_do(apply, body, err);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "base/phrase.h"
 #include "base/text.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -176,16 +177,17 @@ static void
 result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
              const struct mu_op_result *result, enum mu_task task, bool is_expected)
 {
-    const struct mu_trace about = {
-        .resource = entry->op.resource,
-        .node = mu_apply_node_name(apply, entry->node_id),
-        .op_name = entry->op.name};
+    struct mu_trace about = {.resource = entry->op.resource,
+                             .node = mu_apply_node_name(apply, entry->node_id),
+                             .op_name = entry->op.name};
     bool is_monitor = task == MU_TASK_MONITOR;
     bool has_reason = result->reason && *result->reason;
 
     if (is_expected) {
         mu_apply_trace(apply, is_monitor ? MU_TRACE_DEBUG : MU_TRACE_INFO,
-                       MU_TOPIC_RESULT, &about, "%s of %s on %s: ok in %lld ms",
+                       MU_TOPIC_RESULT, &about,
+                       "%s of resource \"%s\" on node "
+                       "\"%s\" succeeded in %lld ms",
                        about.op_name, entry->op.resource, about.node,
                        (long long)result->exec_ms);
         return;
@@ -194,18 +196,20 @@ result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
         result->end == MU_OP_END_EXITED &&
         (result->rc == 0 || result->rc == 8)) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_RESULT, &about,
-                       "%s was found running on %s", entry->op.resource,
-                       about.node);
+                       "probe found resource \"%s\" running on node \"%s\"",
+                       entry->op.resource, about.node);
         return;
     }
+    about.kind = MU_LOG_OPERATION_FAILED;
     mu_apply_trace(
         apply, MU_TRACE_WARNING, MU_TOPIC_RESULT, &about,
-        "%s of %s on %s failed: %s%s%s", about.op_name, entry->op.resource,
-        about.node,
+        "%s of resource \"%s\" on node \"%s\" failed: %s%s%s", about.op_name,
+        entry->op.resource, about.node,
         result->end == MU_OP_END_TIMEOUT
-            ? "no answer in time"
+            ? "timed out"
             : mu_text_make(apply->scratch, "exit code %d", result->rc),
-        has_reason ? ", " : "", has_reason ? result->reason : "");
+        has_reason ? ", " : "",
+        has_reason ? mu_phrase_translate(apply->scratch, result->reason) : "");
 }
 
 /* Tells whether no operation has shown the resource to be active on the node of 'stop'. A

@@ -44,8 +44,9 @@ score_hand_over(struct mu_apply *apply, const char *primitive,
     }
     (void)mu_state_set_attribute(apply->state, to, name, value);
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_CONFIG, NULL,
-                   "%s: only %s has a promotion score; %s gets the same, as "
-                   "the promoted role moves there",
+                   "resource \"%s\": only node \"%s\" has a promotion score; "
+                   "copying it to node \"%s\", where the promoted role is "
+                   "moving",
                    primitive, from->name, to->name);
 }
 

@@ -103,7 +103,8 @@ node_leave(struct mu_apply *apply, struct mu_state_node *node, bool is_in_ring)
         if (is_in_ring) {
             node->grace_until_ms = apply->state->time_ms + MU_STATE_GRACE_MS;
             mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
-                                "its daemon is gone, its node is there");
+                                "its musterd has left, but the node is still a "
+                                "Corosync member");
             return;
         }
         break;
@@ -115,7 +116,7 @@ node_leave(struct mu_apply *apply, struct mu_state_node *node, bool is_in_ring)
     }
     mu_apply_node_lost(apply, node);
     mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN,
-                        "it has left the membership");
+                        "it left the membership unexpectedly");
 }
 
 static bool
@@ -151,8 +152,8 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
     }
     if (is_new_boot) {
         mu_fence_end(apply, node->id, !is_unseen,
-                     is_unseen ? "it is here, and was not seen before"
-                               : "it came back with a new boot identity");
+                     is_unseen ? "the node has joined for the first time"
+                               : "the node has rejoined after a reboot");
         if (!is_unseen) {
             mu_apply_node_forget(apply, node);
         }
@@ -162,7 +163,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         node->has_run = node->boot_id[0] == '\0';
     } else {
         mu_fence_end(apply, node->id, false,
-                     "it came back before it was fenced");
+                     "the node rejoined before it was fenced");
         mu_apply_node_lost(apply, node);
         (void)mu_state_set_attribute(state, node, "shutdown", NULL);
     }
@@ -171,8 +172,8 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
     node->joined_view = state->view;
     node->was_fenced = false;
     mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING,
-                        is_new_boot ? "it joins after a boot"
-                                    : "its daemon joins again");
+                        is_new_boot ? "it is joining after a boot"
+                                    : "its musterd is rejoining");
     node->grace_until_ms = is_new_boot ? 0 : state->time_ms + MU_STATE_GRACE_MS;
 }
 
@@ -283,7 +284,8 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
             node->joined_view = view->number;
             node->has_run = true;
             mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE,
-                                "it starts the cluster from its disk");
+                                "it is starting the cluster from its stored "
+                                "state");
         }
     }
     members_replace(apply, view, is_new_epoch);
@@ -299,7 +301,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     mu_fence_reassign(apply);
     mu_apply_completeness(apply);
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
-                   "view %llu: %u of %u nodes, %s, epoch %llu",
+                   "membership view %llu: %u of %u nodes, %s, epoch %llu",
                    (unsigned long long)view->number, view->members_count,
                    mu_state_count_voters(state),
                    view->is_quorate ? "quorate" : "no quorum",

@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "base/panic.h"
+#include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
 #include "model/params.h"
@@ -59,8 +60,8 @@ attempt_hold(struct mu_apply *apply, struct mu_state_fence *fence)
     }
     if (fence->due_ms != INT64_MAX) {
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
-                       "fencing (%s) of %s waits for quorum", fence->action,
-                       about.node);
+                       "fencing (%s) of node \"%s\" is waiting for quorum",
+                       fence->action, about.node);
     }
     fence->attempt++;
     fence->state = MU_FENCE_PAUSING;
@@ -75,7 +76,8 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
 {
     int64_t pause_ms = 1000;
     const struct mu_trace about = {
-        .node = mu_apply_node_name(apply, fence->target_id)};
+        .node = mu_apply_node_name(apply, fence->target_id),
+        .kind = MU_LOG_FENCING_FAILED};
 
     for (uint32_t i = 0; i < fence->rounds && pause_ms < PAUSE_MS_MAX; i++) {
         pause_ms *= 2;
@@ -95,8 +97,9 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
                     pause_ms;
     fence->reason = mu_state_text(apply->state, reason);
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_FENCE, &about,
-                   "%s cannot be fenced: %s; next try in %lld s", about.node,
-                   reason, (long long)(pause_ms / 1000));
+                   "cannot fence node \"%s\": %s; retrying in %lld s",
+                   about.node, mu_phrase_translate(apply->scratch, reason),
+                   (long long)(pause_ms / 1000));
 }
 
 static struct mu_params_context
@@ -392,6 +395,7 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
         return;
     }
     if (!mu_fence_describe(state, fence, apply->scratch, &attempt)) {
+        /* Frozen: see base/phrase.h. */
         attempt_pause(apply, fence, "no fence device can switch it");
         return;
     }
@@ -421,8 +425,9 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
     outcome->op_id = fence->op_id;
     outcome->node_id = fence->executor_id;
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_FENCE, &about,
-                   "%s of %s with %s on %s, attempt %u", attempt.action,
-                   about.node, fence->device,
+                   "fencing (%s) of node \"%s\" started with device \"%s\" on "
+                   "node \"%s\", attempt %u",
+                   attempt.action, about.node, fence->device,
                    mu_apply_node_name(apply, fence->executor_id),
                    fence->attempt);
 }
@@ -437,8 +442,10 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
         action->task == MU_TASK_FENCE_ON
             ? mu_state_find_unfence(state, target_id)
             : mu_state_find_fence(state, target_id);
-    const struct mu_trace about = {
-        .node = mu_apply_node_name(apply, target_id)};
+    const struct mu_trace about = {.node = mu_apply_node_name(apply, target_id),
+                                   .kind = action->task == MU_TASK_FENCE_ON
+                                               ? MU_LOG_PLAIN
+                                               : MU_LOG_FENCING_REQUESTED};
 
     if (fence) {
         fence->action_index = action_index;
@@ -457,8 +464,9 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
         fence->cause = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE));
     }
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
-                   "fencing (%s) of %s is asked for%s%s", fence->action, about.node,
-                   *fence->cause ? ": " : "", fence->cause);
+                   "fencing (%s) of node \"%s\" requested%s%s", fence->action,
+                   about.node, *fence->cause ? ": " : "",
+                   mu_phrase_translate(apply->scratch, fence->cause));
     attempt_begin(apply, fence);
     /* Whoever is about to be fenced takes no more part. */
     if (target && target->state != MU_NODE_STATE_UNCLEAN &&
@@ -507,8 +515,10 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
 {
     struct mu_state *state = apply->state;
     struct mu_state_node *target = mu_state_get_node(state, fence->target_id);
+    bool is_fenced = is_done && strcmp(fence->action, "on") != 0;
     const struct mu_trace about = {
-        .node = mu_apply_node_name(apply, fence->target_id)};
+        .node = mu_apply_node_name(apply, fence->target_id),
+        .kind = is_fenced ? MU_LOG_FENCING_SUCCEEDED : MU_LOG_PLAIN};
     struct mu_outcome *outcome;
     uint32_t action_index;
 
@@ -519,8 +529,8 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
     fence->due_ms = 0;
     action_index = fence->action_index;
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_FENCE, &about,
-                   "fencing (%s) of %s has ended: %s", fence->action,
-                   about.node, how);
+                   "fencing (%s) of node \"%s\" %s: %s", fence->action,
+                   about.node, is_done ? "succeeded" : "was cancelled", how);
     if (is_done && target && strcmp(fence->action, "on") == 0) {
         /* Goes with the node's other attributes when it boots again. */
         (void)mu_state_set_attribute(
@@ -563,7 +573,7 @@ attempt_pass(struct mu_apply *apply, struct mu_state_fence *fence)
         return;
     }
     fence_end(apply, fence, true,
-              mu_text_make(apply->scratch, "%s says that it is done",
+              mu_text_make(apply->scratch, "confirmed by device \"%s\"",
                            fence->device));
 }
 
@@ -575,7 +585,8 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
     struct steps steps = steps_make(state, fence, apply->scratch);
     struct mu_outcome *cancel = mu_apply_add(apply, MU_OUTCOME_CANCEL);
     const struct mu_trace about = {
-        .node = mu_apply_node_name(apply, fence->target_id)};
+        .node = mu_apply_node_name(apply, fence->target_id),
+        .kind = MU_LOG_FENCE_DEVICE_FAILED};
 
     cancel->op_id = fence->op_id;
     if (fence->step >= steps.count) {
@@ -587,8 +598,9 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
         return;
     }
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
-                   "fencing of %s with %s failed: %s", about.node,
-                   fence->device, reason);
+                   "fencing of node \"%s\" with device \"%s\" failed: %s",
+                   about.node, fence->device,
+                   mu_phrase_translate(apply->scratch, reason));
     fence->reason = mu_state_text(state, reason);
     fence->tries++;
     if (fence->tries <
@@ -649,8 +661,7 @@ mu_fence_end_unfencing(struct mu_apply *apply, uint32_t target_id)
         mu_state_find_unfence(apply->state, target_id);
 
     if (fence) {
-        fence_end(apply, fence, false, "the life of the node that was to be "
-                                       "let in is over");
+        fence_end(apply, fence, false, "the node left before it was unfenced");
     }
 }
 

@@ -46,23 +46,24 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
     const struct mu_config *config = making->state->config;
 
     if (node->state == MU_NODE_STATE_LEAVING) {
-        return "it is about to leave the cluster";
+        return "node is shutting down";
     }
     if (node->state != MU_NODE_STATE_ACTIVE) {
-        return mu_text_make(making->arena, "it is %s", mu_state_node_word(node->state));
+        return mu_text_make(making->arena, "node is %s",
+                            mu_state_node_word(node->state));
     }
     if (mu_safety_is_said_of(making->state, node, "standby")) {
-        return "it is in standby";
+        return "node is in standby";
     }
     if (mu_safety_is_said_of(making->state, node, "maintenance")) {
-        return "it is in maintenance";
+        return "node is in maintenance";
     }
     if (config && config->options.node_health_strategy &&
         strcmp(config->options.node_health_strategy, "none") != 0) {
         for (uint32_t i = 0; i < node->attributes_count; i++) {
             if (strncmp(node->attributes[i].name, "#health", 7) == 0 &&
                 strcmp(node->attributes[i].value, "red") == 0) {
-                return mu_text_make(making->arena, "its %s is red",
+                return mu_text_make(making->arena, "health attribute %s is red",
                                     node->attributes[i].name);
             }
         }
@@ -323,10 +324,10 @@ scene_obstacle(const struct making *making)
         return "the cluster has no configuration yet";
     }
     if (!state->is_quorate) {
-        return "there is no quorum";
+        return "the partition has no quorum";
     }
     if (!state->is_complete) {
-        return "too few nodes have confirmed the membership on their disks";
+        return "too few nodes have stored the new membership on disk";
     }
     mu_config_options_at(state->config, making->input.now_ms, &options, NULL);
     return options.maintenance_mode ? "the cluster is in maintenance" : NULL;

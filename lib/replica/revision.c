@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/phrase.h"
 #include "base/text.h"
 #include "replica/state.h"
 #include "wire/delta.h"
@@ -225,27 +226,28 @@ refuse(const struct mu_state *state, const char *text, struct mu_errbuf *err)
     const struct mu_revision *oldest;
 
     if (!newest) {
-        mu_errbuf_set(err, "revision \"%.40s\": nothing has been configured "
-                           "yet",
+        mu_errbuf_set(err,
+                      "revision \"%.40s\" not found: the cluster has no "
+                      "configuration yet",
                       text);
         return;
     }
     oldest = &log->items[first_with_content(log)];
     if (find_number(state, text)) {
         mu_errbuf_set(err,
-                      "revision %.40s: its content is no longer kept; the "
-                      "oldest that is kept is %lld.%lld",
+                      "revision %.40s is no longer stored; the oldest "
+                      "available revision is %lld.%lld",
                       text, (long long)oldest->admin_epoch,
                       (long long)oldest->config_epoch);
         return;
     }
-    mu_errbuf_set(err,
-                  "revision \"%.40s\": there is none; kept are %lld.%lld to "
-                  "%lld.%lld, see them with: muster revisions",
-                  text, (long long)oldest->admin_epoch,
-                  (long long)oldest->config_epoch,
-                  (long long)newest->admin_epoch,
-                  (long long)newest->config_epoch);
+    mu_errbuf_set(
+        err,
+        "revision \"%.40s\" not found; revisions %lld.%lld to "
+        "%lld.%lld are available; run \"muster revisions\" to list "
+        "them",
+        text, (long long)oldest->admin_epoch, (long long)oldest->config_epoch,
+        (long long)newest->admin_epoch, (long long)newest->config_epoch);
 }
 
 const struct mu_revision *
@@ -296,4 +298,13 @@ mu_revision_content(const struct mu_state *state,
     mu_arena_done(&steps[0]);
     mu_arena_done(&steps[1]);
     return r == 0 ? 0 : -EBADMSG;
+}
+
+const char *
+mu_revision_message(struct mu_arena *arena,
+                    const struct mu_revision_author *author)
+{
+    return strcmp(author->program, "musterd") == 0
+               ? mu_phrase_translate(arena, author->message)
+               : author->message;
 }

@@ -107,4 +107,7 @@ MU_NODISCARD int mu_revision_content(const struct mu_state *state,
                                      struct mu_arena *arena,
                                      struct mu_span *ret_xml);
 
+/* Returns the message of a revision for display. A user's message is never translated. */
+const char *mu_revision_message(struct mu_arena *arena, const struct mu_revision_author *author);
+
 #endif /* MU_REPLICA_REVISION_H */

@@ -391,8 +391,9 @@ release_resource(struct mu_apply *apply, uint32_t index)
     way_clear(apply, action);
     if (!mu_safety_may_release(state, action, &err)) {
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_RELEASE, &about,
-                       "%s of %s on %s is held back: %s", about.op_name,
-                       action->op.resource, about.node, err.text);
+                       "%s of resource \"%s\" on node \"%s\" is blocked: %s",
+                       about.op_name, action->op.resource, about.node,
+                       err.text);
         action->run = MU_RUN_HELD;
         return;
     }
@@ -408,11 +409,12 @@ release_resource(struct mu_apply *apply, uint32_t index)
         }
     }
     flight_begin(apply, index);
-    mu_apply_trace(apply,
-                   action->task == MU_TASK_MONITOR ? MU_TRACE_DEBUG
-                                                   : MU_TRACE_INFO,
-                   MU_TOPIC_RELEASE, &about, "%s %s on %s", about.op_name,
-                   action->op.resource, about.node);
+    mu_apply_trace(
+        apply, action->task == MU_TASK_MONITOR ? MU_TRACE_DEBUG : MU_TRACE_INFO,
+        MU_TOPIC_RELEASE, &about,
+        "initiating %s of resource \"%s\" "
+        "on node \"%s\"",
+        about.op_name, action->op.resource, about.node);
 }
 
 /* The failure itself goes, too, or it would be cleared in every plan to come. */
@@ -463,7 +465,7 @@ release_node(struct mu_apply *apply, uint32_t index)
             action->run = MU_RUN_RUNNING; /* Planned anew when they end. */
         } else {
             mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_RELEASE, NULL,
-                           "node %s may not leave yet: %s", node->name,
+                           "node \"%s\" cannot shut down yet: %s", node->name,
                            err.text);
             action->run = MU_RUN_HELD;
         }
@@ -722,12 +724,12 @@ mu_runner_let_leave(struct mu_apply *apply, struct mu_state_node *node,
         node->grace_until_ms = INT64_MAX;
         (void)mu_state_set_attribute(apply->state, node, "shutdown", NULL);
         mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
-                            "it has left, and what is in maintenance "
-                            "there runs on");
+                            "it has shut down, and its resources in "
+                            "maintenance keep running");
     } else {
         mu_apply_node_forget(apply, node);
         mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN,
-                            "it has left in order");
+                            "it has shut down cleanly");
     }
     mu_apply_add(apply, MU_OUTCOME_MAY_LEAVE)->node_id = node->id;
     return true;

@@ -330,7 +330,7 @@ promote_is_safe(const struct mu_state *state,
             continue;
         }
         if (--left <= 0) {
-            mu_errbuf_set(err, "node %s may have it promoted",
+            mu_errbuf_set(err, "the resource might be promoted on node \"%s\"",
                           mu_state_find_node(state, row->node_id)->name);
             return false;
         }
@@ -340,8 +340,9 @@ promote_is_safe(const struct mu_state *state,
 
         if (node->id != action->node_id && is_unseen(state, node, primitive) &&
             !has_promoted(state, node, primitive) && --left <= 0) {
-            mu_errbuf_set(err, "nobody has looked whether node %s has it "
-                               "promoted",
+            mu_errbuf_set(err,
+                          "the resource has not been probed on node "
+                          "\"%s\" and might be promoted there",
                           node->name);
             return false;
         }
@@ -390,7 +391,8 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
     }
     if (node->state == MU_NODE_STATE_UNKNOWN) {
         if (needs_fencing && config && config->options.startup_fencing) {
-            mu_errbuf_set(err, "nothing is known of node %s", node->name);
+            mu_errbuf_set(err, "the state of node \"%s\" is unknown",
+                          node->name);
             return true;
         }
         return false;
@@ -400,14 +402,16 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
          * before it was lost, and acted on it. */
         if (needs_fencing && (hold != MU_HOLD_NO ||
                               must_wait_for_fencing(state, primitive))) {
-            mu_errbuf_set(err, "node %s may run it and is not fenced",
+            mu_errbuf_set(err,
+                          "the resource might be active on node \"%s\", "
+                          "which has not been fenced",
                           node->name);
             return true;
         }
         return false;
     }
     if (hold == MU_HOLD_YES && is_other) {
-        mu_errbuf_set(err, "node %s holds it", node->name);
+        mu_errbuf_set(err, "the resource is active on node \"%s\"", node->name);
         return true;
     }
     /* One that left in order ran nothing but what is recorded. */
@@ -416,7 +420,7 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
         !mu_state_is_left_alone(node) &&
         (node->state != MU_NODE_STATE_PENDING || node->has_run) &&
         mu_safety_is_probed_everywhere(config, primitive)) {
-        mu_errbuf_set(err, "nobody has looked whether node %s runs it",
+        mu_errbuf_set(err, "the resource has not been probed on node \"%s\"",
                       node->name);
         return true;
     }
@@ -451,7 +455,9 @@ is_clone_full(const struct mu_state *state,
             continue;
         }
         if (--left <= 0) {
-            mu_errbuf_set(err, "node %s may run the last of its instances",
+            mu_errbuf_set(err,
+                          "the last allowed clone instance might be "
+                          "active on node \"%s\"",
                           node->name);
             return true;
         }
@@ -484,14 +490,16 @@ mu_safety_may_release(const struct mu_state *state,
 
     if (!node || (node->state != MU_NODE_STATE_ACTIVE &&
                   node->state != MU_NODE_STATE_LEAVING)) {
-        mu_errbuf_set(err, "node %s does not take part",
+        mu_errbuf_set(err, "node \"%s\" is not an active member",
                       node ? node->name : "(unknown)");
         return false;
     }
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         if (state->pending_ops[i].node_id == node->id &&
             strcmp(state->pending_ops[i].op.resource, action->op.resource) == 0) {
-            mu_errbuf_set(err, "another operation of %s is in flight on %s",
+            mu_errbuf_set(err,
+                          "another operation of resource \"%s\" is in "
+                          "progress on node \"%s\"",
                           action->op.resource, node->name);
             return false;
         }
@@ -501,7 +509,7 @@ mu_safety_may_release(const struct mu_state *state,
         return true;
     }
     if (!has_quorum_for(state, action)) {
-        mu_errbuf_set(err, "there is no quorum");
+        mu_errbuf_set(err, "the partition has no quorum");
         return false;
     }
     if (action->task == MU_TASK_PROMOTE) {
@@ -603,7 +611,9 @@ mu_safety_may_leave(const struct mu_state *state,
         const struct mu_pending_op *flight = &state->pending_ops[i];
 
         if (flight->node_id == node->id) {
-            mu_errbuf_set(err, "an operation of %s is in flight there",
+            mu_errbuf_set(err,
+                          "an operation of resource \"%s\" is in progress "
+                          "on the node",
                           flight->op.resource);
             return false;
         }
@@ -612,7 +622,7 @@ mu_safety_may_leave(const struct mu_state *state,
         return true; /* People look after what runs there. */
     }
     if (mu_safety_has_runs(state, node->id) && are_runs_awaited(state)) {
-        mu_errbuf_set(err, "parts of jobs run there");
+        mu_errbuf_set(err, "job tasks are still running on the node");
         return false;
     }
     for (uint32_t i = 0; i < history->count; i++) {
@@ -622,12 +632,14 @@ mu_safety_may_leave(const struct mu_state *state,
             strcmp(row->agent.class_name, "stonith") != 0 &&
             mu_evidence_hold(state, row) == MU_HOLD_YES &&
             is_managed(state, row->op.resource)) {
-            mu_errbuf_set(err, "it still holds %s", row->op.resource);
+            mu_errbuf_set(err, "resource \"%s\" is still active on the node",
+                          row->op.resource);
             return false;
         }
     }
     if (unseen) {
-        mu_errbuf_set(err, "nobody has looked whether it runs %s", unseen);
+        mu_errbuf_set(err, "resource \"%s\" has not been probed on the node",
+                      unseen);
         return false;
     }
     return true;

@@ -143,9 +143,11 @@ mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entr
     mu_apply_jobs(&apply, &(struct mu_body_jobs){&wanted, 1});
     proposals_store(&apply);
     answer = answer_find(&apply);
-    return answer ? (struct mu_job_answer){answer->error, answer->job, answer->text}
+    return answer ? (struct mu_job_answer){answer->error, answer->job,
+                                           answer->text}
                   : (struct mu_job_answer){-EAGAIN, 0,
-                                           "another change is being stored; try again"};
+                                           "another change is in progress; try "
+                                           "again"};
 }
 
 void

@@ -6,6 +6,7 @@
  *
  * A trace never enters the replicated state or its digest. */
 
+#include "base/log_kind.h"
 #include "base/trace.h"
 
 /* What a line of the story is about; timelines are made from these. */
@@ -23,6 +24,7 @@ enum mu_topic {
 struct mu_trace {
     enum mu_trace_level level;
     enum mu_topic topic;
+    enum mu_log_kind kind;
     const char *resource; /* About which, or null. */
     const char *node;     /* About which, or null. */
     const char *op_name;  /* RELEASE and RESULT: which operation, or null. */

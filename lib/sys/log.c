@@ -130,12 +130,19 @@ static bool
 write_journal(enum mu_trace_level level, const struct mu_log_fields *fields,
               const char *line)
 {
+    static const char *const message_ids[] = {
+        [MU_LOG_PLAIN] = NULL,
+#define LOG_KIND(name, id) [MU_LOG_##name] = (id),
+#include "base/log_kind.def"
+#undef LOG_KIND
+    };
     char entry[ENTRY_SIZE];
 
     (void)mu_text_format(entry, sizeof(entry), "PRIORITY=%d\n", priority_of(level));
     field_add(entry, "SYSLOG_IDENTIFIER", log_state.name);
     field_add(entry, "MESSAGE", line);
     if (fields) {
+        field_add(entry, "MESSAGE_ID", message_ids[fields->kind]);
         field_add(entry, "MUSTER_RESOURCE", fields->resource);
         field_add(entry, "MUSTER_NODE", fields->node);
         field_add(entry, "MUSTER_OPERATION", fields->operation);
@@ -208,7 +215,8 @@ write_line(enum mu_trace_level level, const struct mu_log_fields *fields,
         return;
     }
     (void)mu_text_format(text, sizeof(text),
-                         "%u lines before this are missing: the log did not take them",
+                         "%u earlier log messages were dropped because the log "
+                         "was not accepting them",
                          lost_count);
     if (!write_once(MU_TRACE_WARNING, NULL, text)) {
         (void)__atomic_fetch_add(&log_state.lost_count, lost_count, __ATOMIC_RELAXED);

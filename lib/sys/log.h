@@ -13,6 +13,7 @@
 #include <stdbool.h>
 
 #include "base/attr.h"
+#include "base/log_kind.h"
 #include "base/trace.h"
 
 struct mu_log_config {
@@ -28,6 +29,7 @@ struct mu_log_fields {
     const char *resource;
     const char *node;
     const char *operation;
+    enum mu_log_kind kind; /* Selects MESSAGE_ID=. */
 };
 
 /* Before the first line; lines logged earlier go to standard error. */

@@ -153,7 +153,9 @@ mu_retire_state(const char *directory, char ret_path[static PATH_MAX],
     }
     free(entries);
     if (rc < 0) {
-        mu_errbuf_set(err, "cannot move the state in %s to %s/" RETIRED ": %s",
+        mu_errbuf_set(err,
+                      "cannot move the state from \"%s\" to "
+                      "\"%s/{RETIRED}\": %s",
                       directory, directory, strerror(-rc));
     }
     return rc;

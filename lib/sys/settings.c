@@ -19,17 +19,21 @@ enum { FILE_SIZE_MAX = 64 << 10, ARENA_SIZE_MAX = 1 << 20 };
 /* Settings that are plain text. */
 struct text_setting {
     const char *name;
+    const char *alias; /* The name in release 0.2, or null. */
     size_t offset;
 };
 
 static const struct text_setting text_settings[] = {
-    {"state_folder", offsetof(struct mu_settings, state_folder)},
-    {"run_folder", offsetof(struct mu_settings, run_folder)},
-    {"ocf_root", offsetof(struct mu_settings, ocf_root)},
-    {"lsb_folder", offsetof(struct mu_settings, lsb_folder)},
-    {"fence_folder", offsetof(struct mu_settings, fence_folder)},
-    {"helpers_folder", offsetof(struct mu_settings, helpers_folder)},
-    {"watchdog", offsetof(struct mu_settings, watchdog)},
+    {"state_directory", "state_folder",
+     offsetof(struct mu_settings, state_folder)},
+    {"run_directory", "run_folder", offsetof(struct mu_settings, run_folder)},
+    {"ocf_root", NULL, offsetof(struct mu_settings, ocf_root)},
+    {"lsb_directory", "lsb_folder", offsetof(struct mu_settings, lsb_folder)},
+    {"fence_directory", "fence_folder",
+     offsetof(struct mu_settings, fence_folder)},
+    {"helpers_directory", "helpers_folder",
+     offsetof(struct mu_settings, helpers_folder)},
+    {"watchdog", NULL, offsetof(struct mu_settings, watchdog)},
 };
 
 static const char *const level_names[] = {
@@ -82,12 +86,13 @@ take_text(char *setting, const char *name, const char *value,
     if (may_be_none && strcmp(value, "none") == 0) {
         value = "";
     } else if (value[0] != '/') {
-        mu_errbuf_set(err, "%s: \"%s\" is not an absolute path%s", name, value,
-                      may_be_none ? " and not \"none\"" : "");
+        mu_errbuf_set(
+            err, "invalid value \"%s\" for %s: expected an absolute path%s",
+            value, name, may_be_none ? " or \"none\"" : "");
         return -EBADMSG;
     }
     if (strlen(value) >= MU_SETTINGS_VALUE_SIZE) {
-        mu_errbuf_set(err, "%s: the value is too long", name);
+        mu_errbuf_set(err, "the value of %s is too long", name);
         return -EBADMSG;
     }
     memcpy(setting, value, strlen(value) + 1);
@@ -104,8 +109,10 @@ take_level(struct mu_settings *settings, const char *value,
             return 0;
         }
     }
-    mu_errbuf_set(
-        err, "log_level: \"%s\" is none of debug, info, warning, error", value);
+    mu_errbuf_set(err,
+                  "invalid value \"%s\" for log_level: expected debug, info, "
+                  "warning or error",
+                  value);
     return -EBADMSG;
 }
 
@@ -116,8 +123,10 @@ take_port(struct mu_settings *settings, const char *value, struct mu_errbuf *err
 
     if (strcmp(value, "none") != 0 &&
         (mu_text_parse_int64(value, &port) < 0 || port < 1 || port > UINT16_MAX)) {
-        mu_errbuf_set(err, "transfer_port: invalid value \"%s\"; expected a number from 1 "
-                           "to 65535, or \"none\"", value);
+        mu_errbuf_set(err,
+                      "invalid value \"%s\" for transfer_port: expected a "
+                      "number from 1 to 65535, or \"none\"",
+                      value);
         return -EBADMSG;
     }
     settings->transfer_port = (uint16_t)port;
@@ -135,16 +144,20 @@ refuse_name(const char *name, struct mu_errbuf *err)
 
     for (size_t i = 0; i < count + sizeof(others) / sizeof(others[0]); i++) {
         const char *known = i < count ? text_settings[i].name : others[i - count];
+        const char *alias = i < count ? text_settings[i].alias : NULL;
         unsigned distance = mu_names_distance(name, known, least);
 
+        if (alias && distance >= least) {
+            distance = mu_names_distance(name, alias, least);
+        }
         if (distance < least) {
             least = distance;
             nearest = known;
         }
     }
-    mu_errbuf_set(err, "there is no setting \"%s\"%s%s%s see muster.conf(5)",
-                  name, nearest ? "; did you mean \"" : "",
-                  nearest ? nearest : "", nearest ? "\"?" : ";");
+    mu_errbuf_set(err, "unknown setting \"%s\"%s%s%s see muster.conf(5)", name,
+                  nearest ? "; did you mean \"" : "", nearest ? nearest : "",
+                  nearest ? "\"?" : ";");
     return -EBADMSG;
 }
 
@@ -162,14 +175,19 @@ take_value(struct mu_settings *settings, const char *name, const char *value,
     }
     if (strcmp(name, "memory_lock") == 0) {
         if (mu_text_parse_bool(value, &settings->is_memory_locked) < 0) {
-            mu_errbuf_set(err, "memory_lock: \"%s\" is neither yes nor no",
+            mu_errbuf_set(err,
+                          "invalid value \"%s\" for memory_lock: expected "
+                          "yes or no",
                           value);
             return -EBADMSG;
         }
         return 0;
     }
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(name, text_settings[i].name) == 0) {
+        const char *alias = text_settings[i].alias;
+
+        if (strcmp(name, text_settings[i].name) == 0 ||
+            (alias && strcmp(name, alias) == 0)) {
             return take_text((char *)settings + text_settings[i].offset, name,
                              value, err);
         }
@@ -186,9 +204,10 @@ check_plain(const char *text, struct mu_errbuf *err)
 
     for (const char *c = text; *c && *c != '#'; c++) {
         if (mu_typography_look(c, strlen(c), &found)) {
-            mu_errbuf_set(err, "there is %s (U+%04X) in it; %s%s", found.name,
-                          (unsigned)found.code, found.plain ? "type " : "",
-                          found.plain ? found.plain : "take it out");
+            mu_errbuf_set(err, "the line contains %s (U+%04X); %s%s",
+                          found.name, (unsigned)found.code,
+                          found.plain ? "replace it with " : "",
+                          found.plain ? found.plain : "remove it");
             return -EBADMSG;
         }
     }
@@ -239,7 +258,8 @@ mu_settings_take(struct mu_settings *settings, char *line,
     }
     equals = strchr(name, '=');
     if (!equals) {
-        mu_errbuf_set(err, "\"%s\" is not of the form \"name = value\"", name);
+        mu_errbuf_set(err, "invalid line \"%s\": expected \"name = value\"",
+                      name);
         return -EBADMSG;
     }
     *equals = '\0';
@@ -248,8 +268,8 @@ mu_settings_take(struct mu_settings *settings, char *line,
     if (!value) {
         mu_errbuf_set(
             err,
-            "%s: there is more than a value; a line takes one setting "
-            "and a comment that begins with '#'",
+            "unexpected text after the value of %s; use one setting per line, "
+            "and start comments with \"#\"",
             name);
         return -EBADMSG;
     }
@@ -310,7 +330,7 @@ mu_settings_read(struct mu_settings *settings, const char *path,
 
     if (!file) {
         error = -errno;
-        mu_errbuf_set(err, "cannot read %s: %s", path, strerror(-error));
+        mu_errbuf_set(err, "cannot read \"%s\": %s", path, strerror(-error));
         return error;
     }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
@@ -318,10 +338,10 @@ mu_settings_read(struct mu_settings *settings, const char *path,
     size = fread(bytes, 1, FILE_SIZE_MAX + 1, file);
     if (ferror(file)) {
         error = errno ? -errno : -EIO;
-        mu_errbuf_set(err, "cannot read %s: %s", path, strerror(-error));
+        mu_errbuf_set(err, "cannot read \"%s\": %s", path, strerror(-error));
     } else if (size > FILE_SIZE_MAX) {
         error = -EBADMSG;
-        mu_errbuf_set(err, "%s: the file is too long for settings", path);
+        mu_errbuf_set(err, "cannot read \"%s\": the file is too large", path);
     }
     fclose(file);
     if (!error) {
