@@ -57,7 +57,7 @@ class Programs(unittest.TestCase):
         self.assertIn(f"Subject: [muster] {SENTENCE} Bcc:", head)
         self.assertNotIn("\nBcc", head)
         self.assertIn(SENTENCE, body)
-        self.assertIn("no address", self.run_program("mail").stderr)
+        self.assertIn("no recipient address", self.run_program("mail").stderr)
 
     def test_incident_is_recognized_at_a_glance(self):
         self.stand_in("sendmail")
@@ -70,6 +70,17 @@ class Programs(unittest.TestCase):
                           "X-Muster-Incident: service:web\n", self.said())
             self.run_program("syslog", CRM_alert_phase=phase, **incident)
             self.assertIn(f"daemon.{level} -- {label}: web is down\n", self.said())
+
+    def test_subject_is_the_main_fault(self):
+        self.stand_in("sendmail")
+        for phase, cause, subject in (("begin", "no disk", "CRITICAL: web is down: no disk"),
+                                      ("begin", "x" * 100, "CRITICAL: web is down"),
+                                      ("end", "no disk", "RESOLVED: web is down")):
+            self.run_program("mail", CRM_alert_recipient="ops", CRM_alert_phase=phase,
+                             CRM_alert_severity="critical",
+                             CRM_alert_summary=f"web is down: {cause}; node n1 is lost")
+            self.assertIn(f"Subject: [muster] {subject}\n", self.said())
+            self.assertIn(f"web is down: {cause}\nnode n1 is lost\n", self.said())
 
     def test_syslog(self):
         self.stand_in("logger")

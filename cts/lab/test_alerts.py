@@ -153,7 +153,7 @@ alert slow {PROGRAM} meta timeout=1h to {TOLD}.slow
         # Who wants to know whether it works asks for a test.
         done = self.tool("alert", "test", node="node2")
         self.assertEqual(done.returncode, 4)
-        self.assertIn(f"log to {TOLD}: told", done.stdout)
+        self.assertIn(f"log to {TOLD}: sent", done.stdout)
         self.assertIn("hangs to hangs: not done in time, killed", done.stdout)
         self.wait_told("node2", "node node2 member")
         self.done("alert", "test", "log", node="node2")
@@ -233,7 +233,7 @@ alert hook {prefix}/share/muster/alerts/webhook to "http://127.0.0.1:8099/"
                                            "/run/muster/alerts/.book",
                                            check=False).returncode == 0,
                       "node1 counts its wait", timeout_s=25)
-        self.assertIn("told", self.good("alert", "test"))
+        self.assertIn(": sent", self.good("alert", "test"))
         self.assertIn('{node="node1",type="member",status="unclean"} 0', self.good("metrics"))
 
 

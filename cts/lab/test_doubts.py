@@ -73,7 +73,8 @@ class Doubts(LabTest):
         self.assertEqual(self.primaries(), ["node2"])
         self.lab.run("node2", "touch", "/run/stubborn")
         self.tool("node", "standby", "node2")
-        self.lab.wait(lambda: "promote is held back: node node2 may have it promoted"
+        self.lab.wait(lambda: "promote is blocked by a safety check: "
+                      "node node2 may have it promoted"
                       in self.problems(), "status says why nobody takes over")
         self.assertEqual(self.primaries(), ["node2"])
 
@@ -92,7 +93,8 @@ class Doubts(LabTest):
         self.lab.boot("node3")
         self.lab.wait_online()
         self.settle()
-        self.assertEqual([text for text in self.problems() if "could not be fenced" in text], [])
+        self.assertEqual([text for text in self.problems() if "cannot currently be fenced" in text],
+                         [])
 
 
 if __name__ == "__main__":

@@ -133,14 +133,14 @@ class Monitoring(LabTest):
         duration = Between(0, 1200)
         healthy = {
             "Quorum": [{"": 1}], "Nodes online": [{"": 3}], "Failed resources": [{"": 0}],
-            "Blocked resources": [{"": 0}], "Lost nodes are fenced": [{"": 1}],
-            "Configuration changed": [{"": changed}],
-            "State of each node": [{"node1": 1, "node2": 1, "node3": 1}],
-            "Active resources of each node": [{"node1": 2, "node2": 1, "node3": 1}],
-            "Failures that count": [{}], "Closest to leaving their node": [{}],
-            "Placed by constraints": [CONSTRAINTS], "Services back after a loss": [{}, {}],
-            "Moving and broken": [{"broken": 0, "moving": 0}, {"": 0}],
-            "Operations of agents": [{}], "Nodes whose loss would cost a service": [{"": 1}],
+            "Blocked resources": [{"": 0}], "Fencing enabled": [{"": 1}],
+            "Last configuration change": [{"": changed}],
+            "Node online status": [{"node1": 1, "node2": 1, "node3": 1}],
+            "Active resources per node": [{"node1": 2, "node2": 1, "node3": 1}],
+            "Fail counts": [{}], "Failures until migration threshold": [{}],
+            "Location constraints": [CONSTRAINTS], "Failover duration": [{}, {}],
+            "Resources moving, broken or down": [{"broken": 0, "moving": 0}, {"": 0}],
+            "Operation duration": [{}], "Nodes whose failure would cause an outage": [{"": 1}],
             # "pinned" can run on one node only.
             "alerts": {"MusterNoRedundancy": 1}}
         self.expect(healthy)
@@ -157,14 +157,14 @@ class Monitoring(LabTest):
         self.expect(healthy | {
             "Nodes online": [{"": 2}], "Failed resources": [{"": 1}],
             "Blocked resources": [{"": 1}],
-            "State of each node": [{"node1": 1, "node2": 1, "node3": 0}],
-            "Active resources of each node": [{"node1": 2, "node2": 1}],
-            "Failures that count": [{"node1 web": 1, "node2 stuck": 1}],
-            "Closest to leaving their node": [{"node1 web": 2, "node2 stuck": 999999}],
-            "Services back after a loss": [{"": duration}, {"": duration}],
-            "Moving and broken": [{"broken": 1, "moving": 0}, {"": 2}],
-            "Operations of agents": [{"monitor": duration, "start": duration, "stop": duration}],
-            "Nodes whose loss would cost a service": [{"": 2}],
+            "Node online status": [{"node1": 1, "node2": 1, "node3": 0}],
+            "Active resources per node": [{"node1": 2, "node2": 1}],
+            "Fail counts": [{"node1 web": 1, "node2 stuck": 1}],
+            "Failures until migration threshold": [{"node1 web": 2, "node2 stuck": 999999}],
+            "Failover duration": [{"": duration}, {"": duration}],
+            "Resources moving, broken or down": [{"broken": 1, "moving": 0}, {"": 2}],
+            "Operation duration": [{"monitor": duration, "start": duration, "stop": duration}],
+            "Nodes whose failure would cause an outage": [{"": 2}],
             "alerts": {"MusterNoRedundancy": 1, "MusterNodeOffline node3": 1,
                        "MusterResourceFailed node1 web": 1, "MusterResourceFailed node2 stuck": 1,
                        "MusterServiceDown pinned": 1, "MusterServiceDown stuck": 1}})

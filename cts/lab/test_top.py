@@ -81,7 +81,7 @@ class Top(LabTest):
     def test_a_command_shows_first_what_it_would_do(self):
         terminal = self.terminal
         terminal.press("Home", "s")
-        terminal.wait("muster node standby node1", "y do it")
+        terminal.wait("muster node standby node1", "y confirm")
         self.assertNotIn("standby", self.lab.muster("node1", "status").stdout)
         terminal.press("y")
         terminal.wait("Esc back")
@@ -110,10 +110,10 @@ class Top(LabTest):
     def test_screen_outlives_the_daemon(self):
         terminal = self.terminal
         self.lab.stop_daemon("node1")
-        terminal.wait("no daemon, retrying", "two")
+        terminal.wait("connection to musterd lost, retrying", "two")
         self.lab.start_daemon("node1")
         terminal.wait_until(
-            lambda shown: "healthy" in shown and "no daemon" not in shown,
+            lambda shown: "healthy" in shown and "retrying" not in shown,
             "it is healthy again")
 
 

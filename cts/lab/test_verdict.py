@@ -72,7 +72,7 @@ alert log {PROGRAM}
         self.assertIn("(ffsplit): voting", self.good("cluster", "status"))
         self.lab.stop_daemon("qnetd")
         self.addCleanup(self.lab.start_daemon, "qnetd")
-        self.expect_problem("gives no vote to node1")
+        self.expect_problem("is not voting for node1")
         self.expect(0, "quorum is lost without")
         self.assertIn("(ffsplit): NO VOTE", self.good("cluster", "status"))
 
@@ -80,7 +80,7 @@ alert log {PROGRAM}
         self.map_node2("node9")
         self.tool("fence", "check")
         self.expect(0, "node2 cannot be fenced")
-        self.expect_problem("node2 could not be fenced")
+        self.expect_problem("node2 cannot currently be fenced")
         self.map_node2("node2")
         self.expect(1, "tolerates 1 node failure")
 
@@ -116,7 +116,7 @@ property stonith-enabled=true
         self.good("configure", "primitive", "majority", DUMMY)
         self.good("cluster", "force-start", "--yes", node="node3")
         self.good("configure", "primitive", "minority", DUMMY, node="node3")
-        self.lab.wait(lambda: "fencing done" in self.good("timeline", node="node3"),
+        self.lab.wait(lambda: "fencing completed" in self.good("timeline", node="node3"),
                       "the timeline has the confirmation")
         self.lab.rejoin("node3")
 

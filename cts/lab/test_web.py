@@ -203,7 +203,7 @@ class Web(LabTest):
         self.enter(browser, "bert")
         browser.wait_text("#services", "mail")
         browser.click("#services [data-name=mail]")
-        browser.wait_text("#panel", "change nothing")
+        browser.wait_text("#panel", "read-only access")
         browser.press("Escape", 27)
         self.leave(browser)
 
@@ -218,7 +218,7 @@ class Web(LabTest):
         self.leave(browser)
 
         self.enter(browser, "anna")
-        browser.wait_text("#health", "All is well")
+        browser.wait_text("#health", "Healthy")
         self.picture(browser, "well")
         self.move_mail(browser)
         self.lose_node(browser)

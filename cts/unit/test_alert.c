@@ -301,7 +301,7 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
     ck_assert_str_eq(told(0, "CRM_alert_kind"), "service");
     ck_assert_str_eq(told(0, "CRM_alert_rsc"), "db");
     ck_assert_str_eq(told(0, "CRM_alert_desc"),
-                     "db runs, and nobody has been promoted for a minute: n1: no score");
+                     "db is running, but has had no promoted instance for a minute: n1: no score");
     now.ms += 1000000;
     ck_assert_uint_eq(stand(&vacant), 0);
     ck_assert_int_eq(mu_alert_next(&book.seen).ms, INT64_MAX);
@@ -319,7 +319,8 @@ START_TEST(a_cluster_that_survives_less_is_told)
     ck_assert_uint_eq(stand(&bad), 2);
     ck_assert_str_eq(told(0, "CRM_alert_kind"), "resilience");
     ck_assert_str_eq(told(0, "CRM_alert_desc"),
-                     "now the cluster does not survive n2 (before: survives any 1 node)");
+                     "the cluster now does not survive n2 "
+                     "(previously: survives any 1 node)");
     ck_assert_uint_eq(stand(&bad), 0);
     ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
     ck_assert_uint_eq(stand(&good), 0);

@@ -251,8 +251,22 @@ START_TEST(a_start_between_two_looks_is_told)
         3165);
     ck_assert_str_eq(
         text_of(json_array_get(steps, json_array_size(steps) - 2), "text"),
-        "start of web on node1 begins");
+        "start of web on node1 initiated");
     json_decref(told);
+}
+END_TEST
+
+START_TEST(only_a_failed_operation_quotes_its_agent)
+{
+    for (int32_t rc = 0; rc < 2; rc++) {
+        start_begins(3000 + rc * 1000);
+        (void)look(3000 + rc * 1000, false);
+        start_ends(rc);
+        histories[0].exit_reason = "DeprecationWarning";
+        ck_assert_int_eq(
+            strstr(text_of(look(3500 + rc * 1000, true), "text"), "DeprecationWarning") != NULL,
+            rc);
+    }
 }
 END_TEST
 
@@ -504,6 +518,7 @@ main(void)
     tcase_add_test(all, a_start_leads_back_to_the_loss_of_a_node);
     tcase_add_test(all, a_timeline_tells_each_step_in_milliseconds);
     tcase_add_test(all, a_start_between_two_looks_is_told);
+    tcase_add_test(all, only_a_failed_operation_quotes_its_agent);
     tcase_add_test(all, failures_are_timed_and_only_the_last_hundred_kept);
     tcase_add_test(all, a_failed_monitor_begins_a_timeline);
     tcase_add_test(all, a_failed_start_is_noted_once);

@@ -15,6 +15,7 @@
 
 static struct mu_arena arena;
 static struct mu_state state;
+static struct mu_state_member members[3] = {{.node_id = 1}, {.node_id = 2}, {.node_id = 3}};
 static struct mu_revision revision;
 static struct mu_state_node nodes[3];
 static struct mu_state_history histories[8];
@@ -80,6 +81,7 @@ setup(void)
     state.node_histories = &node_history;
     state.node_histories_count = 1;
     state.members_count = 3;
+    state.members = members;
     state.config = config;
     state.config_epoch = 12;
     state.version = 3;
@@ -212,7 +214,6 @@ fencing_answers(void)
 START_TEST(what_devices_answered_is_told_before_it_matters)
 {
     json_t *answers = fencing_answers();
-    static struct mu_state_member members[3];
     static const char fencing[] =
         "<configuration><crm_config/><nodes/><resources><primitive id='f' "
         "class='stonith' type='fence_x'/></resources><constraints/>"
@@ -237,10 +238,6 @@ START_TEST(what_devices_answered_is_told_before_it_matters)
                                              .op.name = "start",
                                              .slot = MU_SLOT_LAST};
     node_history.count = 1;
-    for (uint32_t i = 0; i < 3; i++) {
-        members[i].node_id = i + 1;
-    }
-    state.members = members;
     sight.readings.fencing = answers;
     answer = mu_show_status(&sight, &arena);
     sight.readings.fencing = NULL;
@@ -248,7 +245,7 @@ START_TEST(what_devices_answered_is_told_before_it_matters)
     problem = find(json_object_get(answer, "problems"), "what", "fencing");
     ck_assert_str_eq(text_of(problem, "node"), "node2");
     ck_assert_str_eq(text_of(problem, "text"),
-                     "node2 could not be fenced now: f: login failed");
+                     "node2 cannot currently be fenced: f: login failed");
     json_decref(answer);
 }
 END_TEST
@@ -348,7 +345,7 @@ START_TEST(votes_and_disks_reach_the_problems_and_an_audit)
     answer = mu_show_status(&sight, &arena);
     problems = json_object_get(answer, "problems");
     ck_assert_str_eq(text_of(find(problems, "what", "quorum device"), "text"),
-                     "the quorum device q gives no vote to node1");
+                     "the quorum device q is not voting for node1");
     ck_assert_str_eq(text_of(find(problems, "what", "state disk"), "node"), "node2");
     ck_assert_uint_eq(mu_show_stand(&sight, &arena).hazards_count, 2);
     facts = mu_hazard_read(json_object_get(answer, "cluster"), &arena);
@@ -393,7 +390,7 @@ START_TEST(what_is_not_where_it_is_wanted_has_a_reason)
     sight.is_idle = false;
     answer = mu_show_status(&sight, &arena);
     one = find(json_object_get(answer, "resources"), "id", "web");
-    ck_assert_str_eq(text_of(one, "reason"), "is wanted on node2");
+    ck_assert_str_eq(text_of(one, "reason"), "scheduled to run on node2");
     ck_assert_str_eq(text_of(answer, "health"), "degraded");
     json_decref(answer);
 }
@@ -409,7 +406,7 @@ START_TEST(stopped_without_a_place_is_a_problem_with_its_reason)
     one = find(json_object_get(answer, "problems"), "what", "web");
     ck_assert_str_eq(text_of(one, "text"), "stopped: no node may run it");
     ck_assert_str_eq(text_of(one, "next"),
-                     "nothing by itself; details: muster why web");
+                     "no automatic recovery; for details, run: muster why web");
     ck_assert_str_eq(text_of(answer, "health"), "outage");
     json_decref(answer);
 }
@@ -447,7 +444,7 @@ START_TEST(copies_of_which_none_is_promoted_are_a_problem)
         ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what",
                                       "db-clone"),
                                  "text"),
-                         wanted ? "(none)" : "runs, and nobody is promoted");
+                         wanted ? "(none)" : "no instance is promoted");
         stand = mu_show_stand(&sight, &arena);
         ck_assert_uint_eq(stand.down_count, 0);
         /* A promotion that is planned may take for ever. */
@@ -584,7 +581,7 @@ START_TEST(recovered_failure_is_a_notice_and_the_cluster_healthy)
     one = find(json_object_get(answer, "problems"), "what", "web");
     ck_assert_str_eq(text_of(one, "severity"), "notice");
     ck_assert_str_eq(text_of(one, "node"), "node1");
-    ck_assert_str_eq(text_of(one, "next"), "recovered: runs on node2");
+    ck_assert_str_eq(text_of(one, "next"), "recovered: running on node2");
     ck_assert_str_eq(text_of(one, "clear"), "muster resource cleanup web");
     ck_assert_str_eq(text_of(answer, "health"), "healthy");
     json_decref(answer);
@@ -641,7 +638,7 @@ START_TEST(lost_node_comes_first_with_what_is_waited_for)
     one = json_array_get(json_object_get(answer, "problems"), 0);
     ck_assert_str_eq(text_of(one, "what"), "node3");
     ck_assert_str_eq(text_of(one, "next"),
-                     "its work waits for proof that it is down");
+                     "its resources are recovered when it is fenced or confirmed off");
     one = find(json_object_get(answer, "nodes"), "name", "node3");
     ck_assert_str_eq(text_of(one, "state"), "unclean");
     json_decref(answer);
@@ -683,7 +680,7 @@ START_TEST(a_resource_on_an_unclean_node_is_unknown_and_then_down)
             "unknown");
         ck_assert_str_eq(
             text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
-            "waits for the fencing of node3");
+            "waiting for the fencing of node3");
         ck_assert_str_eq(text_of(answer, "health"), fence.rounds ? "outage" : "degraded");
         json_decref(answer);
     }
@@ -700,7 +697,7 @@ START_TEST(without_fencing_no_work_waits_for_proof)
         json_object_get(json_object_get(answer, "cluster"), "fencing_enabled")));
     ck_assert_ptr_nonnull(strstr(
         text_of(find(json_object_get(answer, "problems"), "what", "node3"), "next"),
-        "might run twice"));
+        "might run on two nodes"));
     json_decref(answer);
 }
 END_TEST
@@ -715,7 +712,7 @@ START_TEST(a_resource_on_two_nodes_is_a_problem)
     answer = mu_show_status(&sight, &arena);
     ck_assert_str_eq(
         text_of(find(json_object_get(answer, "resources"), "id", "web"), "reason"),
-        "is active on 2 nodes");
+        "active on 2 nodes");
     ck_assert_str_eq(text_of(answer, "health"), "degraded");
     json_decref(answer);
 }
@@ -756,8 +753,29 @@ START_TEST(a_node_that_refuses_an_old_cluster_gives_the_upgrade_path)
     sight.awaited = "node2";
     sight.unsupported = "node3";
     ck_assert_ptr_nonnull(strstr(problem_field("cluster", "text"), "on node3 is older"));
-    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "through 0.2"));
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "to 0.2 first"));
     ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "maintenance mode"));
+}
+END_TEST
+
+START_TEST(an_unclean_member_is_not_called_lost)
+{
+    nodes[2].state = MU_NODE_STATE_UNCLEAN;
+    ck_assert_ptr_nonnull(strstr(problem_field("node3", "text"), "online, but must be fenced"));
+    state.members_count = 2;
+    ck_assert_ptr_nonnull(strstr(problem_field("node3", "text"), "was lost"));
+}
+END_TEST
+
+START_TEST(a_blocked_failure_is_an_error_even_if_the_resource_is_disabled)
+{
+    fail_web();
+    place("web", NULL, 0, 0, NULL);
+    before[0].is_failed = true;
+    before[0].is_disabled = after[0].is_disabled = true;
+    ck_assert_str_eq(problem_field("web", "severity"), "notice");
+    before[0].is_blocked = after[0].is_blocked = true;
+    ck_assert_str_eq(problem_field("web", "severity"), "error");
 }
 END_TEST
 
@@ -773,7 +791,7 @@ START_TEST(a_forced_start_is_advised_only_if_it_can_work)
     ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster force-start");
     sight.awaited = "node2, node3";
     ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster start --all");
-    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "runs on node3, but"));
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "running on node3, but"));
     json_decref(votes);
 }
 END_TEST
@@ -783,12 +801,13 @@ START_TEST(an_unseen_node_is_shown_with_the_time_until_it_is_fenced)
     struct mu_config config = *state.config;
 
     nodes[1].state = MU_NODE_STATE_UNKNOWN;
-    ck_assert_str_eq(problem_field("node2", "next"), "joins when musterd runs there");
+    ck_assert_str_eq(problem_field("node2", "next"),
+                     "the node joins when musterd is started on it");
     config.options.fencing_enabled = true;
     state.config = &config;
     state.time_ms = MU_STATE_UNSEEN_GRACE_MS - 7000;
     ck_assert_ptr_nonnull(
-        strstr(problem_field("node2", "next"), "is fenced unless it joins within 7 s"));
+        strstr(problem_field("node2", "next"), "will be fenced unless it joins within 7 s"));
     state.time_ms = MU_STATE_UNSEEN_GRACE_MS;
     ck_assert_ptr_nonnull(strstr(problem_field("node2", "next"), "must be fenced"));
 }
@@ -899,6 +918,8 @@ main(void)
     tcase_add_test(tcase,
                    recovered_failure_is_a_notice_and_the_cluster_healthy);
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
+    tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
+    tcase_add_test(tcase, a_blocked_failure_is_an_error_even_if_the_resource_is_disabled);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);

@@ -103,7 +103,7 @@ deed_read(const char *request, struct mu_web_action *deed)
 START_TEST(preview_comes_first)
 {
     static const char *const preview[] = {
-        "--format", "json", "--dry-run", "-m", "move web to node2, on the page",
+        "--format", "json", "--dry-run", "-m", "move web to node2 (web interface)",
         "resource", "move", "web",       "node2", NULL};
     struct mu_web_action deed;
 

@@ -48,7 +48,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, node: c}
             exp_annotations:
-              summary: 'Node c is lost and has not been fenced; run "muster status".'
+              summary: 'Node c is unclean and has not been fenced; run "muster status".'
   - name: a minority does not decide who is offline
     interval: 1m
     input_series:
@@ -107,7 +107,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: 'Fencing is disabled, so resources might run twice.'
+              summary: 'Fencing is disabled, so resources might run on two nodes at once.'
   - name: the quorum device fails
     interval: 1m
     input_series:
@@ -120,7 +120,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: 'The quorum device gives no vote; run "corosync-qdevice-tool -s".'
+              summary: 'The quorum device is not voting; run "corosync-qdevice-tool -s".'
   - name: a link fails
     interval: 1m
     input_series:
@@ -132,7 +132,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: 'A Corosync link of a is faulty; run "corosync-cfgtool -s" there.'
+              summary: 'A Corosync link of a is faulty; run "corosync-cfgtool -s" on that node.'
   - name: maintenance is forgotten
     interval: 1m
     input_series:
@@ -145,7 +145,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: 'The cluster has been in maintenance for 4 hours, and recovers nothing.'
+              summary: 'The cluster has been in maintenance mode for 4 hours; failed resources are not recovered.'
   - name: a node stops reporting
     interval: 1m
     input_series:
@@ -158,7 +158,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: 'a reports no metrics; check musterd and muster-web there.'
+              summary: 'a reports no metrics; check musterd and muster-web on that node.'
   - name: a role hides the status from muster-web
     interval: 1m
     input_series:
@@ -171,4 +171,4 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: 'a reports no state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'
+              summary: 'a reports no cluster state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'

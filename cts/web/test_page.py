@@ -92,7 +92,7 @@ class Page(unittest.TestCase):
             browser.value("document.querySelector('#services [data-name=cache]').focus()")
             browser.press("Enter", 13, "\r")
             browser.wait_text("#why", "because it runs there")
-            self.assertNotIn("change nothing", browser.read("#panel"))
+            self.assertNotIn("read-only access", browser.read("#panel"))
         browser.wait("!!document.querySelector('[data-do=move]')")
         browser.value("document.querySelector('[data-do=move]').focus()")
         browser.press("Enter", 13, "\r")
@@ -112,7 +112,7 @@ class Page(unittest.TestCase):
     def test_changes_come_by_themselves(self):
         browser, cluster = self.browser, self.cluster(example("healthy"))
         self.enter(cluster)
-        self.assertIn("All is well", browser.read("#health"))
+        self.assertRegex(browser.read("#health"), "Healthy(?! but)")
         cluster.status = example("outage")
         cluster.tell()
         browser.wait_text("#health", "Outage")
@@ -126,7 +126,7 @@ class Page(unittest.TestCase):
         cluster.timelines["f"] = failover
         self.enter(cluster)
         browser.wait("timelines.has('f')")
-        browser.wait_text("#failovers", "not over yet")
+        browser.wait_text("#failovers", "Recovery is in progress")
         self.assertEqual(browser.value("document.querySelectorAll('.picture').length"), 0)
         failover["fence_done_after_ms"] = 300
         cluster.tell()
@@ -149,7 +149,7 @@ class Page(unittest.TestCase):
         cluster.may_change = False
         self.enter(cluster)
         browser.click("#services [data-name=cache]")
-        browser.wait_text("#panel", "change nothing")
+        browser.wait_text("#panel", "read-only access")
         self.assertEqual(browser.value("document.querySelectorAll('[data-do]').length"), 0)
 
     def test_door(self):
@@ -185,7 +185,7 @@ class Page(unittest.TestCase):
         browser.type("anna")
         browser.press("Tab", 9)
         self.assertEqual(browser.value("ask('/api/status').catch(error => error.message)"),
-                         "log in first")
+                         "authentication required")
         self.assertEqual(browser.value("document.activeElement.name"), "password")
 
     def test_guessing_is_slow(self):

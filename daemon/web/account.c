@@ -198,7 +198,8 @@ admit(struct mu_web_account *account, char *password)
     shadow = getspnam(account->name);
     mu_text_format(account->hash, sizeof(account->hash), "%s", shadow ? shadow->sp_pwdp : "");
     return find_rights(account) == RIGHTS_SOME ||
-           deny(account, "no rights in the cluster; see muster-web(8)");
+           deny(account, "the user has no cluster permissions; see "
+                         "muster-web(8)");
 }
 
 bool
@@ -239,5 +240,5 @@ mu_web_account_is_valid(struct mu_web_account *account)
         return deny(account, "PAM no longer accepts the account");
     }
     return find_rights(account) != RIGHTS_NONE ||
-           deny(account, "the user has lost all rights in the cluster");
+           deny(account, "the user no longer has any cluster permissions");
 }

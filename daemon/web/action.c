@@ -57,7 +57,10 @@ take_name(const json_t *request, const char *key, enum need need,
         return 0;
     }
     if (!name || need == NEED_NONE || !is_name(name)) {
-        mu_errbuf_set(err, "the request names no %s as it should", key);
+        mu_errbuf_set(err,
+                      "invalid request: field \"%s\" is missing, invalid "
+                      "or unexpected",
+                      key);
         return -EINVAL;
     }
     *ret_name = name;
@@ -80,8 +83,8 @@ mu_web_action_read(const json_t *request, struct mu_web_action *ret_deed,
         }
     }
     if (!row) {
-        mu_errbuf_set(err, "this cannot be done from the page; use the command "
-                           "muster on a node");
+        mu_errbuf_set(err, "this action is not supported in the web interface; "
+                           "use the muster command on a node");
         return -EINVAL;
     }
     if (take_name(request, "resource", row->resource, &resource, err) ||
@@ -94,8 +97,9 @@ mu_web_action_read(const json_t *request, struct mu_web_action *ret_deed,
     if (row->is_change) {
         bool is_preview = !json_is_false(json_object_get(request, "preview"));
 
-        mu_text_format(ret_deed->message, sizeof(ret_deed->message), "%s %s%s%s, on the page",
-                       verb, resource ? resource : "", resource && node ? " to " : "",
+        mu_text_format(ret_deed->message, sizeof(ret_deed->message),
+                       "%s %s%s%s (web interface)", verb,
+                       resource ? resource : "", resource && node ? " to " : "",
                        node ? node : "");
         ret_deed->words[count++] = is_preview ? "--dry-run" : "--yes";
         ret_deed->words[count++] = "-m";

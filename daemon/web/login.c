@@ -40,8 +40,9 @@ enum {
 };
 
 /* One text for every cause, so that it never confirms a password. */
-static const char denied[] = "name or password is wrong, or the account has no access: root "
-                             "cannot log in, and users need the group muster or muster-view";
+static const char denied[] = "incorrect user name or password, or access "
+                             "denied: root cannot log in, and users must be in "
+                             "the group muster or muster-view";
 
 /* The request that is being read: each process has one at a time. */
 static char request_text[REQUEST_SIZE_MAX + 1];
@@ -123,7 +124,9 @@ ask(int fd, const json_t *question)
         is_allowed |= strcmp(name, allowed[i]) == 0;
     }
     if (!is_allowed) {
-        return refuse(fd, -EINVAL, "this cannot be asked from the page");
+        return refuse(fd, -EINVAL,
+                      "this request is not supported in the web "
+                      "interface");
     }
     text = json_dumps(question, JSON_COMPACT);
     error = text ? mu_connection_open(NULL, ASK_MS, &daemon, &err) : -ENOMEM;
@@ -153,8 +156,9 @@ act(int fd, const json_t *request)
     }
     error = mu_web_run(deed.words, RUN_MS, &answer);
     if (error) {
-        return refuse(fd, error, "the command has not ended in time, or could not "
-                                 "be run; see the state of the cluster");
+        return refuse(fd, error,
+                      "the command timed out or could not be run; "
+                      "check the cluster status before you retry");
     }
     said = json_loadb(answer.out, answer.out_size, JSON_DECODE_ANY, NULL);
     error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code",
@@ -253,8 +257,9 @@ main(int argc, char **argv)
     int fd;
 
     if (argc > 1 || isatty(STDIN_FILENO)) {
-        (void)fprintf(stderr, "%s: is started by muster-web-login.socket; see "
-                              "muster-web(8)\n",
+        (void)fprintf(stderr,
+                      "%s: this program must be started by "
+                      "muster-web-login.socket; see muster-web(8)\n",
                       argv[0]);
         return 2;
     }

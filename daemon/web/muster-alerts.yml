@@ -23,7 +23,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'Node {{ $labels.node }} is lost and has not been fenced; run "muster status".'
+          summary: 'Node {{ $labels.node }} is unclean and has not been fenced; run "muster status".'
       - alert: MusterNodeOffline
         expr: min without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 0
         for: 5m
@@ -47,34 +47,34 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: 'Fencing is disabled, so resources might run twice.'
+          summary: 'Fencing is disabled, so resources might run on two nodes at once.'
       - alert: MusterQuorumDeviceNotVoting
         expr: min without (instance) (muster_quorum_device_voting) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The quorum device gives no vote; run "corosync-qdevice-tool -s".'
+          summary: 'The quorum device is not voting; run "corosync-qdevice-tool -s".'
       - alert: MusterLinkFaulty
         expr: ha_cluster_corosync_ring_errors > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A Corosync link of {{ $labels.instance }} is faulty; run "corosync-cfgtool -s" there.'
+          summary: 'A Corosync link of {{ $labels.instance }} is faulty; run "corosync-cfgtool -s" on that node.'
       - alert: MusterMaintenanceMode
         expr: max without (instance) (ha_cluster_pacemaker_maintenance_mode_enabled) == 1
         for: 4h
         labels: {severity: warning}
         annotations:
-          summary: 'The cluster has been in maintenance for 4 hours, and recovers nothing.'
+          summary: 'The cluster has been in maintenance mode for 4 hours; failed resources are not recovered.'
       - alert: MusterMetricsMissing
         expr: count_over_time(muster_health[1d]) unless muster_health
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} reports no metrics; check musterd and muster-web there.'
+          summary: '{{ $labels.instance }} reports no metrics; check musterd and muster-web on that node.'
       - alert: MusterMetricsIncomplete
         expr: muster_health unless ha_cluster_corosync_quorate
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} reports no state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'
+          summary: '{{ $labels.instance }} reports no cluster state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'

@@ -33,13 +33,16 @@ struct options {
 };
 
 static const char usage[] =
-    "usage: muster-web [OPTION]...\n\n"
-    "  --page ADDRESS:PORT      serve the page\n"
-    "  --metrics ADDRESS:PORT   serve /metrics and /health, which need no login\n"
-    "  --certificate FILE       speak TLS: PEM, with what leads to its authority\n"
-    "  --key FILE               the key of the certificate\n"
-    "  --login SOCKET           where logins are taken\n"
-    "  --version                print the version\n\n"
+    "usage: muster-web [OPTION]...\n"
+    "\n"
+    "  --page ADDRESS:PORT      serve the web interface\n"
+    "  --metrics ADDRESS:PORT   serve /metrics and /health, without "
+    "authentication\n"
+    "  --certificate FILE       enable TLS with this certificate chain (PEM)\n"
+    "  --key FILE               private key of the certificate (PEM)\n"
+    "  --login SOCKET           socket of the login service\n"
+    "  --version                print the version\n"
+    "\n"
     "See muster-web(8).\n";
 
 /* Returns an exit code, or -1 to go on. */
@@ -97,9 +100,10 @@ pem_read(const char *path)
     size_t size = file && text ? fread(text, 1, PEM_SIZE_MAX, file) : 0;
 
     if (size == 0) {
-        (void)fprintf(stderr, "muster-web: cannot read %s: %s; the user muster-web must "
-                              "be able to\n",
-                      path, file ? "it is empty" : strerror(errno));
+        (void)fprintf(stderr,
+                      "muster-web: cannot read \"%s\": %s; the file "
+                      "must be readable by the user muster-web\n",
+                      path, file ? "the file is empty" : strerror(errno));
         free(text);
         text = NULL;
     }
@@ -114,15 +118,16 @@ static const char *
 options_judge(const struct options *options)
 {
     if (!options->page && !options->metrics) {
-        return "there is nothing to serve: give --page, --metrics or both";
+        return "missing option: specify --page, --metrics or both";
     }
     if (!options->certificate != !options->key) {
-        return "--certificate and --key belong together";
+        return "--certificate and --key must be used together";
     }
     if (options->page && !options->certificate &&
         !mu_web_server_is_local(options->page)) {
-        return "passwords must not cross a network in clear: give --certificate and "
-               "--key, or serve the page at 127.0.0.1:7630 and reach it through ssh";
+        return "TLS is required on a non-loopback address, to protect "
+               "passwords; specify --certificate and --key, or use --page "
+               "127.0.0.1:7630 with an SSH tunnel";
     }
     return NULL;
 }
@@ -155,7 +160,8 @@ serve(const struct options *options, struct mu_errbuf *err)
         return -ENOMEM;
     }
     if (options->certificate && (!page.certificate || !page.key)) {
-        mu_errbuf_set(err, "no page without its certificate");
+        mu_errbuf_set(err, "cannot serve the web interface: the certificate or "
+                           "key could not be loaded");
         return -EINVAL;
     }
     if (options->metrics) {
@@ -180,7 +186,8 @@ main(int argc, char **argv)
     if (code >= 0) {
         return code;
     }
-    trouble = optind < argc ? "there is a word too many" : options_judge(&options);
+    trouble = optind < argc ? "unexpected argument; see \"muster-web --help\""
+                            : options_judge(&options);
     if (trouble) {
         (void)fprintf(stderr, "muster-web: %s\n", trouble);
         return 2;

@@ -116,7 +116,9 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
     /* Balancers ask with OPTIONS when nobody told them otherwise. */
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0 &&
         strcmp(request->method, "OPTIONS") != 0) {
-        return say(request, MHD_HTTP_METHOD_NOT_ALLOWED, "nothing can be changed here");
+        return say(request, MHD_HTTP_METHOD_NOT_ALLOWED,
+                   "method not allowed; use GET, HEAD "
+                   "or OPTIONS");
     }
     if (strcmp(request->path, "/metrics") == 0) {
         return answer_metrics(context, request);
@@ -126,5 +128,7 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
 
         return answer_health(context, request, *node ? node + 1 : node);
     }
-    return say(request, MHD_HTTP_NOT_FOUND, "there are /metrics and /health/NODE");
+    return say(request, MHD_HTTP_NOT_FOUND,
+               "not found; use /metrics or "
+               "/health/NODE");
 }

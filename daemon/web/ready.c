@@ -120,23 +120,25 @@ mu_web_ready_judge(const json_t *status,
     if (!mu_text_is_id(role) || (strcmp(role, "started") != 0 &&
                                  strcmp(role, "promoted") != 0 &&
                                  strcmp(role, "unpromoted") != 0)) {
-        mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
-                       "role is one of started, promoted, unpromoted");
+        mu_text_format(
+            text, MU_WEB_READY_TEXT_SIZE,
+            "invalid role; expected started, promoted or unpromoted");
         return MU_WEB_READY_WRONG;
     }
     if (!node && json_is_true(json_object_get(status, "nodes_hidden"))) {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
-                       "the node is unknown, or the roles of muster-web hide it; "
-                       "give muster-web a role with: read xpath:/cib");
+                       "node not found, or hidden by the ACL roles of "
+                       "muster-web; give muster-web a role with: read "
+                       "xpath:/cib");
         return MU_WEB_READY_NO;
     }
     if (!node) {
-        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "there is no such node");
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "node not found");
         return MU_WEB_READY_UNKNOWN;
     }
     if (!json_is_true(json_object_get(cluster, "quorate"))) {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
-                       "this part of the cluster has no quorum");
+                       "this partition has no quorum");
         return MU_WEB_READY_NO;
     }
     if (!json_is_true(json_object_get(node, "online")) ||
@@ -154,9 +156,9 @@ mu_web_ready_judge(const json_t *status,
     }
     word = judge_resource(json_object_get(status, "resources"), question, role);
     mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
-                   word == MU_WEB_READY_UNKNOWN ? "there is no such resource"
+                   word == MU_WEB_READY_UNKNOWN ? "resource not found"
                    : word == MU_WEB_READY_YES   ? "%s is %s on %s"
-                                                 : "%s is not %s on %s",
+                                                : "%s is not %s on %s",
                    question->resource, role, question->node);
     return word;
 }

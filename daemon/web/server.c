@@ -230,12 +230,12 @@ request_comes(void *user, struct MHD_Connection *connection, const char *path,
     address_of(connection, request.address, sizeof(request.address));
     request.body = parcel->body;
     if (parcel->is_too_long) {
-        return refuse(&request, HTTP_CONTENT_TOO_LARGE, "the request is too long\n");
+        return refuse(&request, HTTP_CONTENT_TOO_LARGE, "request too large\n");
     }
     if (!(server->options.is_vital && server->options.is_vital(path)) &&
         !may_ask(server, request.address)) {
         return refuse(&request, MHD_HTTP_TOO_MANY_REQUESTS,
-                      "too many requests; wait a moment\n");
+                      "too many requests; try again later\n");
     }
     return server->options.handle(server->options.context, &request);
 }
@@ -350,7 +350,9 @@ listen_at(const char *text, struct mu_errbuf *err)
     int error = 0;
 
     if (!at) {
-        mu_errbuf_set(err, "%s: is not of the form ADDRESS:PORT, both in numbers",
+        mu_errbuf_set(err,
+                      "invalid address \"%s\": expected a numeric "
+                      "ADDRESS:PORT, such as 0.0.0.0:9664 or [::]:9664",
                       text);
         return -EINVAL;
     }
@@ -358,7 +360,7 @@ listen_at(const char *text, struct mu_errbuf *err)
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes)) < 0 ||
         bind(fd, at->ai_addr, at->ai_addrlen) < 0 || listen(fd, SOMAXCONN) < 0) {
         error = -errno;
-        mu_errbuf_set(err, "cannot listen at %s: %s", text, strerror(-error));
+        mu_errbuf_set(err, "cannot listen on %s: %s", text, strerror(-error));
     }
     freeaddrinfo(at);
     if (error && fd >= 0) {
@@ -420,8 +422,10 @@ mu_web_server_new(const struct mu_web_server_options *options,
     server->daemon = daemon_start(server, fd);
     if (!server->daemon ||
         pthread_create(&sweeper, NULL, sweep_run, server) != 0) {
-        mu_errbuf_set(err, "%s: cannot be served%s", options->address,
-                      options->certificate ? "; do certificate and key belong together?"
+        mu_errbuf_set(err, "cannot start the HTTP server on %s%s",
+                      options->address,
+                      options->certificate ? "; check that the key matches the "
+                                             "certificate"
                                            : "");
         if (server->daemon) {
             MHD_stop_daemon(server->daemon);

@@ -193,7 +193,10 @@ answer_read(const char *text, struct mu_web_person *person, struct mu_errbuf *er
     if (name) {
         mu_text_format(person->name, sizeof(person->name), "%s", name);
     } else {
-        mu_errbuf_set(err, "%s", why ? why : "the login was not understood");
+        mu_errbuf_set(err, "%s",
+                      why ? why
+                          : "invalid response from the login "
+                            "service");
     }
     json_decref(answer);
     return name ? 0 : -EACCES;
@@ -215,8 +218,8 @@ mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
                                       err);
     }
     if (error) {
-        mu_errbuf_set(err, "nobody can log in now; on the node see: systemctl status "
-                           "muster-web-login.socket");
+        mu_errbuf_set(err, "the login service is unavailable; on the node, run "
+                           "\"systemctl status muster-web-login.socket\"");
     } else {
         error = answer_read(answer, &person, err);
     }
@@ -227,7 +230,7 @@ mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
     free(answer);
     if (!error && (secret_make(person.secret) || secret_make(person.guard) ||
                    session_begin(people, process, &person))) {
-        mu_errbuf_set(err, "too many people are logged in; try again later");
+        mu_errbuf_set(err, "too many sessions; try again later");
         error = -EAGAIN;
     }
     if (error) {
@@ -331,7 +334,8 @@ mu_web_sessions_ask(struct mu_web_sessions *people, const struct mu_web_person *
                                       err);
     }
     if (error) {
-        mu_errbuf_set(err, "no answer came; log in again if this goes on");
+        mu_errbuf_set(err, "the session did not respond; if this persists, log "
+                           "in again");
     }
     mu_connection_close(ipc);
     free(text);

@@ -73,7 +73,7 @@ send_error(const struct mu_web_request *request, unsigned status, const char *te
                      NULL);
 }
 
-static const char log_in_first[] = "log in first";
+static const char log_in_first[] = "authentication required";
 
 static enum MHD_Result
 send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
@@ -339,12 +339,14 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
     (void)person;
     if (!json_is_string(user) || !json_is_string(password)) {
         json_decref(body);
-        return send_error(request, MHD_HTTP_BAD_REQUEST, "give a name and a password");
+        return send_error(request, MHD_HTTP_BAD_REQUEST,
+                          "user name and password are "
+                          "required");
     }
     if (!may_log_in(site, request->address)) {
         json_decref(body);
         return send_error(request, MHD_HTTP_TOO_MANY_REQUESTS,
-                          "too many logins; wait a minute");
+                          "too many login attempts; try again in a minute");
     }
     login = json_pack("{s:O, s:O, s:s}", "user", user, "password", password, "from",
                       request->address);
@@ -383,7 +385,9 @@ answer_do(struct mu_web_site *site, const struct mu_web_request *request,
 
     if (!json_is_string(json_object_get(body, "do"))) {
         json_decref(body);
-        return send_error(request, MHD_HTTP_BAD_REQUEST, "say what is to be done");
+        return send_error(request, MHD_HTTP_BAD_REQUEST,
+                          "invalid request: missing field "
+                          "\"do\"");
     }
     return send_ask(site, request, person, body);
 }
@@ -448,11 +452,13 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
         }
     }
     if (!route) {
-        return send_error(request, MHD_HTTP_NOT_FOUND, "there is no such page");
+        return send_error(request, MHD_HTTP_NOT_FOUND, "page not found");
     }
     /* A form of another site can send text, but not say that it is JSON. */
     if (is_post && strcmp(header(request, "Content-Type"), "application/json") != 0) {
-        return send_error(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE, "send JSON");
+        return send_error(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE,
+                          "unsupported content type; "
+                          "expected application/json");
     }
     is_known = *token ? find_by_token(site, token, &person)
                       : cookie && mu_web_sessions_find(site->people, cookie, &person);
@@ -463,7 +469,8 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
         if (is_post && !*token &&
             strcmp(header(request, "X-Muster-Guard"), person.guard) != 0) {
             return send_error(request, MHD_HTTP_FORBIDDEN,
-                              "this request does not come from the page; load it again");
+                              "missing or invalid X-Muster-Guard header; "
+                              "reload the page");
         }
     }
     return route->answer(site, request, &person);

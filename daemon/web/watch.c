@@ -193,7 +193,7 @@ request(struct mu_web_watch *watch, const char *question)
         const char *why = json_string_value(json_object_get(refusal, "text"));
 
         mu_text_format(watch->trouble, sizeof(watch->trouble), "%s",
-                       why ? why : "musterd gives no answer that can be read");
+                       why ? why : "no valid response from musterd");
         /* A connection keeps its identity, even one from a failed name service lookup. */
         if (json_integer_value(json_object_get(refusal, "code")) == -EACCES) {
             mu_connection_close(watch->ipc);

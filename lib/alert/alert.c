@@ -486,8 +486,10 @@ compare_down(struct look *look, const struct mu_alert_stand *stand)
             draft_text(&draft, "rsc", stand->down[i].resource);
             draft_text(&draft, "desc",
                        mu_text_make(look->arena,
-                                    "%s is down and does not come back by itself: %s",
-                                    stand->down[i].resource, stand->down[i].text));
+                                    "%s is down and will not recover "
+                                    "automatically: %s",
+                                    stand->down[i].resource,
+                                    stand->down[i].text));
             emit(look, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
                 "service";
             is_changed = true;
@@ -522,8 +524,10 @@ tell_vacant(struct look *look, const struct mu_alert_down *vacant)
     draft_text(&draft, "rsc", vacant->resource);
     draft_text(&draft, "desc",
                mu_text_make(look->arena,
-                            "%s runs, and nobody has been promoted for a minute%s%s",
-                            vacant->resource, *vacant->text ? ": " : "", vacant->text));
+                            "%s is running, but has had no promoted instance "
+                            "for a minute%s%s",
+                            vacant->resource, *vacant->text ? ": " : "",
+                            vacant->text));
     emit(look, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
         "service";
 }
@@ -618,7 +622,9 @@ compare_survival(struct look *look, const struct mu_alert_stand *stand)
         struct draft draft = draft_begin(look->arena);
 
         draft_text(&draft, "desc",
-                   mu_text_make(look->arena, "now the cluster %s (before: %s)",
+                   mu_text_make(look->arena,
+                                "the cluster now %s (previously: "
+                                "%s)",
                                 stand->survives, seen->survives));
         emit(look, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
             "resilience";

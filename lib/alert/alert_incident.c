@@ -172,7 +172,12 @@ find_membership(struct update *update)
 
         if (fault) {
             describe(update, fault,
-                     mu_text_make(update->scratch, "node %s is lost", node->name),
+                     mu_text_make(update->scratch,
+                                  node->state == MU_NODE_STATE_UNCLEAN &&
+                                          mu_state_find_member(state, node->id)
+                                      ? "node %s must be fenced"
+                                      : "node %s is lost",
+                                  node->name),
                      mu_alert_describe_node(node, false, update->scratch));
         }
     }
@@ -510,7 +515,9 @@ describe_recovery(const struct update *update, const struct mu_alert_fault *lead
     if (stand->is_busy || stand->vacant_count > 0) {
         return "; recovery is not complete yet";
     }
-    return stand->down_count + stand->retried_count == 0 ? "; no service is down now" : "";
+    return stand->down_count + stand->retried_count == 0
+               ? "; no resource is down now"
+               : "";
 }
 
 static void
@@ -708,8 +715,10 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
         return (struct mu_alert_events){0};
     }
     text = mu_text_make(scratch,
-                        "%s cannot start the cluster and runs no service: it is waiting for %s",
-                        node->name, *awaited ? awaited : "quorum or an intact state disk");
+                        "%s is waiting for %s; it cannot start the cluster or "
+                        "run resources until then",
+                        node->name,
+                        *awaited ? awaited : "quorum or a writable state disk");
     raise_plain(&update, MU_ALERT_FAULT_QUORUM, start_subject, text);
     for (uint32_t i = 0; i < incidents->faults_count; i++) {
         struct mu_alert_fault *one = &incidents->faults[i];

@@ -60,10 +60,12 @@ values_restore(const struct mu_doc *current, struct mu_doc_element *element,
         if (value) {
             mu_doc_set(element, name, value);
         } else if (strcmp(name, "description") != 0) {
-            mu_errbuf_set(err,
-                          "%.80s is " MU_NAMES_HIDDEN ", which stands for a value that "
-                          "was hidden, and the cluster does not know it: say what it is",
-                          id ? id : "a value");
+            mu_errbuf_set(
+                err,
+                "cannot restore the hidden value of %.80s: " MU_NAMES_HIDDEN
+                " is a placeholder, and the cluster "
+                "has no stored value for it; specify the actual value",
+                id ? id : "an attribute");
             return -EINVAL;
         }
     }

@@ -30,7 +30,7 @@ fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
 {
     const struct mu_fence_way *ways;
     uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
-    const char *lack = "no enabled fence device covers the node";
+    const char *lack = "no enabled fence device can fence this node";
 
     for (uint32_t i = 0; i < count;) {
         uint32_t level = ways[i].level;
@@ -45,8 +45,10 @@ fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
             is_good = false;
             lack = mu_text_make(arena,
                                 ways[i].executor_id == 0
-                                    ? "no node may run the agent of %s"
-                                    : "%s does not respond or was not started",
+                                    ? "no node is allowed to run fence device "
+                                      "%s"
+                                    : "fence device %s is not responding or "
+                                      "has not been started",
                                 device);
         }
         if (is_good) {
@@ -224,12 +226,12 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
     if (unvoted) {
         *mu_vec_add(arena, &list) = (struct mu_hazard){
             "quorum device", NULL,
-            mu_text_make(arena, "the quorum device%s%s gives no vote to %s",
+            mu_text_make(arena, "the quorum device%s%s is not voting for %s",
                          votes->device.host ? " " : "",
                          votes->device.host ? votes->device.host : "", unvoted),
             "check corosync-qnetd on its host and corosync-qdevice on the "
-            "nodes (after a forced start the device has no votes until all nodes are back); "
-            "see: corosync-qdevice-tool -s"};
+            "nodes; after a forced start, the device has no votes until all "
+            "nodes have rejoined; for details, run: corosync-qdevice-tool -s"};
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         struct mu_audit_fault fault =
@@ -238,18 +240,19 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
         if (fault.fencing && are_devices_due) {
             *mu_vec_add(arena, &list) = (struct mu_hazard){
                 "fencing", fault.node,
-                mu_text_make(arena, "%s could not be fenced now: %s",
+                mu_text_make(arena, "%s cannot currently be fenced: %s",
                              fault.node, fault.fencing),
-                "if the node fails, its resources are not recovered; see: "
-                "muster fence check"};
+                "if the node fails, its resources will not be recovered; for "
+                "details, run: muster fence check"};
         }
         if (fault.disk) {
             *mu_vec_add(arena, &list) = (struct mu_hazard){
                 "state disk", fault.node,
-                mu_text_make(arena, "%s cannot write its state: %s", fault.node,
-                             fault.disk),
-                "configuration changes might be refused; free space on that "
-                "file system, or repair it"};
+                mu_text_make(arena,
+                             "%s cannot write to its state directory: %s",
+                             fault.node, fault.disk),
+                "configuration changes might be rejected; free up space on "
+                "that file system, or repair it"};
         }
     }
     return (struct mu_hazard_list){list.items, (uint32_t)list.count};

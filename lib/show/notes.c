@@ -248,15 +248,17 @@ compare_view(struct pass *pass)
 
     if (pass->state->view != history->view) {
         mu_text_format(text, sizeof(text),
-                       "view %" PRIu64 ": %" PRIu32 " members, %s",
+                       "view %" PRIu64 ": %" PRIu32 " member%s, %s",
                        pass->state->view, pass->state->members_count,
+                       pass->state->members_count == 1 ? "" : "s",
                        pass->state->is_quorate ? "quorate" : "no quorum");
         history->view_link = link_make(NULL, "v%" PRIu64, pass->state->view);
         note(pass, &(struct about){.kind = "view"}, &history->view_link, text);
         history->trigger = history->view_link;
     }
     if (pass->sight->coordinator != history->coordinator && coordinator) {
-        mu_text_format(text, sizeof(text), "%s coordinates", coordinator);
+        mu_text_format(text, sizeof(text), "%s is the coordinator",
+                       coordinator);
         link = link_make(&history->view_link, "c%" PRIu64 ".%" PRIu32,
                          pass->state->view, pass->sight->coordinator);
         note(pass,
@@ -308,10 +310,10 @@ static void
 compare_fences(struct pass *pass)
 {
     static const char *const words[] = {
-        [MU_FENCE_RUNNING] = "asked",
-        [MU_FENCE_PAUSING] = "failed; it will be tried again",
-        [MU_FENCE_DONE] = "done",
-        [MU_FENCE_CANCELLED] = "not needed any more",
+        [MU_FENCE_RUNNING] = "requested",
+        [MU_FENCE_PAUSING] = "failed, will be retried",
+        [MU_FENCE_DONE] = "succeeded",
+        [MU_FENCE_CANCELLED] = "cancelled, no longer needed",
     };
     struct mu_notes *history = pass->history;
 
@@ -389,9 +391,9 @@ compare_splits(struct pass *pass)
         pass->history->splits_ms[i] = split->wall_ms;
         link = link_make(NULL, "s%" PRIu32 ".%" PRId64, split->node_id, split->wall_ms);
         mu_text_format(text, sizeof(text),
-                       "split brain: %s was confirmed off, but kept running with quorum; "
-                       "resources might have run twice; see SPLIT BRAIN in "
-                       "muster-recovery(7)",
+                       "split brain: %s was confirmed off, but kept running "
+                       "with quorum; resources might have run on two nodes at "
+                       "once; see SPLIT BRAIN in muster-recovery(7)",
                        node);
         mu_timeline_split(pass->history->timeline, node);
         note(pass, &(struct about){.kind = "node", .node = node}, &link, text);
@@ -406,8 +408,9 @@ note_kept(struct pass *pass, const struct mu_revision *kept)
     char text[512];
 
     mu_text_format(text, sizeof(text),
-                   "%s returned with a conflicting configuration; it is kept as revision "
-                   "%" PRId64 ".%" PRId64 " and not applied; see muster-recovery(7)",
+                   "%s rejoined with a conflicting configuration; it is kept "
+                   "as revision %" PRId64 ".%" PRId64 " and not applied; see "
+                   "muster-recovery(7)",
                    kept->author.node, kept->admin_epoch, kept->config_epoch);
     note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION, .node = kept->author.node},
          &link, text);
@@ -492,7 +495,7 @@ note_begin(struct pass *pass, const char *op_name, const char *resource,
 {
     char text[512];
 
-    mu_text_format(text, sizeof(text), "%s of %s on %s begins", op_name,
+    mu_text_format(text, sizeof(text), "%s of %s on %s initiated", op_name,
                    resource, node ? node : "?");
     note(pass,
          &(struct about){.kind = "begin",
@@ -544,6 +547,8 @@ note_result(struct pass *pass, const struct mu_state_history *one)
                            ? link_make(cause, "o%" PRIu64 ".end", begun->op_id)
                            : link_make(cause, "x%" PRId32 ".end", one->call_id);
     json_t *operation;
+    /* The output of an operation that succeeded is noise, such as an agent's warnings. */
+    const char *exit_reason = is_good ? "" : one->exit_reason;
     char reason[512];
     char text[768];
 
@@ -556,10 +561,10 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         is_probe ? "probe" : one->op.name, one->op.resource, node ? node : "?",
         one->status == MU_OP_STATUS_TIMEOUT ? "timed out"
         : one->rc == one->expected_rc       ? "ok"
-        : is_good                           ? "it runs there"
+        : is_good                           ? "found running"
         : one->rc == 7                      ? "not running"
                                             : "failed",
-        one->exec_ms, *one->exit_reason ? ": " : "", one->exit_reason);
+        one->exec_ms, *exit_reason ? ": " : "", exit_reason);
     if (!is_good) {
         history->trigger = link;
         mu_timeline_begin(history->timeline, link.id, node, one->op.resource,
@@ -639,9 +644,12 @@ static void
 note_job(struct pass *pass, const struct mu_job *job, const struct mu_job_end *end)
 {
     static const char *const words[] = {
-        [MU_JOB_EXITED] = "failed with",       [MU_JOB_SIGNALLED] = "ended by signal",
-        [MU_JOB_LATE] = "ended at its limit",  [MU_JOB_REFUSED] = "could not begin",
-        [MU_JOB_STOPPED] = "stopped",          [MU_JOB_LOST] = "lost with its node"};
+        [MU_JOB_EXITED] = "exited with status",
+        [MU_JOB_SIGNALLED] = "was killed by signal",
+        [MU_JOB_LATE] = "exceeded its time limit",
+        [MU_JOB_REFUSED] = "could not start",
+        [MU_JOB_STOPPED] = "was stopped",
+        [MU_JOB_LOST] = "was lost in a node failure"};
     const char *node = mu_show_node(pass->state, end->node_id);
     bool has_code = end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED;
     struct link link =
@@ -658,14 +666,17 @@ note_job(struct pass *pass, const struct mu_job *job, const struct mu_job_end *e
         mu_text_format(code, sizeof(code), " %" PRId32, end->rc);
     }
     if (job->parts > 1) {
-        mu_text_format(parts, sizeof(parts), ": %" PRIu32 " of %" PRIu32 " parts; the last",
+        mu_text_format(parts, sizeof(parts),
+                       " in %" PRIu32 " of %" PRIu32 " tasks",
                        job->counts.failed + job->counts.lost, job->parts);
     }
     mu_text_format(schedule, sizeof(schedule), "%.*s", (int)strcspn(job->series, "@"),
                    job->series);
-    mu_text_format(text, sizeof(text), "job %" PRIu64 " (%s) has failed%s: %s%s on %s%s%s",
-                   job->id, job->name, parts, words[end->how], code, node ? node : "?",
-                   *end->text ? ": " : "", end->text);
+    mu_text_format(text, sizeof(text),
+                   "job %" PRIu64 " (%s) failed%s: %s%s on "
+                   "%s%s%s",
+                   job->id, job->name, parts, words[end->how], code,
+                   node ? node : "?", *end->text ? ": " : "", end->text);
     note(pass,
          &(struct about){
              .kind = "job", .node = node, .resource = *schedule ? schedule : NULL},
@@ -822,8 +833,9 @@ compare_outlook(struct pass *pass)
 
     if (is_worse ||
         (now && before->nodes > 0 && now->tolerates != before->tolerates)) {
-        mu_text_format(text, sizeof(text), "now the cluster %s (before: %s)",
-                       now->text, before->text);
+        mu_text_format(text, sizeof(text),
+                       "the cluster now %s (previously: %s)", now->text,
+                       before->text);
         link = link_make(&pass->history->trigger, "o%" PRIu64,
                          pass->history->numbers + 1);
         note(pass,
@@ -949,7 +961,7 @@ mu_notes_update(struct mu_notes *history,
         compare_outlook(&pass);
         mu_timeline_look(history->timeline, sight, history->ended);
     } else {
-        char text[] = "this daemon begins to watch";
+        char text[] = "musterd started recording events on this node";
         struct link link = link_make(NULL, "v%" PRIu64, sight->state->view);
         size_t known = json_array_size(history->notes);
 

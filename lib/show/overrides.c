@@ -102,7 +102,7 @@ transient_add(const struct mu_sight *sight, json_t *overrides,
                 json_pack("{s:s, s:n, s:n, s:n, s:s, s:n, s:b, s:s, s:s}",
                           "kind", "standby", "id", "constraint", "resource",
                           "node", node->name, "until", "once", 0, "ends",
-                          "when musterd starts again there", "clear",
+                          "when musterd restarts on the node", "clear",
                           mu_text_make(scratch, "muster node online %s",
                                        node->name)));
         }

@@ -93,25 +93,33 @@ add_waiting(struct report *report)
 {
     const struct mu_sight *sight = report->sight;
     const char *daemonless = daemonless_names(report);
-    const char *nodes = *sight->awaited ? sight->awaited : "quorum or an intact state disk";
+    const char *nodes =
+        *sight->awaited ? sight->awaited : "quorum or a writable state disk";
 
     add(report,
         &(struct problem){
             .what = "cluster",
-            .text = mu_text_make(report->arena,
-                                 "is waiting for %s: a missing node might run resources or "
-                                 "have a newer configuration%s",
-                                 nodes,
-                                 sight->snapshot ? "; the stored configuration is shown" : ""),
+            .text =
+                mu_text_make(report->arena,
+                             "waiting for %s; a missing node might be "
+                             "running resources or have a newer "
+                             "configuration%s",
+                             nodes,
+                             sight->snapshot ? "; this status shows the stored "
+                                               "configuration"
+                                             : ""),
             .next = daemonless
                         ? mu_text_make(report->arena,
-                                       "Corosync runs on %s, but musterd does not; start it "
-                                       "there, or power the missing nodes off and run: "
-                                       "muster cluster force-start",
+                                       "Corosync is running on %s, but musterd "
+                                       "is not; start musterd there, or power "
+                                       "off the missing nodes and run: muster "
+                                       "cluster force-start",
                                        daemonless)
-                        : "starts when enough nodes are back; if the missing nodes are "
-                          "powered off and stay off, run: muster cluster force-start",
-            .clear = daemonless ? "muster cluster start --all" : "muster cluster force-start"});
+                        : "the cluster starts when enough nodes have joined; "
+                          "if the missing nodes are powered off and will stay "
+                          "off, run: muster cluster force-start",
+            .clear = daemonless ? "muster cluster start --all"
+                                : "muster cluster force-start"});
 }
 
 static void
@@ -121,13 +129,15 @@ add_unsupported(struct report *report)
         &(struct problem){
             .what = "cluster",
             .text = mu_text_make(report->arena,
-                                 "this node cannot join, and does not manage its services: "
-                                 "musterd on %s is older than release 0.2",
+                                 "this node cannot join: musterd on %s is "
+                                 "older than release 0.2; the resources on "
+                                 "this node are not managed",
                                  report->sight->unsupported),
-            .next = "install 0.2 here, restart musterd, and upgrade all nodes through 0.2; or "
-                    "restart all nodes with this version in maintenance mode, which leaves the "
-                    "services untouched; stopping musterd here can get this node fenced; see "
-                    "ROLLING UPGRADE in muster-setup(7)"});
+            .next = "install 0.2 on this node, restart musterd, and upgrade "
+                    "all nodes to 0.2 first; or restart all nodes with this "
+                    "version in maintenance mode, which leaves the resources "
+                    "running; stopping musterd on this node can get it fenced; "
+                    "see ROLLING UPGRADE in muster-setup(7)"});
 }
 
 /* A notice, because no command could clear a warning. */
@@ -145,11 +155,13 @@ add_splits(struct report *report)
                     .severity = NOTICE,
                     .what = "split brain",
                     .node = mu_show_node(sight->state, split->node_id),
-                    .text = "was confirmed off, but kept running with quorum; resources "
-                            "might have run twice",
-                    .next = "check the data of each resource, then reboot the node; a "
-                            "conflicting configuration is kept as a revision when it "
-                            "joins; see SPLIT BRAIN in muster-recovery(7)",
+                    .text = "the node was confirmed off, but kept running with "
+                            "quorum; resources might have run on two nodes at "
+                            "once",
+                    .next = "check the data of each resource, then reboot the "
+                            "node; when it rejoins, a conflicting "
+                            "configuration is saved as a revision; see SPLIT "
+                            "BRAIN in muster-recovery(7)",
                     .since_ms = split->wall_ms});
         }
     }
@@ -169,14 +181,17 @@ add_changes(struct report *report)
             &(struct problem){
                 .severity = WARNING,
                 .what = "configuration",
-                .text = mu_text_make(report->arena,
-                                     "a change by %s %s, and blocks other changes: %s",
-                                     proposal->author.user,
-                                     proposal->is_refused ? "is being undone" : "is pending",
-                                     *proposal->refusal ? proposal->refusal
-                                                        : "too few nodes have stored it"),
-                .next = "completes when enough nodes can write to their state disks; see the log "
-                        "of musterd on each node",
+                .text = mu_text_make(
+                    report->arena,
+                    "a change by %s %s and is blocking other "
+                    "changes: %s",
+                    proposal->author.user,
+                    proposal->is_refused ? "is being rolled back"
+                                         : "is pending",
+                    *proposal->refusal ? proposal->refusal
+                                       : "too few nodes have stored it"),
+                .next = "the change completes when enough nodes can write to "
+                        "their state disks; check the musterd log on each node",
                 .since_ms = proposal->author.wall_ms});
     }
     if (kept) {
@@ -188,12 +203,14 @@ add_changes(struct report *report)
                 .severity = NOTICE,
                 .what = "configuration",
                 .text = mu_text_make(report->arena,
-                                     "%s returned with changes that this cluster does not "
-                                     "have; they are kept as revision %s and not applied",
+                                     "%s rejoined with conflicting "
+                                     "configuration changes; they are kept as "
+                                     "revision %s and not applied",
                                      kept->author.node, name),
                 .next = mu_text_make(report->arena,
-                                     "see ONE NODE LEFT in muster-recovery(7); compare: "
-                                     "muster diff %s; apply: muster rollback %s",
+                                     "see ONE NODE LEFT in muster-recovery(7); "
+                                     "to compare, run: muster diff %s; to "
+                                     "apply, run: muster rollback %s",
                                      name, name),
                 .since_ms = kept->author.wall_ms});
     }
@@ -207,8 +224,8 @@ add_cluster(struct report *report)
     if (sight->trouble) {
         add(report, &(struct problem){.what = "daemon",
                                       .text = sight->trouble,
-                                      .next = "goes on by itself when that is "
-                                              "mended"});
+                                      .next = "musterd resumes automatically "
+                                              "when the cause is fixed"});
         return;
     }
     if (sight->phase != MU_CORE_ACTIVE) {
@@ -216,14 +233,15 @@ add_cluster(struct report *report)
             &(struct problem){
                 .what = "daemon",
                 .text = sight->phase == MU_CORE_SYNCING
-                            ? "this node receives the state of the cluster"
+                            ? "this node is synchronizing the cluster state"
                         : sight->phase == MU_CORE_ENDED
-                            ? "this daemon is ending"
+                            ? "musterd is shutting down"
                         : sight->phase == MU_CORE_OFFLINE
-                            ? "this node has no connection to Corosync"
-                            : "this node looks for the other nodes",
+                            ? "this node is not connected to Corosync"
+                            : "this node is waiting to join the cluster",
                 .next =
-                    "this takes moments; if not, see: corosync-cfgtool -s"});
+                    "this normally takes a few seconds; if it persists, run: "
+                    "corosync-cfgtool -s"});
         return;
     }
     if (!sight->is_quorate) {
@@ -233,22 +251,26 @@ add_cluster(struct report *report)
         add(report,
             &(struct problem){
                 .what = "quorum",
-                .text = mu_text_make(report->arena,
-                                     "this partition has no quorum: %" PRIu32
-                                     " of %" PRIu32 " nodes are in it",
-                                     count, all),
-                .next = "bring more nodes back; until then the option "
-                        "no-quorum-policy decides what runs; if the missing nodes are "
-                        "powered off, run: muster cluster force-start"});
+                .text =
+                    mu_text_make(report->arena,
+                                 "this partition has no quorum: it "
+                                 "contains %" PRIu32 " of %" PRIu32 " nodes",
+                                 count, all),
+                .next = "bring more nodes online; until then, no-quorum-policy "
+                        "determines which resources run; if the missing nodes "
+                        "are powered off, run: muster cluster force-start"});
     }
     if (sight->is_deaf) {
         add(report,
             &(struct problem){
                 .what = "corosync",
-                .text = "does not deliver anything on this node: the others may have "
-                        "gone on without it, and nothing new begins here",
-                .next = "goes on by itself when Corosync does; see: systemctl status "
-                        "corosync; how the others see it: muster status on one of them"});
+                .text = "Corosync is not delivering messages on this node; the "
+                        "other nodes might have continued without it; no new "
+                        "operations start on this node",
+                .next = "musterd resumes automatically when Corosync recovers; "
+                        "check Corosync with: systemctl status corosync; for "
+                        "the current state, run \"muster status\" on another "
+                        "node"});
     }
 }
 
@@ -267,16 +289,22 @@ add_unclean(struct report *report, const struct mu_state_node *node)
         &(struct problem){
             .severity = ERROR,
             .what = node->name,
-            .text = "is lost, and what it ran may still run",
+            .text = mu_state_find_member(state, node->id)
+                        ? "unclean: the node is online, but must be fenced"
+                        : "unclean: the node was lost, and its resources might "
+                          "still be "
+                          "running",
             .next = state->config && !state->config->options.fencing_enabled
-                        ? "fencing is off: its resources are recovered without "
-                          "proof that it is down, and might run twice"
+                        ? "fencing is disabled, so its resources are recovered "
+                          "at once and might run on two nodes"
                     : is_being_fenced
-                        ? "is being fenced; its work waits for the proof"
-                        : "its work waits for proof that it is down",
+                        ? "fencing is in progress; its resources are recovered "
+                          "when fencing succeeds"
+                        : "its resources are recovered when it is fenced or "
+                          "confirmed off",
             .clear = mu_text_make(report->arena,
                                   "muster node clearstate %s   (only if you "
-                                  "know that it is off)",
+                                  "have verified that it is powered off)",
                                   node->name),
             .since_ms = node->since_ms});
 }
@@ -290,14 +318,16 @@ unseen_next(const struct report *report)
 
     if (!report->sight->is_quorate || !state->config ||
         !state->config->options.fencing_enabled || !state->config->options.startup_fencing) {
-        return "joins when musterd runs there";
+        return "the node joins when musterd is started on it";
     }
     if (left_ms <= 0) {
-        return "must be fenced before resources start, because it might run some";
+        return "the node must be fenced before resources can start, because it "
+               "might be running some";
     }
     return mu_text_make(report->arena,
-                        "is fenced unless it joins within %" PRId64 " s, because it might "
-                        "run resources; run \"muster cluster start\" there",
+                        "the node will be fenced unless it joins within "
+                        "%" PRId64 " s, because it might be running resources; "
+                        "run \"muster cluster start\" on that node",
                         (left_ms + 999) / 1000);
 }
 
@@ -318,37 +348,40 @@ add_nodes(struct report *report)
             continue;
         case MU_NODE_STATE_UNKNOWN:
             problem.text = mu_hazard_is_in_ring(report->sight, node->id)
-                               ? "runs Corosync, but its musterd has not joined since the "
-                                 "cluster started"
-                               : "has not been seen since the cluster started";
+                               ? "Corosync is running, but musterd has not "
+                                 "joined since the cluster started"
+                               : "has not joined since the cluster started";
             problem.next = unseen_next(report);
             break;
         case MU_NODE_STATE_PENDING:
-            problem.text = "joins and receives the state of the cluster";
+            problem.text = "joining: synchronizing the cluster state";
             if (mu_fence_late_ms(state, node->id) > 0) {
-                problem.text = "is back, and a fence device may still switch it";
-                problem.next = "takes work in a few seconds";
+                problem.text = "rejoined, but a pending fencing operation "
+                               "might still take effect";
+                problem.next = "the node can run resources in a few seconds";
             }
             break;
         case MU_NODE_STATE_LOST_GRACE:
-            problem.text = "its daemon is away; its services go on";
+            problem.text = "musterd is not responding; the node's resources "
+                           "keep running";
             problem.next =
                 mu_state_is_left_alone(node)
-                    ? "is fenced when the maintenance ends and the daemon is "
-                      "not back"
-                    : "is fenced unless the daemon is back in a moment";
+                    ? "the node will be fenced if musterd has not returned "
+                      "when maintenance ends"
+                    : "the node will be fenced unless musterd returns shortly";
             break;
         case MU_NODE_STATE_DOWN:
-            problem.text = node->was_fenced ? "is down: it was fenced or confirmed off"
-                                            : "is down: it left in order";
-            problem.next = "joins when it boots and musterd runs there";
+            problem.text = node->was_fenced ? "offline: fenced or confirmed off"
+                                            : "offline: shut down cleanly";
+            problem.next = "the node rejoins when musterd is started on it";
             break;
         case MU_NODE_STATE_LEAVING:
         case MU_NODE_STATE_ACTIVE:
             continue;
         }
         if (node->id == report->sight->outdated_id) {
-            problem.text = "cannot join: its musterd is too old for the state of this cluster";
+            problem.text = "cannot join: its version of musterd is too old for "
+                           "this cluster";
             problem.next = "upgrade Muster on that node; see ROLLING UPGRADE in muster-setup(7)";
         }
         add(report, &problem);
@@ -375,23 +408,26 @@ add_fencing(struct report *report)
                 .severity = ERROR,
                 .what = "fencing",
                 .node = target,
-                .text = mu_text_make(report->arena, "%s of %s failed%s%s: %s",
-                                     one->action, target,
-                                     *one->device ? " with " : "", one->device,
-                                     one->reason),
-                .next = mu_text_make(report->arena,
-                                     "try %" PRIu32 " follows by itself%s",
-                                     one->attempt + 1,
-                                     is_entry ? "; what needs the device does "
-                                                "not start there before"
-                                              : "; correct the device with: muster resource "
-                                                "param DEVICE set NAME VALUE; see "
-                                                "muster-recovery(7)"),
+                .text = mu_text_make(
+                    report->arena, "fencing (%s) of %s failed%s%s: %s",
+                    one->action, target, *one->device ? " with device " : "",
+                    one->device, one->reason),
+                .next = mu_text_make(
+                    report->arena,
+                    "attempt %" PRIu32 " follows automatically%s",
+                    one->attempt + 1,
+                    is_entry ? "; resources that require "
+                               "unfencing cannot start on the "
+                               "node until it succeeds"
+                             : "; to correct the device, run: "
+                               "muster resource param DEVICE set "
+                               "NAME VALUE; see muster-recovery(7)"),
                 .clear = is_entry
                              ? NULL
                              : mu_text_make(report->arena,
                                             "muster node clearstate %s   (only "
-                                            "if you know that it is off)",
+                                            "if you have verified that it is "
+                                            "powered off)",
                                             target),
                 .since_ms = one->asked_wall_ms});
     }
@@ -424,16 +460,19 @@ add_jobs(struct report *report)
         if (job->counts.lost == 0) {
             continue;
         }
-        add(report, &(struct problem){
-                        .severity = NOTICE,
-                        .what = "jobs",
-                        .text = mu_text_make(report->arena,
-                                             "job %" PRIu64 " (%s) was lost with its node",
-                                             job->id, job->name),
-                        .next = "nothing: it is not known how much of it was done",
-                        .clear = mu_text_make(report->arena, "muster job retry %" PRIu64,
-                                              job->id),
-                        .since_ms = job->ended_ms});
+        add(report,
+            &(struct problem){
+                .severity = NOTICE,
+                .what = "jobs",
+                .text = mu_text_make(report->arena,
+                                     "job %" PRIu64 " (%s) was lost when "
+                                     "its node failed",
+                                     job->id, job->name),
+                .next = "the job is not retried automatically, because "
+                        "it might have partly completed",
+                .clear = mu_text_make(report->arena,
+                                      "muster job retry %" PRIu64, job->id),
+                .since_ms = job->ended_ms});
     }
 }
 
@@ -441,16 +480,16 @@ static const char *
 failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
 {
     static const char *const words[RC_WORDS_COUNT] = {
-        "succeeded, which was not expected",
+        "unexpectedly found it running",
         "failed",
         "failed: invalid parameter",
-        "failed: the agent does not know this action",
+        "failed: the agent does not implement this action",
         "failed: insufficient privileges",
-        "failed: a program it needs is not installed",
+        "failed: required software is not installed",
         "failed: not configured",
         "found it not running",
-        "found it promoted",
-        "found it promoted and failed",
+        "unexpectedly found it promoted",
+        "found it failed in the promoted role",
     };
 
     switch (failure->status) {
@@ -547,7 +586,8 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
             one->after->role <= MU_ROLE_STOPPED && one->reason) {
             if (*failure->exit_reason &&
                 strstr(one->reason, failure->exit_reason)) {
-                return "stays stopped until that is mended and cleaned up";
+                return "stays stopped until you fix the cause and clean up the "
+                       "failure";
             }
             return mu_text_make(report->arena, "stays stopped: %s",
                                 one->reason);
@@ -600,8 +640,10 @@ add_failure(struct report *report, const struct mu_state_history *failure)
               !lacks_copy(report, failure->op.resource, node->name);
     add(report,
         &(struct problem){
-            .severity =
-                is_well || (instance && instance->is_disabled) ? NOTICE : ERROR,
+            .severity = is_well || (instance && instance->is_disabled &&
+                                    !instance->is_blocked)
+                            ? NOTICE
+                            : ERROR,
             .what = failure->op.resource,
             .node = node->name,
             .text = mu_text_make(
@@ -624,17 +666,16 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                     ? " times)"
                     : "",
                 *failure->exit_reason ? ": " : "", failure->exit_reason),
-            .next = is_well
-                        ? mu_text_make(arena, "recovered: %s on %s",
-                                       instance->role == MU_ROLE_PROMOTED
-                                           ? "promoted"
-                                           : "runs",
-                                       report->sight->snapshot->status
-                                           ->nodes[instance->nodes[0]]
-                                           .name)
+            .next = is_well ? mu_text_make(arena, "recovered: %s on %s",
+                                           instance->role == MU_ROLE_PROMOTED
+                                               ? "promoted"
+                                               : "running",
+                                           report->sight->snapshot->status
+                                               ->nodes[instance->nodes[0]]
+                                               .name)
                     : instance && instance->is_blocked
-                        ? "blocked: nothing more is done with it until it "
-                          "is cleaned up"
+                        ? "blocked: the cluster takes no further action on the "
+                          "resource until you clean up the failure"
                         : next_steps(report, failure),
             .clear = mu_text_make(arena, "muster resource cleanup %s",
                                   failure->op.resource),
@@ -687,10 +728,12 @@ fencing_wait(const struct report *report, const struct mu_action *fencing)
     const struct mu_state_node *node = mu_state_find_node_by_name(report->sight->state, name);
 
     if (node && node->state == MU_NODE_STATE_UNKNOWN) {
-        return mu_text_make(report->arena, "waits until %s joins or is fenced", name);
+        return mu_text_make(report->arena,
+                            "waiting for %s to join or be fenced", name);
     }
-    return mu_text_make(report->arena, "waits for the %s of %s",
-                        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
+    return mu_text_make(
+        report->arena, "waiting for the %s of %s",
+        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
 }
 
 /* What a person can do about an instance that is not as wanted. */
@@ -709,9 +752,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
                      config->resources[i].kind == MU_RESOURCE_PRIMITIVE;
     }
     if (!has_device) {
-        return "define a fence device (see: muster ra list stonith), or, where "
-               "two nodes cannot harm the same data: muster configure property "
-               "stonith-enabled=false";
+        return "configure a fence device (list the agents with: muster ra list "
+               "stonith); or, only if a split brain cannot corrupt data, run: "
+               "muster configure property fencing-enabled=false";
     }
     for (uint32_t i = 0; is_placed && i < plan->actions_count; i++) {
         const struct mu_action *one = &plan->actions[i];
@@ -720,9 +763,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
             return fencing_wait(report, one);
         }
     }
-    return mu_text_make(report->arena,
-                        "nothing by itself; details: muster why %s",
-                        instance->resource);
+    return mu_text_make(
+        report->arena, "no automatic recovery; for details, run: muster why %s",
+        instance->resource);
 }
 
 /* Instances that should be somewhere and are not going to be, and those that
@@ -752,14 +795,15 @@ add_unplaced(struct report *report)
             &(struct problem){
                 .severity = ERROR,
                 .what = one->name,
-                .text =
-                    mu_text_make(report->arena, "%s: %s",
-                                 one->is_unknown          ? "unknown"
-                                 : one->is_blocked       ? "blocked"
-                                 : one->nodes_count == 0 ? "stopped"
-                                                          : "not as wanted",
-                                 one->reason ? one->reason
-                                             : "the cluster will not touch it"),
+                .text = mu_text_make(
+                    report->arena, "%s: %s",
+                    one->is_unknown         ? "unknown"
+                    : one->is_blocked       ? "blocked"
+                    : one->nodes_count == 0 ? "stopped"
+                                            : "not in its target state",
+                    one->reason ? one->reason
+                                : "the cluster takes no further "
+                                  "action on it"),
                 .next = remedy_of(report, one),
                 .clear = one->is_blocked
                              ? mu_text_make(report->arena,
@@ -859,16 +903,18 @@ add_vacant(struct report *report)
         if (is_vacant(report, one) && !is_filled_soon(report, one)) {
             const char *reasons = vacancy_reasons(report, one);
 
-            add(report, &(struct problem){
-                            .severity = ERROR,
-                            .what = one->id,
-                            .text = mu_text_make(report->arena,
-                                                 "runs, and nobody is promoted%s%s",
-                                                 *reasons ? ": " : "", reasons),
-                            .next = mu_text_make(report->arena,
-                                                 "its agent decides who may be promoted; "
-                                                 "details: muster why %s",
-                                                 one->id)});
+            add(report,
+                &(struct problem){
+                    .severity = ERROR,
+                    .what = one->id,
+                    .text = mu_text_make(report->arena,
+                                         "no instance is promoted%s%s",
+                                         *reasons ? "; " : "", reasons),
+                    .next = mu_text_make(report->arena,
+                                         "the resource agent sets the "
+                                         "promotion scores; for details, "
+                                         "run: muster why %s",
+                                         one->id)});
         }
     }
 }
@@ -893,12 +939,16 @@ add_held(struct report *report)
                 .severity = ERROR,
                 .what = action->op.resource,
                 .node = mu_show_node(state, action->node_id),
-                .text = mu_text_make(report->arena, "%s is held back: %s",
+                .text = mu_text_make(report->arena,
+                                     "%s is blocked by a safety check: "
+                                     "%s",
                                      mu_plan_task_name(action->task), why.text),
-                .next = "waits for proof that it is safe: that node reports, or is fenced; "
-                        "after a failure there, end the service by hand and clean up",
-                .clear = mu_text_make(report->arena, "muster resource cleanup %s",
-                                      action->op.resource)});
+                .next = "waiting for that node to report the resource's state "
+                        "or to be fenced; if the resource failed there, stop "
+                        "it manually and clean up the failure",
+                .clear =
+                    mu_text_make(report->arena, "muster resource cleanup %s",
+                                 action->op.resource)});
     }
 }
 
@@ -912,11 +962,10 @@ add_warnings(struct report *report)
         add(report, &(struct problem){
                         .severity = WARNING,
                         .what = "configuration",
-                        .text = mu_text_make(report->arena,
-                                             "this version would refuse %s: %s",
-                                             config->faults[i].names,
-                                             config->faults[i].reason),
-                        .next = "put it right with: muster configure edit"});
+                        .text = mu_text_make(
+                            report->arena, "%s is invalid in this version: %s",
+                            config->faults[i].names, config->faults[i].reason),
+                        .next = "to correct it, run: muster configure edit"});
     }
     for (uint32_t i = 0; i < plan->warnings_count; i++) {
         add(report, &(struct problem){.severity = NOTICE,
@@ -937,8 +986,7 @@ add_outlook(struct report *report)
             &(struct problem){.severity = NOTICE,
                               .what = "resilience",
                               .text = outlook->text,
-                              .next = "muster audit says what would be lost "
-                                      "and why"});
+                              .next = "for details, run: muster audit"});
     }
 }
 

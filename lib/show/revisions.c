@@ -73,8 +73,8 @@ mu_show_revision(const struct mu_state *state, const char *name,
     }
     if (mu_revision_content(state, found, scratch, &xml) < 0) {
         mu_errbuf_set(err,
-                      "revision %.40s: its content is damaged on this node; "
-                      "ask another node",
+                      "cannot read revision \"%.40s\": it is corrupt on this "
+                      "node; run the command on another node",
                       name);
         return NULL;
     }

@@ -114,6 +114,7 @@ verdict_build(const struct mu_sight *sight, struct mu_arena *arena)
     if (fault) {
         return json_pack("{s:i, s:s, s:s}", "tolerates", 0, "verdict",
                          mu_verdict_text_none(arena, fault), "survives",
+                         /* Frozen: programs compare this value; 'verdict' is displayed. */
                          "survives the loss of no node");
     }
     return json_pack("{s:n, s:n, s:s?}", "tolerates", "verdict", "survives",
@@ -160,26 +161,26 @@ node_reason(const struct mu_state_node *node,
             const struct mu_plan_node *planned)
 {
     if (planned && planned->is_standby_on_fail) {
-        return "standby because a resource failed there";
+        return "in standby after a resource failure (on-fail=standby)";
     }
     if (!node) {
-        return "configured, but not a node of the ring";
+        return "configured, but not in the Corosync node list";
     }
     switch (node->state) {
     case MU_NODE_STATE_UNKNOWN:
-        return "not seen yet";
+        return "has not joined yet";
     case MU_NODE_STATE_PENDING:
-        return "receives the state of the cluster";
+        return "synchronizing the cluster state";
     case MU_NODE_STATE_ACTIVE:
         return NULL;
     case MU_NODE_STATE_LEAVING:
-        return "is leaving; its work moves";
+        return "shutting down, moving its resources";
     case MU_NODE_STATE_LOST_GRACE:
-        return "its daemon is away for a moment; its services go on";
+        return "musterd is not responding, resources keep running";
     case MU_NODE_STATE_UNCLEAN:
-        return "lost; what it ran may still run";
+        return "its resources might still be running";
     case MU_NODE_STATE_DOWN:
-        return node->was_fenced ? NULL : "left in order";
+        return node->was_fenced ? NULL : "shut down cleanly";
     }
     return NULL;
 }
@@ -272,7 +273,8 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
 
     return json_pack(
         "{s:s, s:I, s:s, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:I, s:o, s:s?}",
-        "name", planned ? sight->snapshot->status->nodes[at].name : node->name, "id", (json_int_t)(node ? node->id : 0), "state",
+        "name", planned ? sight->snapshot->status->nodes[at].name : node->name,
+        "id", (json_int_t)(node ? node->id : 0), "state",
         is_unclean      ? "unclean"
         : is_pending    ? "pending"
         : !is_online    ? "offline"
@@ -286,7 +288,8 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
         attributes_json(node, build->arena), "resources",
         (json_int_t)(planned ? build->tree.running_counts[at] : 0), "since",
         mu_show_time(node ? node->since_ms : 0), "reason",
-        is_starting ? "waits for the other nodes" : node_reason(node, planned));
+        is_starting ? "waiting for the other nodes"
+                    : node_reason(node, planned));
 }
 
 static json_t *

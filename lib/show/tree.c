@@ -99,22 +99,24 @@ reason_of(const struct build *build, const struct mu_tree_item *item)
         return after->reason;
     }
     if (item->nodes_count > 1 && !item->pending) {
-        return mu_text_make(build->arena, "is active on %u nodes", item->nodes_count);
+        return mu_text_make(build->arena, "active on %u nodes",
+                            item->nodes_count);
     }
     if (after->node != MU_PLAN_NONE && after->role > MU_ROLE_STOPPED && !is_there) {
-        return mu_text_make(build->arena, "is wanted on %s",
+        return mu_text_make(build->arena, "scheduled to run on %s",
                             build->snapshot->status->nodes[after->node].name);
     }
     if (after->role != item->role && item->nodes_count > 0) {
         return after->role <= MU_ROLE_STOPPED
-                   ? "is to be stopped"
-                   : mu_text_make(build->arena, "is to be %s",
+                   ? "scheduled to stop"
+                   : mu_text_make(build->arena, "scheduled to become %s",
                                   mu_names_role(after->role));
     }
     if (item->is_disabled && item->nodes_count == 0) {
         return "disabled: target-role is Stopped";
     }
-    return item->index == MU_CONFIG_NONE ? "is no longer configured" : NULL;
+    return item->index == MU_CONFIG_NONE ? "orphaned: no longer configured"
+                                         : NULL;
 }
 
 static const char *

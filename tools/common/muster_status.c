@@ -199,7 +199,7 @@ write_header(const struct page *page)
         add_piece(page, &column, mu_muster_status_verdict(page->status));
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
-        add_piece(page, &column, "fencing is off");
+        add_piece(page, &column, "fencing disabled");
     }
     if (mu_field_is_true(cluster, "maintenance")) {
         add_piece(page, &column, "MAINTENANCE: nothing is managed");
@@ -257,6 +257,21 @@ age_of(const struct page *page, int64_t when_ms)
     return mu_arena_strdup(page->text->arena, text);
 }
 
+/* Writes each step of "first; second" on a line of its own, the first at 'column'. */
+static void
+write_steps(const struct page *page, const char *steps, unsigned column, unsigned indent)
+{
+    char *step = mu_arena_strdup(page->text->arena, steps);
+
+    for (char *end; (end = strstr(step, "; ")); step = end + 2, column = indent) {
+        *end = '\0';
+        mu_table_wrap(step, column, indent + 2, page->view->width, page->text);
+        mu_text_buffer_add(page->text, "\n%*s", (int)indent, "");
+    }
+    mu_table_wrap(step, column, indent + 2, page->view->width, page->text);
+    mu_text_buffer_append(page->text, "\n", 1);
+}
+
 /* Writes a problem, with all nodes or things that have the same one, unless it
  * has been written with an earlier one. */
 static void
@@ -281,14 +296,10 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
                      is_mild ? "!" : symbol(page, "✗", "x"), subject),
         text);
     mu_text_buffer_append(text, "   ", 3);
-    mu_table_wrap(sentence ? sentence : "", 4 + mu_table_length(subject) + 3, 6,
-                  page->view->width, text);
-    mu_text_buffer_append(text, "\n", 1);
+    write_steps(page, sentence ? sentence : "", 4 + mu_table_length(subject) + 3, 6);
     if (mu_field_text(problem, "next")) {
         mu_text_buffer_append(text, "      next: ", 12);
-        mu_table_wrap(mu_field_text(problem, "next"), 12, 12, page->view->width,
-                      text);
-        mu_text_buffer_append(text, "\n", 1);
+        write_steps(page, mu_field_text(problem, "next"), 12, 12);
     }
     when = age_of(page, time_of(problem, "since"));
     if (when || mu_field_text(problem, "clear")) {
@@ -347,8 +358,8 @@ node_note(const struct page *page, const json_t *node)
         is_back = strcmp(state, "done") == 0 &&
                   (mu_field_is_true(node, "online") ||
                    time_of(node, "since") > time_of(one, "ended") + SAME_MOMENT_MS);
-        if (is_back &&
-            page->now_ms - time_of(one, "ended") > FENCING_NEWS_MS) {
+        if (is_back && (mu_field_is_true(node, "unclean") ||
+                        page->now_ms - time_of(one, "ended") > FENCING_NEWS_MS)) {
             break; /* History. */
         }
         mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "",
@@ -517,7 +528,7 @@ pending_word(const char *task)
     } words[] = {
         {"start", "starting"},         {"stop", "stopping"},
         {"promote", "promoting"},      {"demote", "demoting"},
-        {"monitor", "checking"},       {"migrate_to", "migrating"},
+        {"monitor", "monitoring"},     {"migrate_to", "migrating"},
         {"migrate_from", "migrating"},
     };
 

@@ -25,7 +25,7 @@ print_runs(const json_t *answer)
 
         mu_output_format("%s%s%s: %s\n", mu_field_text(one, "alert"),
                          recipient ? " to " : "", recipient ? recipient : "",
-                         fault ? fault : "told");
+                         fault ? fault : "sent");
         is_good = is_good && !fault;
     }
     return is_good;
@@ -40,14 +40,15 @@ mu_muster_alert_test(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 1) {
-        return mu_tool_usage(tool, "%s: is one word too many", argv[1]);
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[1]);
     }
     if (tool->file) {
-        return mu_tool_fail(tool, "a file tells nobody: leave --file out");
+        return mu_tool_fail(tool, "testing alerts requires a running cluster; "
+                                  "omit --file");
     }
     if (tool->is_dry_run) {
-        return mu_tool_fail(tool, "people would be told all the same, and nothing "
-                                  "changes: leave --dry-run out");
+        return mu_tool_fail(tool, "option \"--dry-run\" is not supported: an "
+                                  "alert test always notifies the recipients");
     }
     code = mu_client_open(tool, &ipc);
     if (code) {

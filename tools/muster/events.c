@@ -61,7 +61,7 @@ write_fence_cause(const json_t *timeline)
     const char *cause = mu_field_text(timeline, "fence_cause");
 
     if (cause) {
-        mu_output_format("    cause of the fencing: %s\n", cause);
+        mu_output_format("    fencing cause: %s\n", cause);
     }
     if (mu_field_is_true(timeline, "split_brain")) {
         mu_output_line("    split brain: the node kept running; see SPLIT BRAIN in "
@@ -76,16 +76,16 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
         const char *name;
         const char *words;
     } steps[] = {
-        {"fence_asked_after_ms", "fencing asked"},
-        {"fence_done_after_ms", "fencing done"},
+        {"fence_asked_after_ms", "fencing requested"},
+        {"fence_done_after_ms", "fencing completed"},
         {"first_start_after_ms", "first start"},
-        {"settled_after_ms", "settled"},
+        {"settled_after_ms", "idle"},
     };
     const json_t *one;
     size_t i;
 
-    mu_output_format("FAILOVERS (time after the loss was known; steps: muster "
-                     "timeline ID)\n");
+    mu_output_format("FAILOVERS (times since the failure was detected; for "
+                     "details, run: muster timeline ID)\n");
     json_array_foreach(list, i, one)
     {
         const char *id = mu_field_text(one, "id");
@@ -223,10 +223,10 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
                          mu_field_text(step, "text"));
     }
     if (json_is_integer(settled)) {
-        mu_output_format("  %8lld ms  settled\n",
+        mu_output_format("  %8lld ms  cluster idle\n",
                          (long long)json_integer_value(settled));
     } else {
-        mu_output_line("  not settled yet");
+        mu_output_line("  recovery is still in progress");
     }
 }
 
@@ -240,7 +240,10 @@ mu_muster_events_timeline(struct mu_tool *tool, int argc, char **argv)
 
     if (argc > 1) {
         json_decref(request);
-        return mu_tool_usage(tool, "%s: give one id", argv[1]);
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; specify one "
+                             "failover ID",
+                             argv[1]);
     }
     if (argc == 0) {
         (void)json_object_set_new(request, "request", json_string("history"));
@@ -258,7 +261,7 @@ mu_muster_events_timeline(struct mu_tool *tool, int argc, char **argv)
     } else if (argc > 0) {
         write_timeline(tool, answer);
     } else if (json_array_size(list) == 0) {
-        mu_output_line("No failover is known on this node.");
+        mu_output_line("No failovers are recorded on this node.");
     } else {
         write_timelines(tool, list);
     }

@@ -139,8 +139,8 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
     for (int i = 0; i < argc; i++) {
         if (strcmp(argv[i], "full") != 0 && strcmp(argv[i], "detail") != 0) {
             return mu_tool_usage(tool,
-                                 "%s: is no word of this page; for the words "
-                                 "of crm's status add --classic",
+                                 "unexpected argument \"%s\"; the arguments of "
+                                 "\"crm status\" require --classic",
                                  argv[i]);
         }
         tool->is_full = true;
@@ -190,8 +190,9 @@ mu_muster_look_wait(struct mu_tool *tool, int argc, char **argv)
 
         mu_time_span(timeout_ms, span);
         return mu_tool_fail(tool,
-                            "the cluster is still busy after %s; see what it "
-                            "does with: muster plan",
+                            "timed out after %s waiting for the cluster to "
+                            "become idle; run \"muster plan\" to see the "
+                            "pending actions",
                             span);
     }
     if (code == MU_TOOL_FAILED && answer.text) {
@@ -226,7 +227,7 @@ mu_muster_look_version(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:s, s:s?}", "muster",
                                         PACKAGE_VERSION, "musterd", version))) {
         mu_output_format("muster %s\nmusterd %s\n", PACKAGE_VERSION,
-                         version ? version : "does not answer");
+                         version ? version : "is not responding");
     }
     json_decref(daemon);
     return MU_TOOL_OK;

@@ -43,23 +43,34 @@ struct family {
 
 static const struct family families[METRICS_COUNT] = {
     [CONFIG_LAST_CHANGE] = {"ha_cluster_pacemaker_config_last_change",
-                            "When the configuration was last changed, in seconds since 1970", false},
+                            "Time of the last configuration change, in seconds "
+                            "since the Unix epoch",
+                            false},
     [FAIL_COUNT] = {"ha_cluster_pacemaker_fail_count",
-                    "Failures of a resource on a node", true},
+                    "Fail count of each resource on each node", true},
     [LOCATION_CONSTRAINTS] = {"ha_cluster_pacemaker_location_constraints",
-                              "Scores of resources for nodes", true},
+                              "Score of each location constraint", true},
     [MIGRATION_THRESHOLD] = {"ha_cluster_pacemaker_migration_threshold",
-                             "After how many failures a resource leaves a node", true},
+                             "Number of failures after which a resource is "
+                             "moved off a node",
+                             true},
     [MAINTENANCE] = {"ha_cluster_pacemaker_maintenance_mode_enabled",
-                     "Whether the whole cluster is in maintenance", false},
+                     "Whether the cluster is in maintenance mode", false},
     [NODE_ATTRIBUTES] = {"ha_cluster_pacemaker_node_attributes",
-                         "Attributes of nodes, in the labels", false},
-    [NODES] = {"ha_cluster_pacemaker_nodes", "What a node is (1) and is not (0)", false},
-    [RESOURCES] = {"ha_cluster_pacemaker_resources", "What a resource is (1) and is not (0)", false},
+                         "Node attributes, with names and values as labels",
+                         false},
+    [NODES] = {"ha_cluster_pacemaker_nodes",
+               "Whether a node has the given "
+               "status (1) or not (0)",
+               false},
+    [RESOURCES] = {"ha_cluster_pacemaker_resources",
+                   "Whether a resource has the given "
+                   "status (1) or not (0)",
+                   false},
     [STONITH_ENABLED] = {"ha_cluster_pacemaker_stonith_enabled",
-                         "Whether lost nodes are fenced", false},
+                         "Whether fencing is enabled", false},
     [QUORATE] = {"ha_cluster_corosync_quorate",
-                 "Whether this part of the cluster has quorum", false},
+                 "Whether this partition has quorum", false},
 };
 
 struct metrics {
@@ -391,7 +402,7 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is one word too many", argv[0]);
+        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     code = mu_classic_run_read(tool, &classic, &answer);
     if (code) {

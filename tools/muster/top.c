@@ -76,10 +76,11 @@ lose(struct top *top)
 {
     mu_connection_close(top->ipc);
     top->ipc = NULL;
-    top->input.trouble = top->status ? "no daemon, retrying; this was the "
-                                       "state when it was last heard"
-                                     : "no daemon, retrying; start it with: "
-                                       "systemctl start musterd";
+    top->input.trouble = top->status ? "connection to musterd lost, retrying; "
+                                       "showing the last known state"
+                                     : "cannot connect to musterd, retrying; "
+                                       "to start it, run: systemctl start "
+                                       "musterd";
 }
 
 /* Returns the answer, or null and the connection is closed. */
@@ -407,8 +408,8 @@ mu_muster_top_run(struct mu_tool *tool, int argc, char **argv)
         return MU_TOOL_FAILED;
     }
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || !getenv("TERM")) {
-        return mu_tool_fail(tool, "a terminal is needed; without one take: "
-                                  "muster status --watch");
+        return mu_tool_fail(tool, "this command requires a terminal; use "
+                                  "\"muster status --watch\" instead");
     }
     top.events = json_array();
     screen_open(tool);

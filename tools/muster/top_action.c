@@ -3,13 +3,13 @@
 
 const struct mu_top_action mu_top_action_items[] = {
     {'c', MU_TOP_VIEW_RESOURCE, "resource", "cleanup",
-     "forget its failures, and try again"},
+     "clear its failures and retry"},
     {'m', MU_TOP_VIEW_RESOURCE, "resource", "move",
      "move it to the next best node"},
     {'s', MU_TOP_VIEW_RESOURCE, "resource", "stop", "stop it"},
-    {'a', MU_TOP_VIEW_RESOURCE, "resource", "start", "let it run again"},
-    {'s', MU_TOP_VIEW_NODE, "node", "standby", "move everything away from it"},
-    {'a', MU_TOP_VIEW_NODE, "node", "online", "let it work again"},
+    {'a', MU_TOP_VIEW_RESOURCE, "resource", "start", "start it"},
+    {'s', MU_TOP_VIEW_NODE, "node", "standby", "put it in standby"},
+    {'a', MU_TOP_VIEW_NODE, "node", "online", "take it out of standby"},
 };
 const size_t mu_top_action_count =
     sizeof(mu_top_action_items) / sizeof(mu_top_action_items[0]);

@@ -103,7 +103,7 @@ add_header(struct screen *screen)
                            count == 1 ? "" : "s");
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
-        mu_text_buffer_add(&text, "   fencing is off");
+        mu_text_buffer_add(&text, "   fencing disabled");
     }
     if (coordinator) {
         mu_text_buffer_add(&text, "   coordinator %s", coordinator);
@@ -430,7 +430,7 @@ add_flight(struct screen *screen, const json_t *flight)
                           word_of(flight, "task"), resource ? " " : "",
                           resource ? resource : "", node ? " on " : "",
                           node ? node : "", used,
-                          timeout_ms > 0 ? " of at most " : "",
+                          timeout_ms > 0 ? ", timeout " : "",
                           timeout_ms > 0 ? all : ""));
 }
 
@@ -444,7 +444,7 @@ add_flights(struct screen *screen, unsigned max)
         return;
     }
     line_add(screen, MU_TABLE_BOLD,
-             mu_text_make(screen->arena, "IN FLIGHT  %zu", count));
+             mu_text_make(screen->arena, "IN PROGRESS  %zu", count));
     for (size_t i = 0; i < max; i++) {
         add_flight(screen, json_array_get(flights, i));
     }
@@ -550,7 +550,9 @@ build_resource(struct screen *screen)
 
     if (!one) {
         row_add(screen, MU_TABLE_YELLOW,
-                mu_text_make(screen->arena, "%s: is not configured any more",
+                mu_text_make(screen->arena,
+                             "resource \"%s\" is no longer "
+                             "configured",
                              screen->view->item ? screen->view->item : "?"));
     } else {
         const char *agent = mu_field_text(one, "agent");
@@ -562,14 +564,14 @@ build_resource(struct screen *screen)
                              agent ? agent : word_of(one, "kind"),
                              since ? "   since " : "", since ? since : ""));
         row_add(screen, MU_TABLE_PLAIN,
-                mu_text_make(screen->arena, "  is %s, wanted %s%s%s",
+                mu_text_make(screen->arena, "  role %s, target role %s%s%s",
                              role_of(one), word_of(one, "target_role"),
                              note ? "   " : "", note ? note : ""));
     }
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "REASONS");
     add_text(screen, screen->input->reasons ? screen->input->reasons
-                                            : "  none are known");
+                                            : "  none available");
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "HISTORY");
     json_array_foreach(screen->input->events, i, event)
@@ -600,12 +602,15 @@ build_node(struct screen *screen)
 
     if (!node) {
         row_add(screen, MU_TABLE_YELLOW,
-                mu_text_make(screen->arena, "%s: is not there any more", item));
+                mu_text_make(screen->arena,
+                             "node \"%s\" is no longer in the "
+                             "cluster",
+                             item));
     } else {
         add_node_row(screen, node);
     }
     row_add(screen, MU_TABLE_PLAIN, "");
-    row_add(screen, MU_TABLE_BOLD, "RUNS");
+    row_add(screen, MU_TABLE_BOLD, "RESOURCES");
     json_array_foreach(json_object_get(status, "resources"), i, one)
     {
         const char *kind = mu_field_text(one, "kind");
@@ -648,9 +653,9 @@ static void
 build_keys(struct screen *screen)
 {
     static const char *const lines[] = {
-        "  arrows, j k         select, or scroll",
-        "  PgUp PgDn Home g    further",
-        "  Enter               history and reasons of what is selected",
+        "  arrows, j k         select or scroll",
+        "  PgUp PgDn Home g    scroll by page, or go to the top",
+        "  Enter               show details and history of the selection",
         "  Esc                 back",
         "  q                   quit",
     };
@@ -665,8 +670,8 @@ build_keys(struct screen *screen)
 
         row_add(screen, MU_TABLE_PLAIN, "");
         row_add(screen, MU_TABLE_BOLD,
-                pass == 0 ? "WITH A RESOURCE (you see first what would happen)"
-                          : "WITH A NODE");
+                pass == 0 ? "RESOURCE ACTIONS (a preview is shown first)"
+                          : "NODE ACTIONS");
         for (size_t i = 0; i < mu_top_action_count; i++) {
             const struct mu_top_action *one = &mu_top_action_items[i];
 
@@ -692,7 +697,7 @@ build_action(struct screen *screen)
     add_text(screen, screen->input->reasons ? screen->input->reasons : "");
     show_rows(screen, 1, false);
     add_foot(screen, screen->view->is_done ? "Esc back   q quit"
-                                           : "y do it   Esc leave it");
+                                           : "y confirm   Esc cancel");
 }
 
 void
