@@ -39,7 +39,7 @@ def ban(path, node, *options):
 
 def alarm_test():
     """The first of two bans does no harm, the second leaves node n1 alone."""
-    alarm = "no longer survives the loss of n1: web: no node can run it"
+    alarm = "no longer tolerate the failure of n1: web: no node can run it"
     with tempfile.TemporaryDirectory(prefix="muster-audit-") as folder:
         path = f"{folder}/cib.xml"
         shutil.copy(f"{HERE}/quorum.xml", path)

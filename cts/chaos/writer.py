@@ -11,7 +11,8 @@ import time
 
 from cluster import AGENT, OPS, Cluster, LabError
 
-REFUSED = re.compile(r"not changed|nothing has changed|has no quorum|too few nodes have"
+REFUSED = re.compile(r"not changed|nothing (has|was) changed|has no quorum"
+                     r"|too few nodes have"
                      r" confirmed|does not run on this node|ask another one|^off$")
 PROPERTIES = {"a": "pe-input-series-max", "b": "pe-warn-series-max"}
 

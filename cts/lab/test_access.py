@@ -195,8 +195,8 @@ class Access(Users):
         self.assertIn("/run/web", seen)
         self.assertNotIn("kept-secret", seen)
         self.assertIn("kept-secret", as_root("hacluster", query).stdout)
-        self.assertIn("no such user", as_root("stranger", query).stderr)
-        self.assertIn("only root", self.run_as("bert", "env", "CIB_user=anna", *query).stderr)
+        self.assertIn('user "stranger" not found', as_root("stranger", query).stderr)
+        self.assertIn("requires root", self.run_as("bert", "env", "CIB_user=anna", *query).stderr)
         self.assertEqual(self.run_as("bert", "env", "CIB_user=bert", *query).returncode, 0)
         self.assertRegex(as_root("stranger", [f"{pcmk}/crm_mon", "-1"]).stderr, "^crm_mon: CIB_user=stranger")
 
@@ -415,7 +415,7 @@ class NarrowRole(Views):
         self.assertTrue(json.loads(answer)[0]["restarted"])
         self.printed("eve", "-w", "resource", "stop", "web")
         self.assertIn("is NOT running", self.printed("eve", "resource", "locate", "web"))
-        self.assertIn("does not run", self.as_user("eve", "resource", "restart", "web").stderr)
+        self.assertIn("is not running", self.as_user("eve", "resource", "restart", "web").stderr)
 
     def check_no_plan_from_hidden_status(self) -> None:
         for line in ("simulate", "simulate fail web", "why web", "audit", "resource ban web"):
@@ -433,11 +433,11 @@ class NarrowRole(Views):
                      f"{pcmk}/crm_resource --locate -r web", f"{pcmk}/crm_simulate -L"):
             done = self.run_as("eve", *line.split())
             self.assertEqual(done.returncode, 0, (line, done.stderr))
-            self.assertIn("is unknown here", done.stderr, line)
+            self.assertIn("cannot show the state", done.stderr, line)
             self.assertNotIn("your roles", done.stdout, line)
         for line in ("resource operations", "resource operations web", "cibstatus show",
                      "cibstatus save /tmp/status.xml", "site ticket show east"):
-            self.assertIn("is unknown here", self.as_user("eve", *line.split()).stderr, line)
+            self.assertIn("cannot show the state", self.as_user("eve", *line.split()).stderr, line)
             self.assertNotIn("your roles", self.as_user("anna", *line.split()).stderr, line)
 
     def check_changes_need_no_status(self) -> None:

@@ -156,7 +156,7 @@ class Cli(LabTest):
 
     def test_a_node_that_is_no_member_is_told_and_not_fenced(self):
         done = self.tool("configure", "node", "node9", "attributes", "rack=1")
-        self.assertIn('"node9" is no member', done.stderr)
+        self.assertIn('"node9" is not a member', done.stderr)
         done = self.tool("configure", "--dry-run", "property",
                          "cluster-name=x")
         self.assertNotIn("fence node9", done.stdout)
@@ -245,7 +245,7 @@ class Cli(LabTest):
             self.assertTrue(held.get(name), name)
         for name, text in held.items():
             self.assertNotIn(planted, text, name)
-        self.assertIn("a: passwd, because of its name", held["MANIFEST"])
+        self.assertIn("a: passwd, because its name suggests a secret", held["MANIFEST"])
         self.assertIn('id="b"', held["cib.xml"])
         self.assertIn("ocf:heartbeat:Dummy 1", held["agents.txt"])
         machines = json.loads(held["machines.json"])
@@ -430,7 +430,7 @@ class Cli(LabTest):
             self.assertEqual(done.returncode, 0, done.stderr)
             # Why a copy is not promoted where it is, not why no other has room there.
             self.assertNotIn("clone-node-max", done.stderr)
-            return "db-clone: is promoted on" in done.stderr
+            return '"db-clone" is promoted on' in done.stderr
 
         def role():
             return [one for one in self.status()["resources"] if one["kind"]
@@ -453,7 +453,7 @@ class Cli(LabTest):
             self.assertTrue(warned(*words, "--dry-run"), words)
         for words in (["cluster", "stop"], ["cluster", "restart"]):
             done = self.tool(*words, "--dry-run", node=node)
-            self.assertIn("db-clone: is promoted on", done.stderr)
+            self.assertIn('"db-clone" is promoted on', done.stderr)
         for words in (["resource", "demote", "db-clone"],
                       ["resource", "stop", "db-clone"],
                       ["node", "maintenance", node],

@@ -205,8 +205,8 @@ class DryRun(LabTest):
                     self.assertEqual(done.returncode, 0,
                                      done.stderr + done.stdout)
                     self.assertRegex(done.stdout + done.stderr,
-                                     "the cluster would|nothing to change|Would be"
-                                     "|nothing changes|systemctl")
+                                     "the cluster would|nothing to change|New state"
+                                     "|nothing would change|systemctl")
                     self.assertEqual(self.fingerprint(), before)
 
     def test_the_actions_are_those_that_would_follow(self):

@@ -186,7 +186,7 @@ class EveryCommand(LabTest):
         self.assertEqual(self.document("resource", "param", "a", "show", "fake"),
                          {"name": "fake", "value": "x"})
         mixed = json.loads(self.tool("resource", "locate", "a", "z", "--format", "json").stdout)
-        self.assertIn("no such resource", mixed["error"])
+        self.assertIn('resource "z" not found', mixed["error"])
         self.assertEqual(len(mixed["resources"]), 1)
 
     def test_diff_keeps_an_object_whole(self):

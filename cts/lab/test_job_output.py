@@ -184,7 +184,7 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         number = self.submit("until test -e /run/go; do sleep 0.1; done; echo done; exit 7")
         waiter = self.start("job", "wait", number)
         impatient = self.tool("job", "wait", number, "--timeout", "2")
-        self.assertIn("has not ended yet", impatient.stderr)
+        self.assertIn("timed out waiting for job", impatient.stderr)
         (daemon,) = self.lab.processes("node1", r"(^|/)musterd( |$)")
         os.kill(daemon, signal.SIGKILL)
         self.lab.wait_online(when="again")

@@ -72,7 +72,7 @@ class BadInput(JobTest):
         command = self.submit("--", "nosuchcommand")
         self.assertEqual(self.tool("job", "wait", command).returncode, 127)
         self.assertIn("there is no such command", self.good("job", "output", command))
-        self.refused("no such user", "job", "submit", "--user", "nobodyatall", "--", "true")
+        self.refused("not found", "job", "submit", "--user", "nobodyatall", "--", "true")
         # One that only this node knows must not run elsewhere as somebody else.
         self.lab.run("node1", "useradd", "--home-dir", "/tmp", "-u", "4711", "ann")
         alone = self.submit("--user", "ann", "--node", "node2", "--", "true")
@@ -98,13 +98,13 @@ class BadInput(JobTest):
 
     def test_words_that_make_no_sense_are_refused(self):
         self.refused("not known", "job", "submit", "--after", "999999", "--", "true")
-        self.refused("is no number", "job", "submit", "--after", "itself", "--", "true")
-        self.refused("numbered from 1", "job", "submit", "--array", "0", "--", "true")
-        self.refused("after --", "job", "submit", "true")
-        self.refused("is a schedule", "job", "submit", "--at", "0 2 * * *", "--", "true")
-        self.refused("needs a value|is not set here", "job", "submit", "--env", "NOT_SET",
+        self.refused("expected a job ID", "job", "submit", "--after", "itself", "--", "true")
+        self.refused("expected 1-N", "job", "submit", "--array", "0", "--", "true")
+        self.refused('must follow "--"', "job", "submit", "true")
+        self.refused("create a schedule", "job", "submit", "--at", "0 2 * * *", "--", "true")
+        self.refused("needs a value|is not set", "job", "submit", "--env", "NOT_SET",
                      "--", "true")
-        self.refused("in the past", "job", "submit", "--at", "2001-01-01", "--",
+        self.refused("in the future", "job", "submit", "--at", "2001-01-01", "--",
                      "true")
         self.refused("4096", "job", "submit", "--", "echo", "x" * 5000)
 
@@ -155,7 +155,7 @@ class Options(JobTest):
 
         self.lab.wait(lambda: place() == home, "it runs beside db")
         self.assertRegex(self.good("simulate", "node-down", home),
-                         rf"jobs {number} \(sleep\): begun again where their resource")
+                         rf"jobs {number} \(sleep\): restarted where their resource")
         self.assertIn(f"jobs {number} (sleep)", self.good("audit"))
         self.good("node", "standby", home)
         self.lab.wait(lambda: place() not in (None, home), "it runs elsewhere")

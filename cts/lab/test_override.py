@@ -57,7 +57,7 @@ class Override(LabTest):
         self.define("a")
         other = self.other("a")
         said = self.said("resource", "move", "a", other)
-        self.assertIn(f"a runs on {other}", said)
+        self.assertIn(f"a moved to {other}", said)
         self.assertEqual(self.place("a"), [other])
         self.assert_nothing_left()
         changed = self.status()["cluster"]["changed"]
@@ -81,15 +81,15 @@ class Override(LabTest):
         self.good("configure", "location", "home", "a", "500:", home)
         self.settle()
         said = self.refused("resource", "move", "a", other)
-        self.assertIn(f"go back to {home}", said)
+        self.assertIn(f"move back to {home}", said)
         self.assertIn("--stay", said)
         shown = self.good("resource", "move", "a", other, "--dry-run")
         self.assertIn("cli-prefer-a", shown)
-        self.assertIn(f"goes back to {home}", shown)
+        self.assertIn(f"moves back to {home}", shown)
         self.assert_nothing_left()
         self.good("resource", "move", "a", other, "--stay", "--wait")
         self.assertEqual(self.place("a"), [other])
-        self.assertIn("has no end", self.tool("status").stdout)
+        self.assertIn("does not expire", self.tool("status").stdout)
         self.good("resource", "clear", "a", "--wait")
         self.assertEqual(self.place("a"), [home])
 
@@ -98,7 +98,7 @@ class Override(LabTest):
         other = self.other("a")
         self.good("node", "standby", other, "--wait")
         said = self.refused("resource", "move", "a", other)
-        self.assertIn(f"would not get to {other}", said)
+        self.assertIn(f'cannot move resource "a" to node "{other}"', said)
         self.assertIn("standby", said)
         self.good("node", "online", other)
 
@@ -109,7 +109,7 @@ class Override(LabTest):
         other = self.other("a")
         self.lab.shell(other, "rmdir /run/only-here")
         said = self.refused("resource", "move", "a", other)
-        self.assertIn(f"did not get to {other}", said)
+        self.assertIn(f'did not start on node "{other}"', said)
         self.assertIn("start failed", said)
         self.assertEqual(len(self.place("a")), 1)
         self.assertNotEqual(self.place("a"), [other])
@@ -143,16 +143,16 @@ class Override(LabTest):
     def test_a_restart_leaves_nothing_stopped(self):
         self.define("a")
         said = self.said("resource", "restart", "a")
-        self.assertIn("a runs again on", said)
+        self.assertIn("a restarted on", said)
         self.assert_nothing_left()
         self.assertIn("restart of a",
                       self.status()["cluster"]["changed"]["message"])
         self.good("resource", "stop", "a", "--wait")
-        self.assertIn("does not run", self.refused("resource", "restart", "a"))
+        self.assertIn("is not running", self.refused("resource", "restart", "a"))
         self.good("resource", "start", "a")
-        self.assertIn("a runs again on", self.said("resource", "restart", "a"))
+        self.assertIn("a restarted on", self.said("resource", "restart", "a"))
         self.good("resource", "unmanage", "a", "--wait")
-        self.assertIn("not managed", self.refused("resource", "restart", "a"))
+        self.assertIn("unmanaged", self.refused("resource", "restart", "a"))
 
     def test_a_restart_that_is_interrupted_starts_again(self):
         self.good("configure", "primitive", "a", GATE)
@@ -160,7 +160,7 @@ class Override(LabTest):
         self.shut("a", "stop")
         done = self.tool("resource", "restart", "a", "--timeout", "1")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("goes on with it", done.stderr)
+        self.assertIn("continues in the background", done.stderr)
         self.open("a", "stop")
         self.lab.wait(lambda: not self.status()["overrides"] and
                       self.place("a"), "a runs again")
@@ -171,11 +171,11 @@ class Override(LabTest):
         node = self.place("a")[0]
         said = self.said("maintenance", "start", "resource", "a", "--for",
                          "1h", "-m", "new fan")
-        self.assertIn("at its end, the cluster would do nothing", said)
+        self.assertIn("when maintenance expires, the cluster would do nothing", said)
         shown = self.status("node2")["overrides"][0]
         self.assertEqual((shown["by"], shown["message"]), ("root", "new fan"))
         self.assertTrue(shown["since"])
-        self.assertIn("ends in", self.tool("status").stdout)
+        self.assertIn("expires in", self.tool("status").stdout)
         # A failure now is left alone, and mended at the end.
         self.lab.shell(node, "rm -f /run/resource-agents/Dummy-a.state")
         self.good("resource", "refresh", "a", "--wait")
@@ -237,8 +237,8 @@ class Override(LabTest):
         self.define("a", "b", "c")
         node = self.place("a")[0]
         said = self.said("node", "drain", node)
-        self.assertIn(f"{node} is empty after", said)
-        self.assertRegex(said, "a runs on node")
+        self.assertIn(f"{node} drained in", said)
+        self.assertRegex(said, "a is running on node")
         self.assertNotIn(node, self.place("a"))
         self.good("node", "drain", node, "--undo")
         self.assertEqual(self.status()["overrides"], [])
@@ -249,8 +249,8 @@ class Override(LabTest):
         self.good("resource", "unmanage", "a", "--wait")
         done = self.tool("node", "drain", node, "--deadline", "5s")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("a is still there: it is unmanaged", done.stdout)
-        self.assertIn("could not leave", done.stderr)
+        self.assertIn("a is still on the node: it is unmanaged", done.stdout)
+        self.assertIn("cannot drain node", done.stderr)
         self.good("resource", "manage", "a", "--wait")
 
     def test_a_delete_that_loses_its_daemon_reports_an_unknown_result(self):
@@ -271,7 +271,7 @@ exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"
         self.define("a", "b")
         node = self.place("a")[0]
         said = self.refused("configure", "delete", "a")
-        self.assertIn("is running; stop it first", said)
+        self.assertIn('is running; run "muster resource stop a" first', said)
         self.assertIn("primitive a ", self.configuration())
         self.good("configure", "delete", "a", "--force")
         self.assertNotIn("primitive a ", self.configuration())

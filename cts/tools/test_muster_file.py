@@ -328,7 +328,7 @@ class TextsOfOthers(OnFile):
     def test_a_form_that_a_command_lacks_is_refused(self):
         """A program that asked for XML does not get text."""
         done = self.refused("--format", "xml", "verify")
-        self.assertIn("--format xml", done.stderr)
+        self.assertIn('invalid value "xml" for --format', done.stderr)
         self.assertEqual(self.good("--format", "xml", "configure", "show"),
                          self.good("configure", "show", "xml"))
 
@@ -347,7 +347,7 @@ class Judgement(OnFile):
         for text, code, said in (
                 ("primitive web ocf:heartbeat:Dummy op monitor interval=10s\n"
                  "property stonith-enabled=true\n", 4, "no fencing device"),
-                ("primitve web ocf:heartbeat:Dummy\n", 1, "did you mean primitive")):
+                ("primitve web ocf:heartbeat:Dummy\n", 1, 'did you mean "primitive"')):
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)
             done = self.run_tool("verify", path)

@@ -44,7 +44,7 @@ class Objects(OnFile):
         self.good("configure", "filter", "sed '/two/,$d'",
                   "type:primitive")
         self.assertNotIn("two", self.show())
-        self.refused("configure", "filter", "false", holds="nothing has")
+        self.refused("configure", "filter", "false", holds="nothing was changed")
 
     def test_an_editor_comes_back_and_a_bad_text_changes_nothing(self):
         script = self.write("editor", "#!/bin/sh\nsed -i s/24/25/ \"$1\"\n")
@@ -60,7 +60,7 @@ class Objects(OnFile):
         self.assertNotIn("primitive one", shown)
         self.assertIn("ip=192.0.2.9", shown)
         self.assertIn("ip=192.0.2.2", shown)
-        self.refused("configure", "show", "changed", holds="nothing has")
+        self.refused("configure", "show", "changed", holds="no uncommitted changes")
 
     @unittest.skipUnless(os.path.exists(AGENT), "no agents are installed")
     def test_advised_timeouts_are_written(self):
@@ -78,7 +78,7 @@ class Objects(OnFile):
         self.good("configure", "validate-all", "d")
         self.good("ra", "validate", "ocf:heartbeat:Dummy", state)
         self.refused("ra", "validate", "IPaddr2", "ip=nonsense",
-                     holds="does not take")
+                     holds="rejected the parameters")
 
     @unittest.skipUnless(os.path.exists("/usr/sbin/fence_apc"), "no fence agents are installed")
     def test_info_requires_only_what_the_user_must_set(self):
@@ -198,7 +198,7 @@ class Objects(OnFile):
         self.assertEqual(self.good("configure", "get_property", "-t"),
                          "stonith-enabled=false\n")
         self.refused("configure", "get_property", "nosuch",
-                     holds="no such property")
+                     holds='property "nosuch" not found')
 
     def test_a_file_is_written_for_the_newest_schema(self):
         self.assertEqual(self.good("configure", "schema"),

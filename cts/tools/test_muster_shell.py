@@ -41,7 +41,7 @@ class Script(InShell):
                                "commit\n", "configure")
         self.assertEqual(done.returncode, 1)
         self.assertIn("standard input: line 2", done.stderr)
-        self.assertIn("nothing has been committed", done.stderr)
+        self.assertIn("nothing was committed", done.stderr)
         self.assertEqual(self.content(), EMPTY)
 
     def test_commands_come_from_a_named_file(self):
@@ -56,14 +56,14 @@ class Script(InShell):
         for words in (("cfg", "show"), ("conf", "sh"), ("cf", "show")):
             self.assertEqual(self.run_script("", *words).returncode, 0)
         done = self.run_script("", "rsc", "status")
-        self.assertIn("taken for resource", done.stderr)
+        self.assertIn('interpreting "rsc" as "resource"', done.stderr)
         done = self.run_script("", "configure", "m")
         self.assertEqual(done.returncode, 2)
-        self.assertIn("may mean", done.stderr)
+        self.assertIn("ambiguous command", done.stderr)
 
     def test_a_command_of_a_level_is_named_with_it(self):
         """People type what they want to be done."""
-        self.assertIn("did you mean node standby?",
+        self.assertIn('did you mean "node standby"?',
                       self.refused("standby", "node1").stderr)
 
     def test_a_shadow_copy_is_worked_on_and_then_committed(self):
@@ -88,7 +88,7 @@ class Script(InShell):
         self.run_script("", "cib", "delete", "winter")
         done = self.run_script("", "-c", "winter", "configure", "show")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("no such copy", done.stderr)
+        self.assertIn('shadow copy "winter" not found', done.stderr)
 
     def test_what_both_changed_is_not_committed_unless_forced(self):
         self.run_script("", "configure", "primitive", "a", DUMMY)
@@ -107,11 +107,11 @@ class Script(InShell):
 
     def test_copies_are_made_of_files_and_of_nothing(self):
         done = self.run_script("", "cib", "import", self.path, "../etc")
-        self.assertIn("no copy can be called so", done.stderr)
+        self.assertIn("invalid shadow copy name", done.stderr)
         done = self.run_script("cib new bare empty\nconfigure show\n")
         self.assertEqual((done.returncode, done.stdout), (0, ""))
         done = self.run_script("", "cib", "new", "bare")
-        self.assertIn("there is such a copy", done.stderr)
+        self.assertIn("already exists", done.stderr)
         done = self.run_script("", "cib", "import", self.path, "file")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("alpha", self.run_script(
@@ -141,11 +141,11 @@ class Script(InShell):
     def test_completion_knows_what_may_stand_where(self):
         self.run_script("", "configure", "primitive", "a", DUMMY)
         self.run_script("", "configure", "group", "g", "a")
-        self.assertIn("usual: true", self.complete(
+        self.assertIn("default: true", self.complete(
             "configure", "property", "stonith-e")["stonith-enabled="])
         self.assertIn("no-quorum-policy=freeze", self.complete(
             "configure", "property", "no-quorum-policy="))
-        self.assertIn("advised", self.complete(
+        self.assertIn("recommended", self.complete(
             "conf", "primitive", "b", DUMMY, "op", "")["monitor"])
         self.assertIn("timeout=20s", self.complete(
             "configure", "primitive", "b", DUMMY, "op", "monitor",
@@ -172,7 +172,7 @@ class Script(InShell):
                                "set core.editor ed\nshow editor\n"
                                "set pager less\n")
         self.assertIn("ed\n", done.stdout)
-        self.assertIn("nothing is paged", done.stderr)
+        self.assertIn("pipe the output to a pager", done.stderr)
         done = self.run_script("options show sort-elements\n")
         self.assertEqual(done.stdout, "yes\n")
         self.run_script("options set sort-elements no\noptions save\n")
@@ -219,8 +219,8 @@ class InTerminal(InShell):
     def test_leaving_with_changes_asks(self):
         self.enter("configure", ")configure# ")
         self.enter(f"primitive a {DUMMY}", ")configure*# ")
-        self.enter("up", "not committed. Commit them (y/n)? ")
-        self.enter("n", "Drop them (y/n)? ")
+        self.enter("up", "uncommitted changes. Commit them (y/n)? ")
+        self.enter("n", "Discard them (y/n)? ")
         self.enter("n", ")configure*# ")
         self.assertIn("\nprimitive a Dummy", self.enter("show",
                                                         ")configure*# "))

@@ -404,7 +404,7 @@ class TextTest(OnFile):
                          holds=("is empty", "configure erase"))
             self.refused("apply", "-", text=text, holds="is empty")
         self.good("configure", "show", "a")
-        self.assertIn("leaves no resource",
+        self.assertIn("removes all existing resources",
                       self.run_tool("--dry-run", "configure", "load", "replace",
                                     "-", text="<resources/>").stderr)
         self.good("--force", "configure", "load", "replace", "-", text="#\n")
@@ -418,7 +418,7 @@ class TextTest(OnFile):
         self.assertEqual(done.returncode, 1)
         lines = done.stderr.splitlines()
         self.assertEqual(len(lines), 51)
-        self.assertIn("more; mend these first", lines[-1])
+        self.assertIn("more errors are not shown", lines[-1])
 
     def test_levels_for_all_nodes_hold_for_those_of_the_same_text(self):
         text = ("node 3: gamma\nprimitive f stonith:fence_x\n"
@@ -500,7 +500,7 @@ class TextTest(OnFile):
             endless.stdout.close()
             endless.kill()
         self.assertEqual(done.returncode, 1)
-        self.assertIn("longer than 256 MiB", done.stderr)
+        self.assertIn("size limit of 256 MiB", done.stderr)
 
 
 if __name__ == "__main__":

@@ -234,7 +234,7 @@ class Commands(unittest.TestCase):
 
     def test_what_only_others_have_is_refused_with_advice(self):
         for words, advice in (
-                (("stonith_admin", "--unfence", "beta"), "by themselves"),
+                (("stonith_admin", "--unfence", "beta"), "unfenced automatically"),
                 (("stonith_admin", "-Q", "power"), "muster fence check"),
                 (("pacemakerd", "--shutdown"), "muster cluster stop")):
             done = self.call(*words)
@@ -275,7 +275,7 @@ class Commands(unittest.TestCase):
     def test_only_a_node_that_left_is_forgotten(self):
         self.daemon.cib = CIB % "web"
         done = self.call("crm_node", "--remove", "alpha")
-        self.assertIn("is in the cluster", done.stderr)
+        self.assertIn("is an active member", done.stderr)
         self.assertNotIn("config", self.daemon.asked)
 
     def test_an_option_answers_to_both_its_names(self):
@@ -340,11 +340,11 @@ class Commands(unittest.TestCase):
         try:
             wait("* web\t")
             self.assertEqual(os.stat(page).st_mode & 0o444, 0o444)
-            self.assertIn("runs already", self.call(*words).stderr)
+            self.assertIn("already running", self.call(*words).stderr)
             self.daemon.cib = CIB % "mail"
             wait("* mail\t")
             self.daemon.cib = None
-            wait("does not answer")
+            wait("is not responding")
         finally:
             os.kill(pid, signal.SIGKILL)
         self.daemon.cib = CIB % "web"

@@ -74,9 +74,9 @@ START_TEST(values_are_taken_out_of_a_configuration)
     ck_assert_ptr_nonnull(strstr(text.data, "-u x -p [removed]"));
     ck_assert_uint_ge(scrub.removed.count, 2);
     ck_assert_str_eq(scrub.removed.items[0],
-                     "cib.xml: ipmi: passwd, because of its name");
+                     "cib.xml: ipmi: passwd, because its name suggests a secret");
     ck_assert_str_eq(scrub.removed.items[1],
-                     "cib.xml: db: hush, because its agent calls it private");
+                     "cib.xml: db: hush, because its agent marks it as private");
     /* What was found there is found in logs, whatever stands around it. */
     ck_assert_str_eq(clean("login with sesame-1 failed\n"),
                      "login with [removed] failed\n");

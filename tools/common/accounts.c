@@ -96,11 +96,13 @@ check_lockouts(const struct mu_doc *cib, struct mu_report *report)
         if (accounts.items[i].may_read && mu_acl_is_asked(cib, &user) &&
             sees_nothing(cib, mu_acl_make(arena, cib, cib, &user))) {
             mu_report_warning(report, NULL, NULL,
-                              "user \"%s\" has no access with enable-acl=true%s; assign a role "
+                              "user \"%s\" has no access with "
+                              "enable-acl=true%s; assign a role "
                               "with: muster configure acl_target %s ROLE",
                               user.name,
                               strcmp(user.name, web_user) == 0
-                                  ? ", so /health and /metrics answer 503"
+                                  ? ", so /health and /metrics return status "
+                                    "503"
                                   : "",
                               user.name);
         }
@@ -119,9 +121,11 @@ check_holders(const struct mu_doc *cib, struct mu_report *report)
             (*user.name ? !mu_nss_find_user(user.name, &account)
                         : !mu_nss_find_group(user.groups, &gid))) {
             mu_report_warning(report, NULL, mu_doc_get(one, "id"),
-                              "%s \"%s%s\" does not exist on this node, so its roles apply to "
-                              "no one; check the spelling, or create it",
-                              *user.name ? "user" : "group", user.name, user.groups);
+                              "%s \"%s%s\" does not exist on this node, so its "
+                              "roles have no effect; check the spelling, or "
+                              "create it",
+                              *user.name ? "user" : "group", user.name,
+                              user.groups);
         }
     }
 }

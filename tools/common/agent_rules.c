@@ -127,10 +127,10 @@ lack_find(const char *type)
         strcmp(type, "controld") == 0 || strcmp(type, "lvmlockd") == 0;
 
     return needs_dlm && !has_dlm_fencing()
-               ? "when a node is lost, DLM, and with it GFS2, OCFS2 and "
-                 "lvmlockd, waits for ever; install muster-pacemaker-compat, or "
-                 "write \"fence_all " MU_HELPERS_FOLDER
-                 "/dlm_stonith\" into /etc/dlm/dlm.conf on each node"
+               ? "DLM cannot request fencing, so GFS2, OCFS2 and lvmlockd will "
+                 "hang after a node failure; install muster-pacemaker-compat, "
+                 "or add \"fence_all " MU_HELPERS_FOLDER "/dlm_stonith\" to "
+                 "/etc/dlm/dlm.conf on each node"
                : NULL;
 }
 
@@ -194,7 +194,7 @@ mu_agent_rules_program(struct mu_arena *arena, const char *path)
     struct stat status;
 
     if (path[0] != '/') {
-        return mu_text_make(arena, "%s is no full path", path);
+        return mu_text_make(arena, "\"%s\" is not an absolute path", path);
     }
     if (stat(path, &status) < 0) {
         return mu_text_make(arena, "%s: %s", path, strerror(errno));
@@ -203,5 +203,5 @@ mu_agent_rules_program(struct mu_arena *arena, const char *path)
     return S_ISREG(status.st_mode) &&
                    (status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0
                ? NULL
-               : mu_text_make(arena, "%s is not executable", path);
+               : mu_text_make(arena, "\"%s\" is not executable", path);
 }

@@ -339,8 +339,7 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
     if (!is_plain(name->type) ||
         (name->provider && !is_plain(name->provider))) {
         mu_errbuf_set(err,
-                      "%s: is no name of an agent; list them with: "
-                      "muster ra list ocf",
+                      "invalid agent name \"%s\"; run \"muster ra list ocf\"",
                       name->type);
         return -EINVAL;
     }
@@ -351,13 +350,15 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
         path = mu_text_make(arena, FENCE_DIR "/%s", name->type);
     } else {
         mu_errbuf_set(err,
-                      "agents of class %s have no meta-data; their "
-                      "parameters are in their own files",
+                      "agents of class \"%s\" have no metadata; configure the "
+                      "service in its own files",
                       name->class_name);
         return -ENOTSUP;
     }
     if (access(path, X_OK)) {
-        mu_errbuf_set(err, "%s: %s; is the package with the agent installed?",
+        mu_errbuf_set(err,
+                      "cannot run agent \"%s\": %s; check that its "
+                      "package is installed",
                       path, strerror(errno));
         return -ENOENT;
     }
@@ -370,8 +371,10 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
                 : run(arena, (const char *[]){path, "-o", "metadata", NULL},
                       name->type, ret_xml, ret_size);
     if (error) {
-        mu_errbuf_set(err, "%s: gave no meta-data: %s; run it by hand", path,
-                      strerror(-error));
+        mu_errbuf_set(err,
+                      "cannot get metadata from agent \"%s\": %s; run the "
+                      "agent manually to see the error",
+                      path, strerror(-error));
     } else {
         mu_agent_cache_put(arena, path, *ret_xml, *ret_size);
     }

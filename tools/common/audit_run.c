@@ -259,7 +259,7 @@ mu_audit_run_start(struct mu_tool *tool, const struct mu_snapshot *snapshot,
     }
     if (error) {
         mu_audit_run_done(ret_run);
-        return mu_tool_fail(tool, "the audit was not finished: %s; try again",
+        return mu_tool_fail(tool, "cannot complete the audit: %s; try again",
                             strerror(-error));
     }
     for (uint32_t i = 0; i < audit->events_count; i++) {
@@ -347,7 +347,7 @@ mu_audit_run_alarm(struct mu_tool *tool, struct mu_span before,
         mu_text_buffer_add(&names, " and %u more", count - ALARM_NODES_MAX);
     }
     return mu_text_make(&tool->arena,
-                        "after this change the cluster no longer survives the "
-                        "loss of %s: %s: %s",
+                        "after this change, the cluster can no longer tolerate "
+                        "the failure of %s: %s: %s",
                         names.data, first->part, first->text);
 }

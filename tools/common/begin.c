@@ -106,7 +106,8 @@ mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
     mu_doc_set(pair, "value", BEGUN_VALUE);
     if (is_new) {
         mu_tool_say(edit->tool,
-                    "a new cluster: rsc_defaults resource-stickiness=1 keeps "
-                    "services where they run; 0 lets the balance move them");
+                    "new cluster: added rsc_defaults resource-stickiness=1, so "
+                    "that resources stay where they are running; set it to 0 "
+                    "to allow rebalancing");
     }
 }

@@ -52,8 +52,8 @@ open_file(struct mu_tool *tool, struct mu_cib_edit *edit)
         !mu_doc_is(mu_doc_root(edit->doc), "configuration")) {
         mu_cib_edit_close(edit);
         return mu_tool_fail(tool,
-                            "%s: the root element is no <cib>; name a file "
-                            "with a whole CIB",
+                            "cannot use file \"%s\": its root element is not "
+                            "<cib>; specify a file with a complete CIB",
                             tool->file);
     }
     return MU_TOOL_OK;
@@ -146,7 +146,8 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     if (mu_doc_parse(span_of(edit->before, edit->before_size), &edit->doc,
                      &err)) {
         json_decref(result);
-        return mu_tool_fail_errbuf(tool, "the daemon's configuration", &err);
+        return mu_tool_fail_errbuf(tool, "the configuration from musterd",
+                                   &err);
     }
     add_nodes(edit, json_object_get(result, "nodes"));
     if (tool->is_peer) {
@@ -180,7 +181,7 @@ take_configuration(struct mu_cib_edit *edit, const char *text, size_t size)
 
     if (mu_doc_parse(span_of(text, size), &doc, &err)) {
         mu_cib_edit_close(edit);
-        return mu_tool_fail_errbuf(edit->tool, "the changes so far", &err);
+        return mu_tool_fail_errbuf(edit->tool, "the uncommitted changes", &err);
     }
     new = mu_doc_first_named(mu_doc_root(doc), "configuration");
     if (old && new) {
@@ -216,7 +217,7 @@ open_draft(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     edit->before_size = draft.now_size;
     edit->base = draft.base;
     return mu_doc_parse(span_of(draft.now, draft.now_size), &edit->doc, &err)
-               ? mu_tool_fail_errbuf(tool, "the changes so far", &err)
+               ? mu_tool_fail_errbuf(tool, "the uncommitted changes", &err)
                : MU_TOOL_OK;
 }
 
@@ -234,8 +235,9 @@ void
 mu_cib_edit_warn_partial(const struct mu_tool *tool)
 {
     if (tool->is_partial && !tool->is_peer) {
-        mu_tool_warn(tool, "your roles hide a part of the cluster, and this result ignores "
-                           "it; root gets the complete result");
+        mu_tool_warn(tool, "this result is incomplete because your roles hide "
+                           "part of the cluster; run the command as root for "
+                           "the complete result");
     }
 }
 
@@ -285,8 +287,8 @@ run(struct mu_tool *tool, bool with_status, mu_cib_edit_change *change,
             return code ? code : mu_client_settle(tool);
         }
     }
-    return mu_tool_fail(tool, "the configuration changes faster than this "
-                              "change can be made; try again");
+    return mu_tool_fail(tool, "cannot apply the change: the configuration is "
+                              "being modified concurrently; try again");
 }
 
 int
@@ -425,9 +427,10 @@ check_nodes_count(struct mu_cib_edit *edit, bool is_members_only)
         return MU_TOOL_OK;
     }
     return mu_tool_fail(edit->tool,
-                        "refused: %u nodes are more than the %u that a cluster can "
-                        "have%s; nothing has changed",
-                        count, limit, is_members_only ? " as Corosync members" : "");
+                        "too many nodes (%u): a cluster can have at most %u%s; "
+                        "nothing was changed",
+                        count, limit,
+                        is_members_only ? " as Corosync members" : "");
 }
 
 /* What is written must be readable again, and must fit a cluster. */
@@ -442,7 +445,9 @@ check_limits(struct mu_cib_edit *edit)
     mu_text_buffer_init(&text, &edit->tool->arena);
     mu_doc_write_file(edit->doc, &text);
     if (mu_doc_parse(span_of(text.data, text.length), &doc, &err)) {
-        return mu_tool_fail(edit->tool, "refused: %s; nothing has changed",
+        return mu_tool_fail(edit->tool,
+                            "invalid configuration: %s; nothing "
+                            "was changed",
                             err.text);
     }
     mu_doc_free(doc);
@@ -492,7 +497,7 @@ commit_file(struct mu_cib_edit *edit)
     error = mu_tool_write_file(tool->file, text.data, text.length);
     if (error) {
         return mu_tool_fail(tool,
-                            "%s: cannot be written: %s; nothing has changed",
+                            "cannot write \"%s\": %s; nothing was changed",
                             tool->file, strerror(-error));
     }
     return MU_TOOL_OK;

@@ -335,15 +335,17 @@ file_write(struct mu_tool *tool, const struct mu_doc *doc)
     if (mu_doc_parse(
             (struct mu_span){(const unsigned char *)text, strlen(text)},
             &readable, &err)) {
-        return mu_tool_fail(tool, "refused: %s; nothing has changed", err.text);
+        return mu_tool_fail(tool,
+                            "invalid configuration: %s; nothing was "
+                            "changed",
+                            err.text);
     }
     mu_doc_free(readable);
     error = mu_tool_write_over(tool->file, text, strlen(text));
-    return error
-               ? mu_tool_fail(tool,
-                              "%s: cannot be written: %s; nothing has changed",
-                              tool->file, strerror(-error))
-               : MU_TOOL_OK;
+    return error ? mu_tool_fail(tool,
+                                "cannot write \"%s\": %s; nothing was changed",
+                                tool->file, strerror(-error))
+                 : MU_TOOL_OK;
 }
 
 int

@@ -10,6 +10,7 @@
 #include "doc/doc.h"
 #include "tools/common/cib_file.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/output.h"
 #include "tools/common/read_cib.h"
 #include "tools/common/snapshot.h"
@@ -73,8 +74,8 @@ mu_classic_run(struct mu_tool *tool, const struct mu_classic_call *call)
     }
     mu_text_buffer_init(&text, &tool->arena);
     if (code) {
-        mu_text_buffer_add(&text, "The cluster manager of this node does not "
-                                  "answer.\n");
+        mu_text_buffer_add(&text, "The cluster manager on this node is not "
+                                  "responding.\n");
     } else if (call->is_line) {
         result = mu_classic_text_write_line(&classic, &text);
     } else if (call->is_xml) {
@@ -140,14 +141,14 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
     xml = json_object_get(answer, "xml");
     if (!json_is_string(xml)) {
         json_decref(answer);
-        return mu_tool_fail(tool, "musterd gave no configuration; see: muster "
-                                  "version");
+        return mu_tool_fail(tool, "musterd did not return a configuration; run "
+                                  "\"muster version\" to compare versions");
     }
     tool->is_status_hidden = json_is_true(json_object_get(answer, "status_hidden"));
     mu_snapshot_warn_hidden(tool);
     origin.is_live = true;
     origin.fencing = json_object_get(answer, "fencing");
-    code = make(tool, "musterd's answer",
+    code = make(tool, "the reply from musterd",
                 (struct mu_span){(const unsigned char *)json_string_value(xml),
                                  json_string_length(xml)},
                 &origin, classic);
@@ -236,7 +237,5 @@ print(struct mu_tool *tool, const struct mu_classic_call *call,
         return MU_TOOL_OK;
     }
     error = mu_tool_write_file(path, text->data, text->length);
-    return error ? mu_tool_fail(tool, "%s: cannot be written: %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "client/connection.h"
 #include "model/ringconf.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 
 enum {
@@ -54,10 +55,7 @@ int
 mu_client_refuse_file(const struct mu_tool *tool)
 {
     return tool->file && !tool->shadow && !tool->is_peer
-               ? mu_tool_fail(tool,
-                              "cannot use file \"%s\": this command requires a "
-                              "running cluster; omit --file and unset CIB_file",
-                              tool->file)
+               ? mu_error_needs_cluster(tool)
                : MU_TOOL_OK;
 }
 
@@ -72,11 +70,11 @@ mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
     }
     error = mu_connection_open(NULL, TIMEOUT_MS, ret_ipc, &err);
     if ((error == -ENOENT || error == -ECONNREFUSED) && is_alone(tool)) {
-        mu_errbuf_set(&err, "musterd does not run, and corosync.conf names no "
-                            "other machine: begin a cluster with \"muster "
-                            "cluster init\", join one with \"muster cluster "
-                            "join\", or go on alone with \"systemctl start "
-                            "musterd\"");
+        mu_errbuf_set(&err, "musterd is not running, and corosync.conf lists "
+                            "no other nodes; run \"muster cluster init\" to "
+                            "create a cluster, \"muster cluster join\" to join "
+                            "one, or \"systemctl start musterd\" to run a "
+                            "single node");
     }
     return error ? connection_failed(tool, error, &err) : MU_TOOL_OK;
 }
@@ -122,9 +120,8 @@ read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
     answer->result = json_incref(json_object_get(json, "result"));
     json_decref(json);
     if (!answer->result) {
-        return mu_tool_fail(tool, "musterd gave no answer that this version "
-                                  "of the tool understands; see: muster "
-                                  "version");
+        return mu_tool_fail(tool, "unexpected reply from musterd; run \"muster "
+                                  "version\" to compare versions");
     }
     return MU_TOOL_OK;
 }
@@ -175,8 +172,9 @@ mu_client_settle(struct mu_tool *tool)
     }
     code = mu_client_wait_idle(tool, &is_idle);
     if (!code && !is_idle) {
-        return mu_tool_fail(tool, "the cluster is still busy; see what it "
-                                  "does with: muster plan");
+        return mu_tool_fail(tool, "timed out waiting for the cluster to become "
+                                  "idle; run \"muster plan\" to see the "
+                                  "pending actions");
     }
     return code;
 }

@@ -58,15 +58,15 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
             break;
         case MU_REPORT_WARNING:
             mu_tool_warn(tool, "%s%s%s%s%s", place, one->text,
-                         one->nearest ? "; did you mean " : "",
+                         one->nearest ? "; did you mean \"" : "",
                          one->nearest ? one->nearest : "",
-                         one->nearest ? "?" : "");
+                         one->nearest ? "\"?" : "");
             break;
         case MU_REPORT_ERROR:
             (void)mu_tool_fail(tool, "%s%s%s%s%s", place, one->text,
-                               one->nearest ? "; did you mean " : "",
+                               one->nearest ? "; did you mean \"" : "",
                                one->nearest ? one->nearest : "",
-                               one->nearest ? "?" : "; nothing has changed");
+                               one->nearest ? "\"?" : "; nothing was changed");
             break;
         }
         if (one->line > 0 && isatty(STDERR_FILENO) &&
@@ -75,10 +75,13 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
         }
     }
     if (errors > MU_REPORT_TOLD_MAX) {
-        (void)mu_tool_fail(tool, "%zu errors more; mend these first",
+        (void)mu_tool_fail(tool,
+                           "%zu more errors are not shown; fix the "
+                           "errors above first",
                            errors - MU_REPORT_TOLD_MAX);
     }
     if (is_failed && report->errors_count == 0) {
-        (void)mu_tool_fail(tool, "refused; nothing has changed");
+        (void)mu_tool_fail(tool,
+                           "the change was rejected; nothing was changed");
     }
 }

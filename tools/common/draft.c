@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/common/error.h"
 
 static const char *
 path_of(struct mu_tool *tool, const char *folder, const char *name)
@@ -34,9 +35,7 @@ read_one(struct mu_tool *tool, const char *path, const char **ret_text,
     int error = mu_tool_read_file(tool, path, &text, ret_size);
 
     *ret_text = text;
-    return error ? mu_tool_fail(tool, "%s: cannot be read: %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return error ? mu_error_file(tool, "read", path, error) : MU_TOOL_OK;
 }
 
 int
@@ -66,11 +65,7 @@ write_one(struct mu_tool *tool, const char *path, struct mu_span text)
 {
     int error = mu_tool_write_file(path, (const char *)text.data, text.size);
 
-    return error ? mu_tool_fail(tool,
-                                "%s: cannot be written: %s; make room "
-                                "there",
-                                path, strerror(-error))
-                 : MU_TOOL_OK;
+    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
 }
 
 int
@@ -81,8 +76,7 @@ mu_draft_begin(struct mu_tool *tool, const char *folder, struct mu_span before,
     int code;
 
     if (mkdir(folder, 0700) && errno != EEXIST) {
-        return mu_tool_fail(tool, "%s: cannot be made: %s", folder,
-                            strerror(errno));
+        return mu_error_file(tool, "create directory", folder, -errno);
     }
     code =
         write_one(tool, path_of(tool, folder, "base"),

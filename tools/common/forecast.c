@@ -110,7 +110,7 @@ node_fault(const struct mu_plan_node *node)
         return "the node is not online";
     }
     if (node->is_unclean) {
-        return "the node is lost";
+        return "the node is unclean";
     }
     if (node->is_standby || node->is_standby_on_fail) {
         return "the node is in standby";
@@ -119,7 +119,7 @@ node_fault(const struct mu_plan_node *node)
         return "the node is in maintenance";
     }
     if (node->is_shutting_down) {
-        return "the node is about to leave";
+        return "the node is shutting down";
     }
     return node->is_pending ? "the node is joining" : NULL;
 }
@@ -204,7 +204,8 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
     code = mu_edit_clear(cleared, id, NULL, &report)
                ? mu_tool_fail(tool, "%s: %s", id,
                               report.count ? report.items[0].text
-                                           : "cannot be cleared")
+                                           : "cannot remove its move and ban "
+                                             "constraints")
                : mu_forecast_make(tool, cleared, &later);
     mu_doc_free(cleared);
     if (code) {

@@ -48,10 +48,10 @@ void
 mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffer *text)
 {
     static const char *const fates[][2] = {
-        {"lost", "lost, for they may be begun only once"},
-        {"waits", "begun again when the node is back"},
-        {"with", "begun again where their resource runs next"},
-        {"again", "begun again elsewhere"},
+        {"lost", "lost, because of --once"},
+        {"waits", "restarted when the node rejoins"},
+        {"with", "restarted where their resource runs next"},
+        {"again", "restarted on another node"},
     };
 
     for (size_t f = 0; f < sizeof(fates) / sizeof(fates[0]); f++) {

@@ -65,7 +65,7 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
     size_t i;
 
     add_head(text, "muster_resources", "gauge",
-             "Resources by what an operator would call their state");
+             "Number of resources in each state");
     for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
         unsigned count = 0;
 
@@ -90,7 +90,8 @@ add_down(const json_t *status, struct mu_text_buffer *text)
     size_t i;
 
     add_head(text, "muster_resource_down", "gauge",
-             "Resources that should run and are down, with no recovery under way");
+             "Resources that should be running but are down, with no recovery "
+             "in progress");
     json_array_foreach(json_object_get(status, "down"), i, id)
     {
         mu_text_buffer_add(text, "muster_resource_down{resource=\"");
@@ -111,7 +112,8 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
         return;
     }
     add_head(text, "muster_override_age_seconds", "gauge",
-             "For how long people have held something back or in its place");
+             "Age of each manual override, such as a ban, standby or "
+             "maintenance");
     json_array_foreach(json_object_get(status, "overrides"), i, one)
     {
         static const char *const labels[] = {"id", "kind", "resource", "node"};
@@ -147,13 +149,14 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     }
     if (json_is_object(device)) {
         add_gauge(text, "muster_quorum_device_voting",
-                  "Whether the quorum device votes for all members",
+                  "Whether the quorum device is voting for all members",
                   mu_field_is_true(device, "voting"));
     }
     add_resources(status, text);
     add_down(status, text);
     add_overrides(status, text);
-    add_head(text, "muster_revision_info", "gauge", "Revision of the configuration");
+    add_head(text, "muster_revision_info", "gauge",
+             "Current configuration revision");
     mu_text_buffer_add(text, "muster_revision_info{revision=\"");
     mu_metrics_live_add_value(text, revision);
     mu_text_buffer_add(text, "\"} 1\n");
@@ -261,11 +264,15 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         const char *name;
         const char *help;
     } families[] = {
-        {"operation", "muster_operation_seconds", "How long operations of agents took"},
-        {"fencing", "muster_fencing_seconds", "How long fencing took"},
+        {"operation", "muster_operation_seconds",
+         "Duration of resource agent "
+         "operations"},
+        {"fencing", "muster_fencing_seconds", "Duration of fencing operations"},
         {"failover", "muster_failover_seconds",
-         "From a loss to the moment when all was settled"},
-        {"plan", "muster_plan_seconds", "How long this node took to plan for the status"},
+         "Time from a failure until the cluster is idle again"},
+        {"plan", "muster_plan_seconds",
+         "Time that this node took to run the "
+         "scheduler for the status"},
     };
     const json_t *outlook = json_object_get(counts, "outlook");
     const json_t *row;
@@ -285,10 +292,12 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         add_zeros(families[j].name, families[j].kind, counts, text);
     }
     if (outlook) {
-        add_gauge(text, "muster_nodes_needed", "Nodes whose loss would cost a service",
+        add_gauge(text, "muster_nodes_needed",
+                  "Nodes whose failure would cause a "
+                  "resource outage",
                   number(outlook, "lost_nodes"));
         add_gauge(text, "muster_node_pairs_needed",
-                  "Pairs of nodes whose loss would cost a service",
+                  "Pairs of nodes whose failure would cause a resource outage",
                   number(outlook, "lost_pairs"));
     }
 }
@@ -319,7 +328,7 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
     size_t i;
 
     add_head(text, "ha_cluster_corosync_rings", "gauge",
-             "Links that reach all members (1) and others (0)");
+             "Whether each Corosync link reaches all members (1) or not (0)");
     json_array_foreach(json_object_get(ring, "links"), i, link)
     {
         bool is_faulty = mu_field_is_true(link, "is_faulty");
@@ -334,7 +343,7 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
         mu_text_buffer_add(text, "\"} %d\n", !is_faulty);
     }
     add_gauge(text, "ha_cluster_corosync_ring_errors",
-              "Links by which a member is not reached", faulty_count);
+              "Corosync links that do not reach all members", faulty_count);
 }
 
 void
@@ -351,7 +360,7 @@ mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
         return;
     }
     add_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
-             "Votes that are expected, there and needed");
+             "Expected votes, total votes and votes required for quorum");
     for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
         mu_text_buffer_add(text,
                            "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",

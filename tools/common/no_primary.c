@@ -77,16 +77,19 @@ tell(struct mu_tool *tool, const struct mu_forecast *then, const char *clone,
 {
     const char *text = mu_text_make(
         &tool->arena,
-        "%s: is promoted on %s, and no other node would take over%s", clone,
-        node, reasons_text(then, clone, node));
+        "resource \"%s\" is promoted on %s, and no other node can be promoted "
+        "in its place%s",
+        clone, node, reasons_text(then, clone, node));
 
     if (tool->is_dry_run || !isatty(STDIN_FILENO)) {
-        mu_tool_warn(tool, "%s; see: muster why %s", text, clone);
+        mu_tool_warn(tool, "%s; run \"muster why %s\"", text, clone);
         return MU_TOOL_OK;
     }
-    return mu_tool_ask(tool, mu_text_make(&tool->arena, "%s; do it", text))
+    return mu_tool_ask(tool, mu_text_make(&tool->arena, "%s. Continue", text))
                ? MU_TOOL_OK
-               : mu_tool_fail(tool, "%s: stays promoted on %s, as you wish",
+               : mu_tool_fail(tool,
+                              "cancelled: resource \"%s\" stays promoted "
+                              "on %s",
                               clone, node);
 }
 

@@ -69,11 +69,11 @@ mu_override_text_write(const json_t *status,
         row->cells[1].text = mu_override_text_end(one, now_ms, text->arena);
         row->cells[2].text = author_of(one, now_ms, text->arena);
         row->cells[3].text =
-            clear ? mu_text_make(text->arena, "end with: %s", clear) : NULL;
+            clear ? mu_text_make(text->arena, "undo: %s", clear) : NULL;
     }
     mu_table_write(&table, text);
     if (i < json_array_size(overrides)) {
-        mu_text_buffer_add(text, "  and %zu more: muster status -v\n",
+        mu_text_buffer_add(text, "  and %zu more; run \"muster status -v\"\n",
                            json_array_size(overrides) - i);
     }
 }
@@ -86,13 +86,13 @@ mu_override_text_sentence(const json_t *override, struct mu_arena *arena)
         const char *words;
         bool has_node; /* The node comes after the words. */
     } sentences[] = {
-        {"move", "is to be on", true},
-        {"prefer", "is to be on", true},
-        {"ban", "is kept off", true},
+        {"move", "is pinned to", true},
+        {"prefer", "is pinned to", true},
+        {"ban", "is banned from", true},
         {"maintenance", "is in maintenance", false},
         {"standby", "is in standby", false},
         {"stopped", "is kept stopped", false},
-        {"unmanaged", "is not managed", false},
+        {"unmanaged", "is unmanaged", false},
         {"restart", "is being restarted", false},
         {"stop-all", "keeps all resources stopped", false},
     };
@@ -129,10 +129,10 @@ mu_override_text_end(const json_t *override, int64_t now_ms,
     if (!until || mu_time_parse(until, &until_ms) < 0) {
         return ends      ? mu_text_make(arena, "ends %s", ends)
                : is_once ? "ends when done"
-                         : "has no end";
+                         : "does not expire";
     }
     if (until_ms <= now_ms) {
-        return "is over";
+        return "has expired";
     }
     mu_time_span(until_ms - now_ms, span);
     if (is_once) {
@@ -141,5 +141,5 @@ mu_override_text_end(const json_t *override, int64_t now_ms,
     }
     mu_time_format(until_ms, time);
     time[10] = ' ';
-    return mu_text_make(arena, "ends in %s, at %.16sZ", span, time);
+    return mu_text_make(arena, "expires in %s, at %.16sZ", span, time);
 }

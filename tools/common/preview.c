@@ -199,7 +199,7 @@ print_objects(struct mu_tool *tool, const struct mu_doc *doc,
     mu_report_init(&report, &tool->arena);
     mu_text_buffer_init(&text, &tool->arena);
     if (mu_crm_print(doc, &everything, &options, &report, &text)) {
-        return mu_tool_fail(tool, "the configuration cannot be shown: %s",
+        return mu_tool_fail(tool, "cannot show the configuration: %s",
                             report.count ? report.items[0].text : "unknown");
     }
     split(tool, text.data ? text.data : "", ret_paragraphs);
@@ -426,7 +426,7 @@ write_downtimes(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
 
     for (uint32_t i = 0; i < downtimes->count; i++) {
         mu_text_buffer_add(text, "%s  %s\n",
-                           i == 0 ? "for the services that means:\n" : "",
+                           i == 0 ? "impact on resources:\n" : "",
                            mu_downtime_text(text->arena, snapshot, plan,
                                             &downtimes->items[i]));
     }
@@ -532,7 +532,9 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
         }
     } else if (next) {
         write_actions(edit->tool, snapshot, plan, "", text);
-        write_actions(edit->tool, later, next, "with that done, the change is reverted, and ",
+        write_actions(edit->tool, later, next,
+                      "after that, the change is "
+                      "reverted, and ",
                       text);
         write_outcome(later, next, text);
     } else {
@@ -563,7 +565,7 @@ mu_preview_show(const struct mu_cib_edit *edit)
     if (tool->is_json) {
         answer = json_pack("{s:s}", "difference", text.data ? text.data : "");
     } else if (!text.data) {
-        mu_text_buffer_add(&text, "the configuration stays as it is\n");
+        mu_text_buffer_add(&text, "the configuration would not change\n");
     }
     if (edit->has_status && tool->is_status_hidden) {
         mu_text_buffer_add(&text, MU_PREVIEW_UNKNOWN "\n");

@@ -2,6 +2,7 @@
 #include "tools/common/request.h"
 
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/request_preview.h"
 
@@ -13,13 +14,7 @@ mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs
     int code;
 
     if (tool->file) {
-        return mu_tool_fail(tool,
-                            "this is about the cluster and cannot be done in "
-                            "%s%s; leave out %s",
-                            tool->shadow ? "the shadow copy " : "",
-                            tool->shadow ? tool->shadow : tool->file,
-                            tool->shadow ? "--shadow, or say: cib use live"
-                                         : "--file and CIB_file");
+        return mu_error_needs_cluster(tool);
     }
     request = json_pack("{s:s}", "request", name);
     for (; pairs[0]; pairs += 2) {

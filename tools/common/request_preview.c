@@ -118,7 +118,7 @@ tell(const struct mu_status *before, const struct mu_status *after,
     for (uint32_t i = 0; i < after->nodes_count; i++) {
         if (after->nodes[i].expected == MU_EXPECTED_DOWN &&
             before->nodes[i].expected != MU_EXPECTED_DOWN) {
-            mu_text_buffer_add(text, "+ node %s: known to be down\n",
+            mu_text_buffer_add(text, "+ node %s: confirmed down\n",
                                after->nodes[i].name);
             continue;
         }
@@ -215,7 +215,7 @@ show(struct mu_tool *tool, const struct mu_snapshot *snapshot,
         return;
     }
     if (!text->data) {
-        mu_text_buffer_add(text, "nothing changes\n");
+        mu_text_buffer_add(text, "nothing would change\n");
     }
     mu_preview_plan(tool, snapshot, plan, text);
     mu_output_print(text->data);

@@ -60,11 +60,12 @@ scrub_element(struct mu_scrub *scrub, const char *file, struct mu_doc *doc,
     mu_secret_values_add(scrub->arena, &scrub->secrets, value);
     mu_doc_set(mu_doc_edit(doc, element), "value", hidden);
     note(scrub,
-         mu_text_make(
-             scrub->arena, "%s: %s%s%s, because %s", file,
-             owner && mu_doc_get(owner, "id") ? mu_doc_get(owner, "id") : "",
-             owner ? ": " : "", name,
-             is_private ? "its agent calls it private" : "of its name"));
+         mu_text_make(scrub->arena, "%s: %s%s%s, because %s", file,
+                      owner && mu_doc_get(owner, "id") ? mu_doc_get(owner, "id")
+                                                       : "",
+                      owner ? ": " : "", name,
+                      is_private ? "its agent marks it as private"
+                                 : "its name suggests a secret"));
 }
 
 /* Masks the secrets that are a part of a value, as in a URL. */
@@ -79,7 +80,9 @@ scrub_parts(struct mu_scrub *scrub, const char *file, struct mu_doc_element *ele
 
         if (masked != mu_doc_attribute_value(element, i)) {
             mu_doc_set(element, mu_doc_attribute_name(element, i), masked);
-            note(scrub, mu_text_make(scrub->arena, "%s: %s: a token or password in it",
+            note(scrub, mu_text_make(scrub->arena,
+                                     "%s: %s: contains a token or "
+                                     "password",
                                      file, id ? id : mu_doc_name(element)));
         }
     }
@@ -226,8 +229,8 @@ values_scrub(struct mu_scrub *scrub, const char *file, const char *what, size_t 
     mu_text_buffer_append(text, from, (size_t)(end - from));
     if (values + names > 0) {
         note(scrub, mu_text_make(scrub->arena,
-                                 "%s: %u values, because of their names or "
-                                 "because they are secret elsewhere",
+                                 "%s: %u values that have a secret's name or "
+                                 "match a known secret",
                                  file, values + names));
     }
 }

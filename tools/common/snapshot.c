@@ -25,9 +25,9 @@ void
 mu_snapshot_warn_hidden(const struct mu_tool *tool)
 {
     if (tool->is_status_hidden) {
-        mu_tool_warn(tool, "your roles hide /cib/status or a part of it, so the state "
-                           "of nodes and resources is unknown here; see \"muster "
-                           "resource status\"");
+        mu_tool_warn(tool, "your roles hide all or part of /cib/status, so "
+                           "this command cannot show the state of nodes and "
+                           "resources; run \"muster resource status\"");
     }
 }
 
@@ -35,9 +35,10 @@ int
 mu_snapshot_require_status(const struct mu_tool *tool)
 {
     if (tool->is_status_hidden && !tool->is_peer) {
-        return mu_tool_fail(tool, "cannot tell what the cluster would do: your roles hide "
-                                  "/cib/status or a part of it; ask root for read access "
-                                  "to /cib/configuration/nodes and /cib/status");
+        return mu_tool_fail(tool, "cannot predict what the cluster would do: "
+                                  "your roles hide all or part of /cib/status; "
+                                  "ask an administrator for read access to "
+                                  "/cib/configuration/nodes and /cib/status");
     }
     mu_snapshot_warn_hidden(tool);
     return MU_TOOL_OK;
@@ -300,12 +301,12 @@ mu_snapshot_get_state(struct mu_tool *tool, struct mu_state **ret_state,
         r = picture_read(tool, TIMEOUT_MS, ret_state, ret_coordinator);
     }
     if (r == -EPROTO) {
-        return mu_tool_fail(tool, "musterd has another version than this "
-                                  "program, so nothing can be tried out; "
-                                  "compare them with: muster version");
+        return mu_tool_fail(tool, "cannot preview the change: musterd and this "
+                                  "program have different versions; run "
+                                  "\"muster version\"");
     }
     return r < 0 || !(*ret_state)->config
-               ? mu_tool_fail(tool, "musterd shows no state of the cluster; "
-                                    "see: muster status")
+               ? mu_tool_fail(tool, "musterd did not return the cluster state; "
+                                    "run \"muster status\"")
                : MU_TOOL_OK;
 }

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "tools/common/error.h"
 
 /* Rules know seconds: an end within this one would be over before it began. */
 enum { SOONEST_MS = 2000 };
@@ -32,15 +33,17 @@ mu_timespec_after(struct mu_tool *tool, const char *name, const char *text,
 
     *ret_until = NULL;
     if (mu_timespec_read(tool, text, ret_until) != MU_TOOL_OK || !*ret_until) {
-        return mu_tool_usage(tool,
-                             "%s %s: is neither a span of time such as 2h nor "
-                             "a date",
-                             name, text);
+        return mu_error_invalid(tool, text, name,
+                                "a duration such as 2h, or a date");
     }
     if (mu_time_parse(*ret_until, &when_ms) == 0 &&
         when_ms - mu_tool_now_ms() < SOONEST_MS) {
-        return mu_tool_usage(tool, "%s %s: is over at once; give it more time",
-                             name, text);
+        return mu_tool_usage(
+            tool,
+            "invalid value \"%s\" for %s: it would expire "
+            "immediately; specify a longer duration or a later "
+            "date",
+            text, name);
     }
     return MU_TOOL_OK;
 }

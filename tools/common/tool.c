@@ -70,12 +70,15 @@ mu_tool_usage(const struct mu_tool *tool, const char *format, ...)
 {
     char sentence[SENTENCE_SIZE];
     char more[256];
+    bool is_question;
     va_list args;
 
     va_start(args, format);
     (void)vsnprintf(sentence, sizeof(sentence), format, args);
     va_end(args);
-    mu_text_format(more, sizeof(more), "; see: %s%s%s --help", tool->program,
+    is_question = *sentence && sentence[strlen(sentence) - 1] == '?';
+    mu_text_format(more, sizeof(more), "%s \"%s%s%s --help\"",
+                   is_question ? " See" : "; see", tool->program,
                    tool->command ? " " : "",
                    tool->command ? tool->command : "");
     complain(tool, sentence, more);
@@ -143,7 +146,7 @@ mu_tool_warn_all(const struct mu_tool *tool, const char *thing,
         mu_tool_warn(tool, "%s: %s", thing, warnings[i]);
     }
     if (count > WARNINGS_COUNT_MAX) {
-        mu_tool_warn(tool, "%s: and %zu more such faults", thing,
+        mu_tool_warn(tool, "%s: %zu more warnings are not shown", thing,
                      count - WARNINGS_COUNT_MAX);
     }
 }
@@ -326,13 +329,13 @@ mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
 
     if (error == -EFBIG) {
         return mu_tool_fail(tool,
-                            "%s: is longer than %d MiB, which no text for "
-                            "a cluster is; check the name",
+                            "cannot read \"%s\": it exceeds the size limit of "
+                            "%d MiB",
                             thing, MU_DOCUMENT_SIZE_MAX >> 20);
     }
     if (error) {
-        return mu_tool_fail(tool, "%s: cannot be read: %s; check the name",
-                            thing, strerror(-error));
+        return mu_tool_fail(tool, "cannot read \"%s\": %s", thing,
+                            strerror(-error));
     }
     decompress(tool, path, &bytes, ret_size);
     text = (struct mu_span){(const unsigned char *)bytes, *ret_size};

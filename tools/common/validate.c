@@ -33,7 +33,7 @@ static void
 warn_more(struct mu_tool *tool, size_t count)
 {
     if (count > WARNINGS_COUNT_MAX) {
-        mu_tool_warn(tool, "and %zu more; see them with: %s verify",
+        mu_tool_warn(tool, "%zu more warnings are not shown; run \"%s verify\"",
                      count - WARNINGS_COUNT_MAX, tool->program);
     }
 }

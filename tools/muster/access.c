@@ -62,9 +62,10 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
     if (!is_told && lines.count > 0) {
         mu_access_print(&lines);
     } else if (!is_told) {
-        mu_output_line("no roles: members of the groups muster and haclient may do "
-                       "everything and are effectively root; members of muster-view see "
-                       "everything but secrets");
+        mu_output_line("no roles are configured: members of the groups muster "
+                       "and haclient have full access, equivalent to root; "
+                       "members of muster-view can read everything except "
+                       "secrets");
     }
     mu_cib_edit_close(&edit);
     return MU_TOOL_OK;

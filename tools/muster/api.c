@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -27,7 +28,8 @@ member_add(struct mu_tool *tool, json_t *request, const json_t *kind,
     bool flag = false;
 
     if (!equals || equals == word) {
-        return mu_tool_usage(tool, "%s: is no MEMBER=VALUE", word);
+        return mu_tool_usage(
+            tool, "invalid argument \"%s\": expected FIELD=VALUE", word);
     }
     name = mu_text_make(&tool->arena, "%.*s", (int)(equals - word), word);
     type = mu_field_text(
@@ -42,7 +44,10 @@ member_add(struct mu_tool *tool, json_t *request, const json_t *kind,
         value = json_string(equals + 1);
     }
     if (!value) {
-        return mu_tool_usage(tool, "%s: is no %s", word, type);
+        return mu_error_invalid(tool, equals + 1, name,
+                                strcmp(type, "number") == 0 ? "a number"
+                                : strcmp(type, "flag") == 0 ? "true or false"
+                                                            : "UTF-8 text");
     }
     (void)json_object_set_new(request, name, value);
     return MU_TOOL_OK;
@@ -88,7 +93,9 @@ ask(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **argv)
         code = member_add(tool, request, kind, argv[i]);
     }
     if (!code && tool->is_dry_run && mu_field_is_true(kind, "changes")) {
-        code = mu_tool_fail(tool, "%s changes something: leave --dry-run out",
+        code = mu_tool_fail(tool,
+                            "--dry-run is not supported for request "
+                            "\"%s\", which makes changes",
                             argv[0]);
     }
     json_decref(hello.result);
@@ -113,7 +120,7 @@ mu_muster_api_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (tool->file) {
-        return mu_tool_fail(tool, "this asks the daemon: leave --file out");
+        return mu_error_needs_cluster(tool);
     }
     code = mu_client_open(tool, &ipc);
     if (!code) {

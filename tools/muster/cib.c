@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tools/common/draft.h"
+#include "tools/common/error.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 #include "tools/muster/commands.h"
@@ -35,11 +36,10 @@ take_words(struct mu_tool *tool, int argc, char **argv, struct start *ret_start)
         } else if (strcmp(argv[i], "empty") == 0) {
             ret_start->is_empty = true;
         } else if (i > 0) {
-            return mu_tool_usage(tool, "%s: is no word of this command",
-                                 argv[i]);
+            return mu_error_unexpected(tool, argv[i]);
         } else if (strcmp(argv[i], "live") == 0) {
-            return mu_tool_usage(tool, "live: means the cluster itself; take "
-                                       "another name");
+            return mu_tool_usage(tool, "the name \"live\" is reserved for the "
+                                       "cluster; choose another name");
         } else {
             ret_start->name = argv[i];
         }
@@ -88,8 +88,8 @@ begin(struct mu_tool *tool, const struct start *start)
     if (!start->is_forced && strcmp(start->name, TEMPORARY) != 0 &&
         mu_draft_is_open(tool, folder)) {
         return mu_tool_fail(tool,
-                            "%s: there is such a copy; take another name, or "
-                            "add: force",
+                            "shadow copy \"%s\" already exists; choose another "
+                            "name, or add \"force\" to overwrite it",
                             start->name);
     }
     if (start->is_empty) {
@@ -112,7 +112,9 @@ mu_muster_cib_new(struct mu_tool *tool, int argc, char **argv)
     if (!code && tool->session) {
         code = mu_session_set(tool, "shadow", start.name);
     } else if (!code) {
-        mu_tool_say(tool, "work in it with: %s --shadow %s COMMAND",
+        mu_tool_say(tool,
+                    "to use the shadow copy, run \"%s --shadow %s "
+                    "COMMAND\"",
                     tool->program, start.name);
     }
     return code;
@@ -124,12 +126,13 @@ mu_muster_cib_use(struct mu_tool *tool, int argc, char **argv)
     const char *name = argc > 0 ? argv[0] : "live";
 
     if (argc > 1 && strcmp(argv[1], "withstatus") != 0) {
-        return mu_tool_usage(tool, "%s: is no word of this command", argv[1]);
+        return mu_error_unexpected(tool, argv[1]);
     }
     if (!tool->session) {
         return mu_tool_fail(tool,
-                            "a copy is in use for as long as a shell; for one "
-                            "command say: %s --shadow %s COMMAND",
+                            "this command works only in the interactive shell; "
+                            "for a single command, run \"%s --shadow %s "
+                            "COMMAND\"",
                             tool->program, name);
     }
     if (strcmp(name, "live") == 0) {
@@ -145,11 +148,11 @@ name_of(struct mu_tool *tool, int argc, char **argv, const char **ret_name)
 {
     *ret_name = argc > 0 ? argv[0] : tool->shadow;
     if (argc > 1) {
-        return mu_tool_usage(tool, "%s: one copy is enough", argv[1]);
+        return mu_error_unexpected(tool, argv[1]);
     }
     return *ret_name ? MU_TOOL_OK
-                     : mu_tool_usage(tool, "which copy? None is in use; see: "
-                                           "cib list");
+                     : mu_tool_usage(tool, "missing argument: NAME (no shadow "
+                                           "copy is in use)");
 }
 
 int
@@ -256,8 +259,9 @@ mu_muster_cib_import(struct mu_tool *tool, int argc, char **argv)
 
     if (argv[0][strspn(argv[0], "0123456789")] == '\0') {
         return mu_tool_fail(tool,
-                            "%s: there are no numbered inputs of the planner; "
-                            "save a state with: %s cibstatus save FILE",
+                            "cannot import \"%s\": numbered scheduler inputs "
+                            "are not supported; run \"%s cibstatus save FILE\" "
+                            "to save the cluster state",
                             argv[0], tool->program);
     }
     if (argc == 2) {

@@ -38,7 +38,7 @@ write_tolerance(struct mu_tool *tool, const json_t *status)
         mu_output_format("Quorum device: %s\n", device);
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
-        mu_output_format("Fencing:       off\n");
+        mu_output_format("Fencing:       disabled\n");
     }
     mu_output_format("Tolerance:     %s\n", verdict ? verdict : "unknown");
 }
@@ -141,11 +141,14 @@ show_tickets(struct mu_tool *tool, const char *ticket)
     mu_cib_edit_close(&edit);
     mu_snapshot_warn_hidden(tool);
     if (tool->is_status_hidden) {
-        return mu_tool_fail(tool, "the state of ticket \"%s\" is not visible", ticket);
+        return mu_tool_fail(tool,
+                            "permission denied: your roles hide the "
+                            "state of ticket \"%s\"",
+                            ticket);
     }
     return mu_tool_fail(tool,
-                        "%s: this ticket was never granted; grant it "
-                        "with: muster site ticket grant %s",
+                        "ticket \"%s\" has never been granted; to grant it, "
+                        "run \"muster site ticket grant %s\"",
                         ticket, ticket);
 }
 
@@ -160,8 +163,8 @@ mu_muster_cluster_ticket(struct mu_tool *tool, int argc, char **argv)
         is_known = is_known || strcmp(argv[0], verbs[i]) == 0;
     }
     if (argc != 2 || !is_known) {
-        return mu_tool_usage(tool, "say grant, revoke, standby, activate or "
-                                   "show, and the ticket");
+        return mu_tool_usage(tool, "expected grant, revoke, standby, activate "
+                                   "or show, followed by a ticket name");
     }
     if (strcmp(argv[0], "show") == 0) {
         return show_tickets(tool, argv[1]);

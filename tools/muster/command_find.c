@@ -201,7 +201,8 @@ mu_command_find_elsewhere(struct mu_arena *arena, const char *word)
 
         if (strchr(one->name, ' ') &&
             strcmp(mu_command_find_word(one), word) == 0) {
-            mu_text_buffer_add(&found, "%s%s", found.data ? " or " : "",
+            /* The caller quotes the whole. */
+            mu_text_buffer_add(&found, "%s%s", found.data ? "\" or \"" : "",
                                one->name);
         }
     }

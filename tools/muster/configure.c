@@ -17,6 +17,7 @@
 #include "tools/common/agents.h"
 #include "tools/common/begin.h"
 #include "tools/common/diagnostic.h"
+#include "tools/common/error.h"
 #include "tools/common/output.h"
 #include "tools/common/validate.h"
 #include "tools/muster/commands.h"
@@ -74,8 +75,8 @@ warn_of_nodes(const struct mu_cib_edit *edit)
         if (name && !(type && strcmp(type, "remote") == 0) &&
             mu_index_add(&names, name, 0)) {
             mu_tool_warn(edit->tool,
-                         "node \"%s\" is no member of this cluster; until it "
-                         "joins, its entry is of no use",
+                         "node \"%s\" is not a member of this cluster; its "
+                         "configuration has no effect until it joins",
                          name);
         }
     }
@@ -123,13 +124,15 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
             mu_tool_warn(tool, "%s", one->text);
         } else {
             (void)mu_tool_fail(tool,
-                               "%s; nothing has changed (--force takes "
-                               "it)",
+                               "%s; nothing was changed (use --force to "
+                               "override)",
                                one->text);
         }
     }
     if (is_wrong && kind == MU_KIND_PRIMITIVE) {
-        mu_tool_say(tool, "parameters are told by: %s ra info AGENT",
+        mu_tool_say(tool,
+                    "to list an agent's parameters, run \"%s ra info "
+                    "AGENT\"",
                     tool->program);
     }
     return is_wrong ? MU_TOOL_FAILED : MU_TOOL_OK;
@@ -156,8 +159,9 @@ run_statement(struct mu_tool *tool, int argc, char **argv)
     struct typed typed = {0};
 
     if (argc == 0) {
-        return mu_tool_usage(tool, "which statement? For example: primitive "
-                                   "ip IPaddr2 params ip=192.0.2.10");
+        return mu_tool_usage(tool, "missing argument: a statement, such as "
+                                   "\"primitive ip IPaddr2 params "
+                                   "ip=192.0.2.10\"");
     }
     typed.keyword = argv[0];
     typed.name = argc > 1 ? argv[1] : NULL;
@@ -244,8 +248,9 @@ mu_muster_configure_load(struct mu_tool *tool, int argc, char **argv)
         is_known = is_known || strcmp(load.mode, modes[i]) == 0;
     }
     if (argc != 1 || !is_known) {
-        return mu_tool_usage(tool, "say replace, update or push, and a file "
-                                   "or - for standard input");
+        return mu_tool_usage(tool,
+                             "expected replace, update or push, followed "
+                             "by a file name or \"-\" for standard input");
     }
     code = mu_tool_read_text(tool, argv[0], &text, &load.size);
     if (code) {
@@ -268,7 +273,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
     argc -= is_xml ? 1 : 0;
     argv += is_xml ? 1 : 0;
     if (argc < 1) {
-        return mu_tool_usage(tool, "name a file to write to");
+        return mu_error_missing(tool, "FILE");
     }
     code = mu_cib_edit_open(tool, false, &edit);
     if (code) {
@@ -294,8 +299,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
     }
     error = mu_tool_write_file(argv[argc - 1], text.data ? text.data : "",
                                text.length);
-    return error ? mu_tool_fail(tool, "%s: cannot be written: %s",
-                                argv[argc - 1], strerror(-error))
+    return error ? mu_error_file(tool, "write", argv[argc - 1], error)
                  : MU_TOOL_OK;
 }
 
@@ -405,7 +409,7 @@ mu_muster_configure_verify(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 1) {
-        return mu_tool_usage(tool, "%s: one file is enough", argv[1]);
+        return mu_error_unexpected(tool, argv[1]);
     }
     code = argc == 1 ? file_open(tool, argv[0], &edit)
                      : mu_cib_edit_open(tool, false, &edit);
@@ -451,8 +455,8 @@ warn_of_loss(const struct mu_cib_edit *edit, const char *thing)
         return;
     }
     if (has_resource(before)) {
-        mu_tool_warn(edit->tool,
-                     "%s: leaves no resource of those that were there", thing);
+        mu_tool_warn(edit->tool, "%s: this removes all existing resources",
+                     thing);
     }
     mu_doc_free(before);
 }
@@ -481,8 +485,8 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
                says_nothing(text, size)) {
         return mu_tool_fail(
             edit->tool,
-            "%s: is empty, and would leave nothing; nothing has "
-            "changed; if that is meant, say: configure erase",
+            "%s is empty, and loading it would erase the configuration; "
+            "nothing was changed; to erase it, run \"muster configure erase\"",
             thing);
     } else {
         options.mode = strcmp(mode, "replace") == 0 ? MU_CRM_REPLACE

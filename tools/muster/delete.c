@@ -67,11 +67,12 @@ static int
 refuse(struct mu_tool *tool, const struct running *running)
 {
     return mu_tool_fail(tool,
-                        "%s: is running%s; stop it first with: muster resource "
-                        "stop %s, or say --force to have that done",
+                        "resource \"%s\"%s running; run \"muster resource "
+                        "stop %s\" first, or use --force to stop %s "
+                        "automatically",
                         running->ids[0],
-                        running->count > 1 ? ", and others are" : "",
-                        running->ids[0]);
+                        running->count > 1 ? " and others are" : " is",
+                        running->ids[0], running->count > 1 ? "them" : "it");
 }
 
 static int
@@ -163,7 +164,9 @@ stop(struct mu_tool *tool, struct running *running)
 
         if (is_active(status, running->ids[i])) {
             code = mu_tool_fail(
-                tool, "%s: could not be stopped%s%s; it is left as it was",
+                tool,
+                "cannot stop resource \"%s\"%s%s; its configuration was "
+                "not changed",
                 running->ids[i], reason ? ": " : "", reason ? reason : "");
         }
     }
@@ -283,15 +286,15 @@ mu_muster_delete_guard(struct mu_cib_edit *edit)
     mu_doc_free(before);
     if (names && !service_next(edit->doc, mu_doc_root(edit->doc))) {
         return mu_tool_fail(tool,
-                            "%s: running, and no service would be left in the "
-                            "configuration; nothing has changed; is the text "
-                            "complete? --force takes it",
+                            "this change would remove all resources, including "
+                            "running ones (%s); nothing was changed; check "
+                            "that the input is complete, or use --force",
                             names);
     }
     if (names) {
         mu_tool_warn(tool,
-                     "%s: running, and no longer in the configuration: the "
-                     "cluster stops it",
+                     "the cluster will stop running resources that are no "
+                     "longer configured: %s",
                      names);
     }
     return MU_TOOL_OK;

@@ -8,6 +8,7 @@
 #include "crm/merge.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/draft.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
@@ -32,8 +33,7 @@ mu_muster_draft_commit(struct mu_tool *tool, int argc, char **argv)
         if (strcmp(argv[i], "force") == 0) {
             is_forced = true;
         } else if (strcmp(argv[i], "replace") != 0) {
-            return mu_tool_usage(tool, "%s: is no word of this command",
-                                 argv[i]);
+            return mu_error_unexpected(tool, argv[i]);
         }
     }
     if (!folder || !mu_draft_is_open(tool, folder)) {
@@ -100,8 +100,8 @@ change(struct mu_cib_edit *edit, void *context)
                      &before, NULL) ||
         mu_doc_parse(span_of(merge->draft->now, merge->draft->now_size), &after,
                      NULL)) {
-        code = mu_tool_fail(tool, "the changes cannot be read any more; drop "
-                                  "them with: refresh");
+        code = mu_tool_fail(tool, "cannot read the uncommitted changes; run "
+                                  "\"refresh\" to discard them");
     } else {
         work.before = before;
         work.after = after;
@@ -110,7 +110,8 @@ change(struct mu_cib_edit *edit, void *context)
         }
         mu_diagnostic_report(tool, NULL, "", &report, code != 0);
         if (code) {
-            mu_tool_say(tool, "take your version with: commit force");
+            mu_tool_say(tool, "to overwrite the conflicting changes with "
+                              "yours, run \"commit force\"");
         } else if (!merge->is_forced) {
             code = mu_muster_delete_guard(edit);
         }
@@ -139,7 +140,7 @@ mu_muster_draft_refresh(struct mu_tool *tool, int argc, char **argv)
 {
     if (tool->draft && mu_draft_is_open(tool, tool->draft)) {
         mu_draft_drop(tool, tool->draft);
-        mu_tool_say(tool, "the changes have been dropped");
+        mu_tool_say(tool, "uncommitted changes discarded");
     }
     return MU_TOOL_OK;
 }
@@ -221,8 +222,8 @@ mu_muster_draft_expand(struct mu_tool *tool, const char *const **words,
         }
         code = tool->draft ? read_draft(tool, &draft, &is_open) : MU_TOOL_OK;
         if (!code && !is_open) {
-            return mu_tool_fail(tool, "changed: nothing has been changed that "
-                                      "is not committed");
+            return mu_tool_fail(tool, "no objects match \"changed\": there are "
+                                      "no uncommitted changes");
         }
         if (!code) {
             const char **names = changed_names(tool, &draft);

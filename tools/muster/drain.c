@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "crm/edit.h"
 #include "tools/common/arguments.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
@@ -32,7 +33,8 @@ local_name(struct mu_tool *tool, const char **ret_node)
             &tool->arena,
             mu_field_text(json_object_get(status, "cluster"), "local"));
         if (!*ret_node) {
-            code = mu_tool_fail(tool, "this node has no name yet; name one");
+            code = mu_tool_fail(tool, "the name of the local node is not known "
+                                      "yet; specify a node");
         }
     }
     json_decref(status);
@@ -134,7 +136,7 @@ report_one(struct mu_tool *tool, const struct drain *drain,
     bool is_managed = !now || mu_field_is_true(now, "managed");
 
     if (is_left && !is_managed) {
-        reason = "it is not managed, or in maintenance";
+        reason = "it is unmanaged or in maintenance";
     }
     (void)json_array_append_new(
         answer, json_pack("{s:s, s:s, s:b, s:s?}", "id", id ? id : "",
@@ -144,10 +146,10 @@ report_one(struct mu_tool *tool, const struct drain *drain,
         return is_left ? 1 : 0;
     }
     if (is_left) {
-        mu_output_format("  %s is still there%s%s\n", id, reason ? ": " : "",
-                         reason ? reason : "");
+        mu_output_format("  %s is still on the node%s%s\n", id,
+                         reason ? ": " : "", reason ? reason : "");
     } else if (*places) {
-        mu_output_format("  %s runs on %s\n", id, places);
+        mu_output_format("  %s is running on %s\n", id, places);
     } else {
         mu_output_format("  %s is stopped%s%s\n", id, reason ? ": " : "",
                          reason ? reason : "");
@@ -175,15 +177,16 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
                                          "resources", resources));
     json_decref(resources);
     if (drain->is_empty) {
-        mu_tool_say(tool, "%s is empty after %s; let it work again with: "
-                          "muster node online %s",
+        mu_tool_say(tool,
+                    "%s drained in %s; to bring it back, run \"muster "
+                    "node online %s\"",
                     drain->node, span, drain->node);
         return MU_TOOL_OK;
     }
     return mu_tool_fail(tool,
-                        "%s: %u of its resources could not leave within %s; "
-                        "the node stays in standby; give up with: muster node "
-                        "drain %s --undo",
+                        "cannot drain node \"%s\": %u of its resources did not "
+                        "move within %s; the node stays in standby; to cancel, "
+                        "run \"muster node drain %s --undo\"",
                         drain->node, left, span, drain->node);
 }
 
@@ -199,7 +202,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 1 || (argc == 1 && argv[0][0] == '-')) {
-        return mu_tool_usage(tool, "name one node");
+        return mu_error_unexpected(tool, argv[argc > 1 ? 1 : 0]);
     }
     if (mu_arguments_has(tool, "--undo")) {
         if (mu_arguments_has(tool, "--for") || mu_arguments_has(tool, "--deadline")) {
@@ -216,10 +219,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_live_status(tool, &before);
     if (!code && !mu_live_node(before, drain.node)) {
-        code = mu_tool_fail(tool,
-                            "%s: there is no such node; list them with: "
-                            "muster node show",
-                            drain.node);
+        code = mu_error_no_node(tool, drain.node);
     }
     drain.before = before;
     if (!code) {

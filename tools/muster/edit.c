@@ -11,6 +11,7 @@
 #include "crm/crm.h"
 #include "sys/spawn.h"
 #include "tools/common/agents.h"
+#include "tools/common/error.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/xml_merge.h"
 
@@ -70,7 +71,7 @@ write_objects(struct mu_tool *tool, const struct editing *editing, char *path)
     }
     fd = mkstemp(path);
     if (fd < 0) {
-        return mu_tool_fail(tool, "/tmp: %s; make room there", strerror(errno));
+        return mu_error_file(tool, "create a file in", "/tmp", -errno);
     }
     (void)close(fd);
     error = mu_tool_write_file(path, text.data ? text.data : "", text.length);
@@ -93,9 +94,10 @@ run_program(struct mu_tool *tool, const char *command)
     status = mu_spawn_foreground(&(struct mu_spawn){
         .path = "/bin/sh", .argv = (const char *const[]){"sh", "-c", line, NULL}});
     if (status != 0) {
-        return mu_tool_fail(tool,
-                            "%.*s: ended with an error; nothing has changed",
-                            (int)strcspn(command, "\n"), command);
+        const char *shown = command + strspn(command, "{ ");
+
+        return mu_tool_fail(tool, "\"%.*s\" failed; nothing was changed",
+                            (int)strcspn(shown, "\n"), shown);
     }
     return MU_TOOL_OK;
 }
@@ -143,12 +145,12 @@ change(struct mu_cib_edit *edit, void *context)
     if (editing->count == 0) {
         options.mode = MU_CRM_PUSH;
     }
-    code = editing->is_xml
-               ? mu_xml_merge(edit, "the edited text", editing->text,
-                              editing->size, "update")
-               : mu_muster_configure_apply(edit, "the edited text",
-                                           editing->text, editing->size,
-                                           &options);
+    code =
+        editing->is_xml
+            ? mu_xml_merge(edit, "the edited configuration", editing->text,
+                           editing->size, "update")
+            : mu_muster_configure_apply(edit, "the edited configuration",
+                                        editing->text, editing->size, &options);
     if (!code) {
         mu_muster_configure_warn(edit);
     }
@@ -202,7 +204,7 @@ mu_muster_edit_filter(struct mu_tool *tool, int argc, char **argv)
     fd = mkstemp(after);
     if (fd < 0) {
         (void)unlink(before);
-        return mu_tool_fail(tool, "/tmp: %s; make room there", strerror(errno));
+        return mu_error_file(tool, "create a file in", "/tmp", -errno);
     }
     (void)close(fd);
     /* A shell must split it, as people write pipes here. The paths are ours. */

@@ -7,6 +7,7 @@
 
 #include "api/fence_answers.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/machines.h"
@@ -29,14 +30,14 @@ print_node(const json_t *node)
     {
         const char *text = mu_field_text(way, "text");
 
-        mu_output_format("  %s (asked by %s): %s\n",
+        mu_output_format("  %s (checked from %s): %s\n",
                          mu_field_text(way, "device"), mu_field_text(way, "by"),
-                         text ? text : "good");
+                         text ? text : "ok");
     }
     if (json_array_size(ways) == 0) {
         mu_output_format(
-            "  no fence device knows it: name it in pcmk_host_list or "
-            "pcmk_host_map of one\n");
+            "  no fence device can fence this node; add it to pcmk_host_list "
+            "or pcmk_host_map of a device\n");
     }
     if (mu_field_text(node, "hint")) {
         mu_output_format("  %s\n", mu_field_text(node, "hint"));
@@ -52,8 +53,7 @@ devices_ask(struct mu_tool *tool, json_t **ret_nodes)
     int code;
 
     if (tool->file) {
-        return mu_tool_fail(tool, "a file has no fence devices to ask: leave "
-                                  "--file out");
+        return mu_error_needs_cluster(tool);
     }
     code = mu_client_open(tool, &ipc);
     if (code) {
@@ -79,11 +79,7 @@ nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
     for (int i = 0; i < argc && !code; i++) {
         const json_t *node = mu_field_find(*nodes, "node", argv[i]);
 
-        code = node ? MU_TOOL_OK
-                    : mu_tool_fail(tool,
-                                   "%s: there is no such node; see: muster "
-                                   "node show",
-                                   argv[i]);
+        code = node ? MU_TOOL_OK : mu_error_no_node(tool, argv[i]);
         (void)json_array_append_new(picked, json_deep_copy(node));
     }
     json_decref(*nodes);
@@ -179,13 +175,11 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
     json_t *rows;
     json_t *row;
     size_t i;
-    int code = tool->file ? mu_tool_fail(tool, "a file has no fencing history; "
-                                               "leave out --file")
+    int code = tool->file ? mu_error_needs_cluster(tool)
                           : mu_live_status(tool, &status);
 
     if (!code && argc > 0 && !mu_live_node(status, argv[0])) {
-        code = mu_tool_fail(
-            tool, "node \"%s\" not found; run \"muster node show\"", argv[0]);
+        code = mu_error_no_node(tool, argv[0]);
     }
     if (code) {
         json_decref(status);
@@ -204,7 +198,7 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
             print_fencing(row);
         }
         if (json_array_size(rows) == 0) {
-            mu_output_line("No fencing is recorded.");
+            mu_output_line("No fencing operations are recorded.");
         }
     }
     json_decref(rows);

@@ -73,10 +73,10 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
     if (takes_device_votes) {
         mu_tool_warn(
             tool,
-            "the quorum device does not vote, and is disabled on this node "
-            "until all nodes are back; if \"muster status\" does not show "
-            "it as voting then, run \"corosync-cfgtool -R\" and "
-            "\"systemctl restart corosync-qdevice\" here");
+            "the quorum device is not voting, and is disabled on this node "
+            "until all nodes have rejoined; if \"muster status\" does not show "
+            "it as voting after that, run \"corosync-cfgtool -R\" and "
+            "\"systemctl restart corosync-qdevice\" on this node");
     }
     return mu_client_settle(tool);
 }
@@ -112,7 +112,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     }
     effect = mu_text_make(
         &tool->arena,
-        "the cluster would run with the configuration that is here%s%s%s",
+        "the cluster would start with this node's configuration%s%s%s",
         *missing ? ", and treat " : "", missing,
         *missing ? " as powered off" : "");
     if (tool->is_dry_run) {
@@ -125,12 +125,12 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         !mu_tool_ask(
             tool,
             mu_text_make(&tool->arena,
-                         "%s. If a missing node is running, resources will "
-                         "run twice. Continue?",
+                         "%s. If a missing node is still running, resources "
+                         "will run twice (split brain). Continue",
                          effect))) {
         return mu_tool_fail(
             tool,
-            "confirmation required: %s; make sure of that, then use "
+            "confirmation required: %s; verify that this is safe, then use "
             "--yes",
             effect);
     }

@@ -13,6 +13,7 @@
 #include "sys/zone.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -40,7 +41,8 @@ take(struct form *form, const char *name)
     const char *value = mu_arguments_text(form->tool, name);
 
     if (value && !value[0] && !form->code) {
-        form->code = mu_tool_usage(form->tool, "option \"%s\" needs a value", name);
+        form->code =
+            mu_tool_usage(form->tool, "option \"%s\" needs a value", name);
     }
     return value;
 }
@@ -117,18 +119,20 @@ take_moment(struct form *form, const char *option, const char *name)
         return;
     }
     if (is_repeated(value)) {
-        form->code = mu_tool_usage(form->tool,
-                                   "%s %s: a job runs once; what is due again and again "
-                                   "is a schedule: muster configure primitive NAME "
-                                   "ocf:muster:schedule params when=\"%s\" command=...",
-                                   option, value, value);
+        form->code =
+            mu_tool_usage(form->tool,
+                          "invalid value \"%s\" for %s: a job runs only "
+                          "once; to repeat it, create a schedule: muster "
+                          "configure primitive NAME ocf:muster:schedule "
+                          "params when=\"%s\" command=...",
+                          value, option, value);
     } else if (moment_read(value, &wall_ms) < 0) {
-        form->code = mu_tool_usage(form->tool,
-                                   "%s %s: is no time such as 2h (from now), 22:00 or "
-                                   "\"2027-01-31 22:00\"",
-                                   option, value);
+        form->code = mu_error_invalid(form->tool, value, option,
+                                      "a time such as 2h (from now), 22:00 or "
+                                      "\"2027-01-31 22:00\"");
     } else if (wall_ms <= mu_tool_now_ms()) {
-        form->code = mu_tool_usage(form->tool, "%s %s: is in the past", option, value);
+        form->code =
+            mu_error_invalid(form->tool, value, option, "a time in the future");
     } else {
         put(form, name, json_integer(wall_ms));
     }
@@ -163,10 +167,12 @@ take_array(struct form *form)
                             &count) < 0 ||
         count < 1 || count > MU_JOB_PARTS_MAX ||
         (percent && (mu_text_parse_int64(percent + 1, &at_once) < 0 || at_once < 1))) {
-        form->code = mu_tool_usage(form->tool,
-                                   "--array %s: parts are numbered from 1 to at most %d, "
-                                   "as in 1-500, or 1-500%%20 for 20 at once",
-                                   value, MU_JOB_PARTS_MAX);
+        form->code =
+            mu_tool_usage(form->tool,
+                          "invalid value \"%s\" for --array: expected 1-N "
+                          "with N up to %d, such as 1-500, or 1-500%%20 to "
+                          "run 20 tasks at a time",
+                          value, MU_JOB_PARTS_MAX);
         return;
     }
     put(form, "parts", json_integer(count));
@@ -185,9 +191,9 @@ take_needs(struct form *form)
         int64_t amount;
 
         if (!equals || equals == value || mu_text_parse_int64(equals + 1, &amount) < 0) {
-            form->code = mu_tool_usage(form->tool, "--need %s: is not like cpu=2 or "
-                                                   "memory=4096",
-                                       value);
+            form->code =
+                mu_error_invalid(form->tool, value, "--need",
+                                 "NAME=AMOUNT, such as cpu=2 or memory=4096");
             break;
         }
         (void)json_object_set_new(needs,
@@ -209,8 +215,8 @@ take_after(struct form *form)
         uint64_t id;
 
         if (!mu_job_look_id(value, &id, NULL)) {
-            form->code = mu_tool_usage(form->tool, "--after %s: is no number of a job",
-                                       value);
+            form->code =
+                mu_error_invalid(form->tool, value, "--after", "a job ID");
             break;
         }
         (void)json_array_append_new(after, json_integer((json_int_t)id));
@@ -234,8 +240,9 @@ take_environment(struct form *form)
         const char *text = equals ? equals + 1 : getenv(name);
 
         if (!text) {
-            form->code = mu_tool_usage(form->tool, "--env %s: is not set here; say "
-                                                   "--env %s=VALUE",
+            form->code = mu_tool_usage(form->tool,
+                                       "environment variable \"%s\" is "
+                                       "not set; use --env %s=VALUE",
                                        name, name);
             break;
         }
@@ -254,8 +261,8 @@ take_user(struct form *form)
         return;
     }
     if (!mu_nss_find_user(name, &user)) {
-        form->code = mu_tool_fail(form->tool, "%s: there is no such user on this node",
-                                  name);
+        form->code = mu_tool_fail(form->tool,
+                                  "user \"%s\" not found on this node", name);
         return;
     }
     put(form, "user", json_string(name));
@@ -272,9 +279,8 @@ take_limit(struct form *form)
         return;
     }
     if (limit_ms < 1) {
-        form->code = mu_tool_usage(form->tool, "--limit %s: is no span of time such as "
-                                               "90 or 2h",
-                                   value);
+        form->code = mu_error_invalid(form->tool, value, "--limit",
+                                      "a duration such as 90 or 2h");
         return;
     }
     put(form, "limit_ms", json_integer(limit_ms));
@@ -332,17 +338,18 @@ mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
     put(&form, "command", words);
     take_all(&form);
     if (!form.code && own_count > 0) {
-        form.code = mu_tool_usage(tool, "%s: what is to run comes after --, as in: muster "
-                                        "job submit -- %s ...",
+        form.code = mu_tool_usage(tool,
+                                  "unexpected argument \"%s\": the "
+                                  "command must follow \"--\", as in "
+                                  "\"muster job submit -- %s ...\"",
                                   argv[0], argv[0]);
     }
     if (!form.code && tool->rest_count == 0) {
-        form.code = mu_tool_usage(tool, "say after -- what is to run: muster job submit "
-                                        "[OPTION...] -- COMMAND");
+        form.code = mu_tool_usage(tool, "missing argument: COMMAND (after "
+                                        "\"--\")");
     }
     if (!form.code && tool->file) {
-        form.code = mu_tool_fail(tool, "a job is submitted to the cluster, or not at all: "
-                                       "leave --file out");
+        form.code = mu_error_needs_cluster(tool);
     }
     if (form.code) {
         json_decref(form.job);
@@ -370,8 +377,7 @@ mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
     size_t i;
 
     if (tool->file) {
-        worst = mu_tool_fail(tool, "jobs are no part of a configuration: leave --file "
-                                   "out");
+        worst = mu_error_needs_cluster(tool);
     }
     for (int k = 0; k < argc && !worst; k++) {
         uint64_t id;
@@ -381,7 +387,7 @@ mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
                 requests, json_pack("{s:s, s:I, s:s}", "request", "job-word", "id",
                                     (json_int_t)id, "word", tool->datum));
         } else {
-            worst = mu_tool_usage(tool, "%s: is no number of a job", argv[k]);
+            worst = mu_error_invalid(tool, argv[k], "JOB", "a job ID");
         }
     }
     if (worst || tool->is_dry_run) {

@@ -12,6 +12,7 @@
 #include "client/connection.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/table.h"
@@ -69,8 +70,7 @@ ask(struct mu_tool *tool, uint64_t id, bool is_all, json_t **ret_answer)
 static int
 refuse_file(const struct mu_tool *tool)
 {
-    return tool->file ? mu_tool_fail(tool, "a file has no jobs: leave --file out")
-                      : MU_TOOL_OK;
+    return tool->file ? mu_error_needs_cluster(tool) : MU_TOOL_OK;
 }
 
 json_t *
@@ -211,10 +211,14 @@ mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
     const json_t *job;
     size_t i;
 
-    *mu_table_add(&table) = (struct mu_table_row){
-        .is_heading = true,
-        .cells = {{.text = "Job"}, {.text = "Name"}, {.text = "User"}, {.text = heading},
-                  {.text = "Parts"}, {.text = "Where, or why it waits"}}};
+    *mu_table_add(&table) =
+        (struct mu_table_row){.is_heading = true,
+                              .cells = {{.text = "Job"},
+                                        {.text = "Name"},
+                                        {.text = "User"},
+                                        {.text = heading},
+                                        {.text = "Tasks"},
+                                        {.text = "Node or reason"}}};
     json_array_foreach(jobs, i, job)
     {
         enum mu_table_color color;
@@ -241,8 +245,9 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
     int code = refuse_file(tool);
 
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is one word too many; one job is shown by: muster "
-                                   "job show",
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; to show one "
+                             "job, run \"muster job show JOB\"",
                              argv[0]);
     }
     code = code ? code : ask(tool, 0, is_all, &answer);
@@ -255,9 +260,10 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
     } else if (json_array_size(jobs) > 0) {
         mu_job_look_write(tool, jobs, "State");
     } else {
-        mu_output_line(is_all ? "No job is known."
-                              : "No job waits or runs; those that have ended: muster job "
-                                "list --all");
+        mu_output_line(is_all
+                           ? "No jobs."
+                           : "No jobs are waiting or running. To include "
+                             "finished jobs, run \"muster job list --all\".");
     }
     json_decref(answer);
     return MU_TOOL_OK;
@@ -277,7 +283,7 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
     int code = refuse_file(tool);
 
     if (argc > 0) {
-        return mu_tool_usage(tool, "%s: is one word too many", argv[0]);
+        return mu_error_unexpected(tool, argv[0]);
     }
     code = code ? code : ask(tool, 0, false, &answer);
     if (code) {
@@ -310,8 +316,9 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
     if (i > 0) {
         write_table(&table);
     } else {
-        mu_output_line("No queue has limits; one is made by: muster configure property "
-                       "job-queue-NAME=\"at-once=4 per-node=1\"");
+        mu_output_line("No queues are configured. To create one, run: muster "
+                       "configure property job-queue-NAME=\"at-once=4 "
+                       "per-node=1\"");
     }
     json_decref(answer);
     return MU_TOOL_OK;
@@ -370,23 +377,26 @@ end_of(struct mu_tool *tool, const json_t *end)
 {
     const char *text = mu_field_text(end, "text");
     long long code = mu_field_number(end, "code");
-    const char *how = "was lost with its node";
+    const char *how = "lost when its node failed";
 
     if (mu_field_is(end, "how", "exited")) {
-        how = code == 0 ? "done" : mu_text_make(&tool->arena, "failed with %lld", code);
+        how = code == 0 ? "done"
+                        : mu_text_make(&tool->arena,
+                                       "failed with exit status %lld", code);
     } else if (mu_field_is(end, "how", "signalled")) {
-        how = mu_text_make(&tool->arena, "ended by signal %lld", code);
+        how = mu_text_make(&tool->arena, "killed by signal %lld", code);
     } else if (mu_field_is(end, "how", "late")) {
-        how = "ended at its limit";
+        how = "killed at its time limit";
     } else if (mu_field_is(end, "how", "refused")) {
-        how = "could not begin";
+        how = "could not start";
     } else if (mu_field_is(end, "how", "stopped")) {
         how = "stopped";
     }
-    return mu_text_make(&tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
-                        mu_field_is_true(end, "final")       ? ""
-                        : mu_field_is(end, "how", "refused") ? "; others are tried"
-                                                             : "; it is begun again");
+    return mu_text_make(
+        &tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
+        mu_field_is_true(end, "final")       ? ""
+        : mu_field_is(end, "how", "refused") ? "; trying other nodes"
+                                             : "; will be restarted");
 }
 
 static void
@@ -400,18 +410,22 @@ write_runs(struct mu_tool *tool, const json_t *job)
 
     json_array_foreach(json_object_get(job, "runs"), i, one)
     {
-        mu_output_format("  part %lld runs on %s since %s%s\n",
-                         (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
-                         mu_field_text(one, "since"),
-                         mu_field_is_true(one, "stopping") ? ", and is being ended" : "");
+        mu_output_format(
+            "  task %lld running on %s since %s%s\n",
+            (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
+            mu_field_text(one, "since"),
+            mu_field_is_true(one, "stopping") ? " (stopping)" : "");
     }
     if (first > 0) {
-        mu_output_format("  %zu older ends: muster job show --full\n", first);
+        mu_output_format("  %zu older results are hidden; use --full to show "
+                         "them\n",
+                         first);
     }
     for (i = first; i < count; i++) {
         one = json_array_get(ends, i);
-        mu_output_format("  part %lld on %s at %s: %s\n",
-                         (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
+        mu_output_format("  task %lld on %s at %s: %s\n",
+                         (long long)mu_field_number(one, "part"),
+                         mu_field_text(one, "node"),
                          mu_field_text(one, "ended"), end_of(tool, one));
     }
 }
@@ -426,13 +440,14 @@ write_job(struct mu_tool *tool, const json_t *job)
     if (limit_ms > 0) {
         mu_time_span(limit_ms, limit);
     }
-    mu_output_format("Job %lld, %s, of %s: %s\n", (long long)mu_field_number(job, "id"),
+    mu_output_format("Job %lld (%s), user %s: %s\n",
+                     (long long)mu_field_number(job, "id"),
                      mu_field_text(job, "name"), mu_field_text(job, "user"),
                      state_of(job, &color));
-    write_field("waits", mu_field_text(job, "reason"));
-    write_field("parts", progress_of(tool, job));
+    write_field("reason", mu_field_text(job, "reason"));
+    write_field("tasks", progress_of(tool, job));
     write_field("command", joined(tool, json_object_get(job, "command")));
-    write_field("folder", mu_field_text(job, "folder"));
+    write_field("directory", mu_field_text(job, "folder"));
     write_field("output", mu_field_text(job, "output"));
     write_field("environment", joined(tool, json_object_get(job, "environment")));
     write_field("needs", needs_of(tool, json_object_get(job, "needs")));
@@ -440,13 +455,13 @@ write_job(struct mu_tool *tool, const json_t *job)
     write_field("only on", mu_field_text(job, "node"));
     write_field("with", mu_field_text(job, "resource"));
     write_field("after", joined(tool, json_object_get(job, "after")));
-    write_field("limit", limit);
+    write_field("time limit", limit);
     write_field("not before", mu_field_text(job, "not_before"));
-    write_field("begin by", mu_field_text(job, "begin_by"));
+    write_field("start by", mu_field_text(job, "begin_by"));
     write_field("schedule", mu_field_text(job, "schedule"));
     write_field("due", mu_field_text(job, "due"));
     write_field("submitted", mu_field_text(job, "submitted"));
-    write_field("ended", mu_field_text(job, "ended"));
+    write_field("finished", mu_field_text(job, "ended"));
     write_runs(tool, job);
 }
 
@@ -459,7 +474,10 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
     int code = refuse_file(tool);
 
     if (argc != 1 || !mu_job_look_id(argv[0], &id, NULL)) {
-        return mu_tool_usage(tool, "say which job: muster job list has their numbers");
+        return argc == 0 ? mu_error_missing(tool, "JOB")
+               : argc > 1
+                   ? mu_error_unexpected(tool, argv[1])
+                   : mu_error_invalid(tool, argv[0], "JOB", "a job ID");
     }
     code = code ? code : ask(tool, id, true, &answer);
     if (code) {
@@ -606,8 +624,9 @@ wait_for(struct mu_tool *tool, uint64_t id, int64_t until_ms, int *ret_outcome)
         json_decref(answer);
         left_ms = until_ms - mu_tool_now_ms();
         if (left_ms <= 0) {
-            return mu_tool_fail(tool, "job %llu has not ended yet; see: muster job show "
-                                      "%llu",
+            return mu_tool_fail(tool,
+                                "timed out waiting for job %llu to "
+                                "finish; run \"muster job show %llu\"",
                                 (unsigned long long)id, (unsigned long long)id);
         }
         await_end(id, left_ms < WAIT_MS ? left_ms : WAIT_MS, poll_ms, until_ms);
@@ -641,11 +660,11 @@ mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
     int code = refuse_file(tool);
 
     if (argc == 0) {
-        return mu_tool_usage(tool, "say for which jobs: muster job list has their numbers");
+        return mu_error_missing(tool, "JOB");
     }
     for (int i = 0; i < argc; i++) {
         if (!mu_job_look_id(argv[i], &ids[i], NULL)) {
-            return mu_tool_usage(tool, "%s: is no number of a job", argv[i]);
+            return mu_error_invalid(tool, argv[i], "JOB", "a job ID");
         }
     }
     return code ? code : mu_job_look_wait(tool, ids, (size_t)argc);
@@ -718,7 +737,11 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     int code = refuse_file(tool);
 
     if (argc != 1 || !mu_job_look_id(argv[0], &id, &part)) {
-        return mu_tool_usage(tool, "say of which job, or of which part: 4711 or 4711.17");
+        return argc == 0 ? mu_error_missing(tool, "JOB")
+               : argc > 1
+                   ? mu_error_unexpected(tool, argv[1])
+                   : mu_error_invalid(tool, argv[0], "JOB",
+                                      "a job or task, such as 4711 or 4711.17");
     }
     mu_text_buffer_init(&all, &tool->arena);
     while (!code) {
@@ -737,8 +760,11 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
         }
         facts = json_object_get(answer, "facts");
         if (mu_field_number(facts, "size") < 0) {
-            code = mu_tool_fail(tool, "%s: %s keeps nothing of it: output is kept for "
-                                      "seven days, and with --output it is in that file",
+            code = mu_tool_fail(tool,
+                                "output of job %s not found on node "
+                                "\"%s\": output is kept for seven days, "
+                                "and is not kept if the job was "
+                                "submitted with --output",
                                 argv[0], mu_field_text(answer, "node"));
         }
         digits = mu_field_text(facts, "data");

@@ -163,7 +163,7 @@ mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
     news = news_list(before, after, asked, asked_count);
     if (asked_count > 0 &&
         !mu_tool_answer(tool, json_pack("{s:O}", "jobs", news))) {
-        mu_job_look_write(tool, news, "Would be");
+        mu_job_look_write(tool, news, "New state");
     }
     json_decref(before);
     json_decref(after);

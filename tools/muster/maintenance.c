@@ -42,8 +42,10 @@ read_target(struct mu_tool *tool, int argc, char **argv,
     } else if (argc == 2 && strcmp(argv[0], "resource") == 0) {
         maintenance->resource = argv[1];
     } else if (argc != 0) {
-        return mu_tool_usage(tool, "%s: say node NODE, resource RESOURCE, or "
-                                   "nothing for everything",
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\": expected "
+                             "\"node NODE\", \"resource RESOURCE\", or "
+                             "no argument for the whole cluster",
                              argv[0]);
     }
     return MU_TOOL_OK;
@@ -118,9 +120,12 @@ static int
 stop(struct mu_tool *tool, struct mu_doc *cib,
      const struct maintenance *maintenance, struct mu_report *report)
 {
-    const char *what = maintenance->node       ? maintenance->node
-                       : maintenance->resource ? maintenance->resource
-                                               : "the cluster";
+    const char *name =
+        maintenance->node ? maintenance->node : maintenance->resource;
+    const char *what =
+        name ? mu_text_make(&tool->arena, "%s \"%s\"",
+                            maintenance->node ? "node" : "resource", name)
+             : "the cluster";
     bool is_there;
     int code = find(tool, cib, maintenance, &is_there);
 
@@ -129,8 +134,8 @@ stop(struct mu_tool *tool, struct mu_doc *cib,
     }
     if (!is_there) {
         return mu_tool_fail(tool,
-                            "%s: is not in maintenance; see: muster "
-                            "maintenance show",
+                            "%s is not in maintenance; run \"muster "
+                            "maintenance show\"",
                             what);
     }
     if (mu_edit_timed(
@@ -246,12 +251,14 @@ mu_muster_maintenance_start(struct mu_tool *tool, int argc, char **argv)
         code = mu_cib_edit_run_seeing(tool, change, &maintenance);
     }
     if (!code && maintenance.at_end && !tool->is_json && !tool->is_quiet) {
-        mu_output_format(
-            "%s, %s", maintenance.until ? "at its end" : "when it is stopped",
-            maintenance.at_end);
+        mu_output_format("%s, %s",
+                         maintenance.until ? "when maintenance expires"
+                                           : "when maintenance is stopped",
+                         maintenance.at_end);
         if (!maintenance.until) {
-            mu_tool_say(tool, "it has no end; say --for 2h, or end it with: "
-                              "muster maintenance stop");
+            mu_tool_say(tool, "maintenance does not expire; use --for 2h to "
+                              "set a limit, or run \"muster maintenance stop\" "
+                              "to end it");
         }
     }
     return code;
@@ -285,11 +292,12 @@ show_one(struct mu_tool *tool, const struct mu_doc *cib,
     (void)json_object_set_new(copy, "at_end", json_string(text));
     (void)json_array_append_new(shown, copy);
     if (!tool->is_json) {
-        mu_output_format(
-            "%s; it %s\n%s, %s",
-            mu_override_text_sentence(override, &tool->arena),
-            mu_override_text_end(override, now_ms, &tool->arena),
-            maintenance.until ? "at its end" : "when it is stopped", text);
+        mu_output_format("%s; it %s\n%s, %s",
+                         mu_override_text_sentence(override, &tool->arena),
+                         mu_override_text_end(override, now_ms, &tool->arena),
+                         maintenance.until ? "when maintenance expires"
+                                           : "when maintenance is stopped",
+                         text);
     }
     return MU_TOOL_OK;
 }

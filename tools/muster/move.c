@@ -12,6 +12,7 @@
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/forecast.h"
 #include "tools/common/live.h"
@@ -46,8 +47,8 @@ read_end(struct mu_tool *tool, const char *span, bool is_staying,
          struct place *place)
 {
     if ((span || place->until) && is_staying) {
-        return mu_tool_usage(tool, "it stays or it has an end: say one of the "
-                                   "two");
+        return mu_tool_usage(tool, "--stay cannot be combined with --for or a "
+                                   "lifetime");
     }
     if (span) {
         return mu_timespec_after(tool, "--for", span, &place->until);
@@ -82,14 +83,12 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
         argc -= place->until ? 1 : 0;
     }
     if (argc < 1 || argc > 3) {
-        return mu_tool_usage(tool, "name a resource, a node, and for how "
-                                   "long if it is to end");
+        return argc < 1 ? mu_error_missing(tool, "RESOURCE")
+                        : mu_error_unexpected(tool, argv[3]);
     }
     if (argc == 3) {
-        return mu_tool_usage(tool,
-                             "%s: is neither a date nor a duration such "
-                             "as PT5M",
-                             argv[2]);
+        return mu_error_invalid(tool, argv[2], "LIFETIME",
+                                "a date, or a duration such as PT5M");
     }
     place->resource = argv[0];
     place->node = argc == 2 ? argv[1] : NULL;
@@ -136,9 +135,11 @@ find_node(struct mu_cib_edit *edit, struct place *place)
     foresee.is_promoted = place->is_promoted;
     ban.node = mu_forecast_place(&foresee, place->resource, false);
     if (!ban.node) {
-        return mu_tool_fail(tool, "%s: %s nowhere; name the node",
+        return mu_tool_fail(tool,
+                            "resource \"%s\" is not %s on any node; specify a "
+                            "node",
                             place->resource,
-                            place->is_promoted ? "is promoted" : "runs");
+                            place->is_promoted ? "promoted" : "running");
     }
     if (place->kind == PLACE_BAN) {
         place->node = ban.node;
@@ -160,8 +161,8 @@ find_node(struct mu_cib_edit *edit, struct place *place)
     place->node = mu_forecast_place(&foresee, place->resource, true);
     if (!place->node) {
         return mu_tool_fail(tool,
-                            "%s: there is no other node for it; see: muster "
-                            "why %s",
+                            "cannot move resource \"%s\": no other node can "
+                            "run it; run \"muster why %s\"",
                             place->resource, place->resource);
     }
     return MU_TOOL_OK;
@@ -173,8 +174,9 @@ static const char *
 promoted_note(struct mu_tool *tool, const struct place *place)
 {
     return mu_text_make(&tool->arena,
-                        "the promoted role is kept on %s until it would stay "
-                        "by itself, or until: muster resource clear %s",
+                        "a constraint keeps the promoted role on %s until it "
+                        "is no longer needed; to remove it earlier, run "
+                        "\"muster resource clear %s\"",
                         place->node, place->resource);
 }
 
@@ -196,12 +198,15 @@ judge(struct mu_cib_edit *edit, struct place *place)
         why = mu_forecast_reason(&foresee, place->resource, place->node);
         if (!tool->is_forced) {
             return mu_tool_fail(
-                tool, "%s: would not %s %s%s%s; see: muster why %s %s",
-                place->resource,
-                place->is_promoted ? "be promoted on" : "get to", place->node,
-                why ? ": " : "", why ? why : "", place->resource, place->node);
+                tool,
+                "cannot %s resource \"%s\" %s node \"%s\"%s%s; run "
+                "\"muster why %s %s\"",
+                place->is_promoted ? "promote" : "move", place->resource,
+                place->is_promoted ? "on" : "to", place->node, why ? ": " : "",
+                why ? why : "", place->resource, place->node);
         }
-        place->note = "it would not get there, and the move would be given up";
+        place->note = "the resource would not reach that node, and the move "
+                      "would be cancelled";
         return MU_TOOL_OK;
     }
     if (!place->is_once) {
@@ -221,13 +226,15 @@ judge(struct mu_cib_edit *edit, struct place *place)
     if (!back) {
         place->note =
             mu_text_make(&tool->arena,
-                         "when %s is there the constraint goes, and it stays",
+                         "after %s has moved, the temporary constraint is "
+                         "removed and the resource stays on the new node",
                          place->resource);
         return MU_TOOL_OK;
     }
     place->note = mu_text_make(
         &tool->arena,
-        "when %s is there the constraint goes, and it goes back to %s%s%s",
+        "after %s has moved, the temporary constraint is removed and the "
+        "resource moves back to %s%s%s",
         place->resource, back, why ? ": " : "", why ? why : "");
     if (tool->is_dry_run && tool->is_json) {
         mu_tool_warn(tool, "%s", place->note);
@@ -235,8 +242,8 @@ judge(struct mu_cib_edit *edit, struct place *place)
     if (!tool->is_forced && !tool->is_dry_run) {
         return mu_tool_fail(
             tool,
-            "%s: would go back to %s when the move is over%s%s; keep it on %s "
-            "with --stay, or for a time with --for 2h",
+            "resource \"%s\" would move back to %s after the move%s%s; use "
+            "--stay to keep it on %s, or --for 2h to keep it there temporarily",
             place->resource, back, why ? ": " : "", why ? why : "",
             place->node);
     }
@@ -333,29 +340,29 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
                                    "took_ms", (json_int_t)took_ms));
     if (!is_there && !is_held) {
         return mu_tool_fail(tool,
-                            "%s: was not promoted on %s, and the move has "
-                            "ended; see: muster why %s %s",
+                            "move failed: resource \"%s\" was not promoted on "
+                            "node \"%s\"; run \"muster why %s %s\"",
                             place->resource, place->node, place->resource,
                             place->node);
     }
     if (!is_there) {
         return mu_tool_fail(tool,
-                            "%s: is not promoted on %s yet; the cluster goes "
-                            "on with it; see: muster why %s %s; to take the "
-                            "move back: muster resource clear %s",
+                            "resource \"%s\" is not promoted on node \"%s\" "
+                            "yet; the move is still in progress; run \"muster "
+                            "why %s %s\" for details, or \"muster resource "
+                            "clear %s\" to cancel",
                             place->resource, place->node, place->resource,
                             place->node, place->resource);
     }
     if (place->is_there) {
-        mu_tool_say(tool, "%s is promoted on %s already", place->resource,
+        mu_tool_say(tool, "%s is already promoted on %s", place->resource,
                     place->node);
         return MU_TOOL_OK;
     }
     mu_time_span(took_ms, span);
-    mu_tool_say(tool, "%s is promoted on %s after %s; %s", place->resource,
+    mu_tool_say(tool, "%s was promoted on %s in %s; %s", place->resource,
                 place->node, span,
-                is_held ? promoted_note(tool, place)
-                        : "nothing is left behind");
+                is_held ? promoted_note(tool, place) : "no constraint remains");
     return MU_TOOL_OK;
 }
 
@@ -375,19 +382,20 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
                                    "took_ms", (json_int_t)took_ms));
     if (!is_there) {
         return mu_tool_fail(tool,
-                            "%s: did not get to %s%s%s; it runs on %s, and "
-                            "the move has ended; see: muster why %s %s",
+                            "move failed: resource \"%s\" did not start on "
+                            "node \"%s\"%s%s; it is %s%s; run \"muster why %s "
+                            "%s\"",
                             place->resource, place->node, reason ? ": " : "",
                             reason ? reason : "",
-                            *places ? places : "no node", place->resource,
-                            place->node);
+                            *places ? "running on " : "stopped", places,
+                            place->resource, place->node);
     }
     mu_time_span(took_ms, span);
     if (place->is_there) {
-        mu_tool_say(tool, "%s runs on %s already", place->resource,
+        mu_tool_say(tool, "%s is already running on %s", place->resource,
                     place->node);
     } else {
-        mu_tool_say(tool, "%s runs on %s after %s; nothing is left behind",
+        mu_tool_say(tool, "%s moved to %s in %s; no constraint remains",
                     place->resource, places, span);
     }
     return MU_TOOL_OK;
@@ -412,9 +420,9 @@ follow(struct mu_tool *tool, const struct place *place)
         code = tell_promoted(tool, place, status, mu_tool_now_ms() - began_ms);
     } else if (!is_done) {
         code = mu_tool_fail(tool,
-                            "%s: is still on its way; the cluster goes on with "
-                            "it and ends the move by itself; see: muster "
-                            "status",
+                            "timed out waiting for resource \"%s\" to move; "
+                            "the move continues in the background; run "
+                            "\"muster status\"",
                             place->resource);
     } else {
         code = tell(tool, place, status, mu_tool_now_ms() - began_ms);
@@ -437,7 +445,7 @@ mu_muster_move_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (!is_live) {
         if (!place->node) {
-            return mu_tool_usage(tool, "name the node as well");
+            return mu_error_missing(tool, "NODE");
         }
         /* Nobody would take it back. */
         place->until = place->is_once ? NULL : place->until;

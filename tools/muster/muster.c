@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "tools/common/arguments.h"
+#include "tools/common/error.h"
 #include "tools/common/node_spelling.h"
 #include "tools/common/output.h"
 #include "tools/common/record.h"
@@ -86,14 +87,11 @@ finish_options(struct mu_tool *tool)
     } else if (strcmp(display, "color-always") == 0) {
         tool->is_color = true;
     } else if (*display && strcmp(display, "color") != 0) {
-        return mu_tool_usage(tool,
-                             "--display %s: is none of plain, color and "
-                             "color-always",
-                             display);
+        return mu_error_invalid(tool, display, "--display",
+                                "plain, color or color-always");
     }
     if (tool->output && !is_format(tool->output)) {
-        return mu_tool_usage(tool, "--format %s: is neither text nor json",
-                             tool->output);
+        return mu_error_invalid(tool, tool->output, "--format", "text or json");
     }
     return choose_file(tool);
 }
@@ -112,21 +110,27 @@ unknown(struct mu_tool *tool, const char *level, const char *word)
         return mu_arguments_refuse(tool, NULL, word);
     }
     if (!mu_command_find(&tool->arena, level, word, &find) && find.names) {
-        return mu_tool_usage(tool, "%s: may mean %s", word, find.names);
+        return mu_tool_usage(tool, "ambiguous command \"%s\": it could mean %s",
+                             word, find.names);
     }
     if (instead) {
-        (void)mu_tool_fail(tool, "%s: is not taken: %s", word, instead);
+        (void)mu_tool_fail(tool, "command \"%s\" is not supported; %s", word,
+                           instead);
         return MU_TOOL_USAGE;
     }
     if (elsewhere) {
-        return mu_tool_usage(tool, "%s: is no command; did you mean %s?", word,
-                             elsewhere);
+        return mu_tool_usage(tool,
+                             "unknown command \"%s\"; did you mean "
+                             "\"%s\"?",
+                             word, elsewhere);
     }
     if (nearest) {
-        return mu_tool_usage(tool, "%s: is no command; did you mean %s?", word,
-                             nearest);
+        return mu_tool_usage(tool,
+                             "unknown command \"%s\"; did you mean "
+                             "\"%s\"?",
+                             word, nearest);
     }
-    return mu_tool_usage(tool, "%s: is no command", word);
+    return mu_tool_usage(tool, "unknown command \"%s\"", word);
 }
 
 /* Finds what the words name: a command, or a level when they end there. Some
@@ -149,9 +153,9 @@ resolve(struct mu_tool *tool, int count, char **words, struct named *ret_named)
             return unknown(tool, ret_named->level, word);
         }
         if (find.is_guess) {
-            mu_tool_say(tool, "%s: %s: taken for %s", tool->program, word,
-                        find.level ? find.level
-                                   : mu_command_find_word(find.command));
+            mu_tool_say(
+                tool, "%s: interpreting \"%s\" as \"%s\"", tool->program, word,
+                find.level ? find.level : mu_command_find_word(find.command));
         }
         ret_named->used++;
         ret_named->command = find.command;
@@ -248,22 +252,22 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
     tool->command = command->name;
     tool->datum = command->datum;
     if (tool->output && !mu_arguments_has_format(command, tool->output)) {
-        return mu_tool_usage(tool, "--format %s: it answers as text or json",
-                             tool->output);
+        return mu_error_invalid(tool, tool->output, "--format", "text or json");
     }
     code = mu_arguments_parse(tool, command, &count, words);
     if (code) {
         return code;
     }
     if (tool->is_dry_run && command->has_no_preview) {
-        return mu_tool_usage(tool, "it changes files here and has no preview: leave "
-                                   "--dry-run out");
+        return mu_tool_usage(tool, "--dry-run is not supported: this command "
+                                   "changes local files and has no preview");
     }
-    if (count < command->words_min || count > command->words_max) {
-        return command->needs
-                   ? mu_tool_usage(tool, "%s", command->needs)
-                   : mu_tool_usage(tool, "%s: is no word of this command",
-                                   words[command->words_max]);
+    if (count > command->words_max) {
+        return mu_error_unexpected(tool, words[command->words_max]);
+    }
+    if (count < command->words_min) {
+        return command->needs ? mu_tool_usage(tool, "%s", command->needs)
+                              : mu_error_missing(tool, command->synopsis);
     }
     warn_of_ignored_options(tool, command);
     if (command->is_statement) {

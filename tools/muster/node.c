@@ -10,6 +10,7 @@
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
@@ -73,7 +74,7 @@ mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
 
     if (argc > 1) {
         json_decref(shown);
-        return mu_tool_usage(tool, "%s: one node is enough", argv[1]);
+        return mu_error_unexpected(tool, argv[1]);
     }
     if (tool->file) {
         json_decref(shown);
@@ -87,10 +88,7 @@ mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (!code && argc == 1 && json_array_size(shown) == 0) {
-        code = mu_tool_fail(tool,
-                            "%s: there is no such node; list them with: "
-                            "muster node show",
-                            argv[0]);
+        code = mu_error_no_node(tool, argv[0]);
     } else if (!code && !mu_tool_answer(tool, json_incref(shown))) {
         json_array_foreach(shown, i, node)
         {
@@ -127,7 +125,8 @@ local_name(struct mu_tool *tool, const char **ret_name)
 
         *ret_name = mu_arena_strdup(&tool->arena, name);
         if (!name) {
-            code = mu_tool_fail(tool, "this node has no name yet; name one");
+            code = mu_tool_fail(tool, "the name of the local node is not known "
+                                      "yet; specify a node");
         }
     }
     json_decref(status);
@@ -175,7 +174,7 @@ node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
     }
     for (int i = 0; i < argc; i++) {
         if (argv[i][0] == '-') {
-            return mu_tool_usage(tool, "%s: is no node", argv[i]);
+            return mu_error_invalid(tool, argv[i], "NODE", "a node name");
         }
         ret_names[(*ret_count)++] = argv[i];
     }
@@ -351,9 +350,11 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
     if (!tool->is_forced && !tool->is_yes && !tool->is_dry_run &&
         isatty(STDIN_FILENO) &&
         !mu_tool_ask(tool, mu_text_make(&tool->arena,
-                                        "cut the power of %s or reset it, now",
+                                        "Fence node \"%s\" now? It will be "
+                                        "powered off or rebooted. Continue",
                                         argv[0]))) {
-        return mu_tool_fail(tool, "%s: not fenced, as you wish", argv[0]);
+        return mu_tool_fail(tool, "cancelled: node \"%s\" was not fenced",
+                            argv[0]);
     }
     code = mu_request_send(tool, "fence", (const char *[]){"node", argv[0], NULL});
     return code ? code : mu_client_settle(tool);
@@ -366,10 +367,14 @@ mu_muster_node_clearstate(struct mu_tool *tool, int argc, char **argv)
         isatty(STDIN_FILENO) &&
         !mu_tool_ask(tool,
                      mu_text_make(&tool->arena,
-                                  "is %s off for sure? What it ran is started "
-                                  "elsewhere",
+                                  "Confirm only if node \"%s\" is powered off: "
+                                  "its resources will be started on other "
+                                  "nodes. Continue",
                                   argv[0]))) {
-        return mu_tool_fail(tool, "%s: not confirmed", argv[0]);
+        return mu_tool_fail(tool,
+                            "cancelled: node \"%s\" was not confirmed as "
+                            "down",
+                            argv[0]);
     }
     return mu_request_send(tool, "confirm",
                            (const char *[]){"node", argv[0], NULL});
@@ -401,8 +406,8 @@ show_attribute(struct mu_tool *tool, const char *node, const char *name,
         mu_json_result_value(tool, "nodes", name, value);
     } else {
         code = mu_tool_fail(tool,
-                            "%s: node %s has no such attribute; see: "
-                            "muster configure show %s",
+                            "attribute \"%s\" not found on node \"%s\"; run "
+                            "\"muster configure show %s\"",
                             name, node, node);
     }
     mu_cib_edit_close(&edit);
@@ -427,8 +432,8 @@ mu_muster_node_attribute(struct mu_tool *tool, int argc, char **argv)
         change.value = argc == 4 ? argv[3] : NULL;
         return mu_cib_edit_run(tool, change_nodes, &change);
     }
-    return mu_tool_usage(tool, "say NODE set NAME VALUE, NODE delete NAME or "
-                               "NODE show NAME");
+    return mu_tool_usage(tool, "expected \"NODE set NAME VALUE\", \"NODE "
+                               "delete NAME\" or \"NODE show NAME\"");
 }
 
 static int
@@ -444,8 +449,8 @@ show_transient(struct mu_tool *tool, const char *node, const char *name)
         mu_json_result_value(tool, "status", name, value);
     } else if (!code) {
         code = mu_tool_fail(tool,
-                            "%s: node %s has no such attribute; see: "
-                            "muster node show %s",
+                            "transient attribute \"%s\" not found on node "
+                            "\"%s\"; run \"muster node show %s\"",
                             name, node, node);
     }
     json_decref(status);
@@ -465,6 +470,6 @@ mu_muster_node_status_attr(struct mu_tool *tool, int argc, char **argv)
     if (argc == 3 && strcmp(argv[1], "show") == 0) {
         return show_transient(tool, argv[0], argv[2]);
     }
-    return mu_tool_usage(tool, "say NODE set NAME VALUE, NODE delete NAME or "
-                               "NODE show NAME");
+    return mu_tool_usage(tool, "expected \"NODE set NAME VALUE\", \"NODE "
+                               "delete NAME\" or \"NODE show NAME\"");
 }

@@ -12,6 +12,7 @@
 #include "tools/common/agents.h"
 #include "tools/common/arguments.h"
 #include "tools/common/diagnostic.h"
+#include "tools/common/error.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
@@ -68,9 +69,9 @@ change_timeouts(struct mu_cib_edit *edit, void *context)
 
         if (!agent) {
             return mu_tool_fail(tool,
-                                "%s: is no primitive whose agent is on this "
-                                "machine; see: %s configure show "
-                                "type:primitive",
+                                "\"%s\" is not a primitive, or its agent is "
+                                "not installed on this node; run \"%s "
+                                "configure show type:primitive\"",
                                 id, tool->program);
         }
         mu_report_init(&report, &tool->arena);
@@ -110,8 +111,8 @@ mu_muster_objects_validate_all(struct mu_tool *tool, int argc, char **argv)
     words = mu_arena_new(&tool->arena, char *, 512);
     if (!source || !mu_doc_get(source, "type")) {
         code = mu_tool_fail(tool,
-                            "%s: is no primitive; see: %s configure show "
-                            "type:primitive",
+                            "primitive \"%s\" not found; run \"%s configure "
+                            "show type:primitive\"",
                             argv[0], tool->program);
     } else {
         const char *provider = mu_doc_get(source, "provider");
@@ -156,12 +157,13 @@ mu_muster_objects_schema(struct mu_tool *tool, int argc, char **argv)
 
     if (argc > 1 ||
         (schema.name && strncmp(schema.name, "pacemaker-", 10) != 0)) {
-        return mu_tool_usage(tool, "a schema is called such as " SCHEMA_NEWEST);
+        return mu_tool_usage(
+            tool, "expected one schema name, such as " SCHEMA_NEWEST);
     }
     if (schema.name && !tool->file) {
-        return mu_tool_fail(tool, "the cluster takes every schema up "
-                                  "to " SCHEMA_NEWEST
-                                  " as it is; only files have one to set");
+        return mu_tool_fail(
+            tool, "the schema can be set only in a file; the "
+                  "cluster accepts every schema up to " SCHEMA_NEWEST);
     }
     if (schema.name) {
         return mu_cib_edit_run(tool, change_schema, &schema);
@@ -182,11 +184,11 @@ mu_muster_objects_upgrade(struct mu_tool *tool, int argc, char **argv)
     struct schema schema = {SCHEMA_NEWEST};
 
     if (argc > 1 || (argc == 1 && strcmp(argv[0], "force") != 0)) {
-        return mu_tool_usage(tool, "%s: is no word of this command", argv[0]);
+        return mu_error_unexpected(tool, argv[argc - 1]);
     }
     if (!tool->file) {
-        mu_tool_say(tool, "the cluster takes every schema up to " SCHEMA_NEWEST
-                          " as it is");
+        mu_tool_say(tool, "no upgrade is needed: the cluster accepts every "
+                          "schema up to " SCHEMA_NEWEST);
         return MU_TOOL_OK;
     }
     return mu_cib_edit_run(tool, change_schema, &schema);
@@ -223,8 +225,10 @@ print_property(struct mu_tool *tool, const struct mu_doc *cib, const char *name,
         value = option->default_value;
     }
     if (!value) {
-        return mu_tool_fail(tool, "%s: is not set%s", name,
-                            option ? "" : ", and there is no such property");
+        return mu_tool_fail(tool,
+                            option ? "property \"%s\" is not set"
+                                   : "property \"%s\" not found",
+                            name);
     }
     (void)json_object_set_new(values, name, json_string(value));
     if (!tool->is_json) {
@@ -408,8 +412,8 @@ change_template(struct mu_cib_edit *edit, void *context)
             if (!one || !mu_doc_is(one, "primitive") ||
                 strcmp(ours ? ours : "", theirs ? theirs : "") != 0) {
                 return mu_tool_fail(edit->tool,
-                                    "%s: is no primitive of the same agent as "
-                                    "%s",
+                                    "\"%s\" is not a primitive with the same "
+                                    "agent as \"%s\"",
                                     names->items[i], names->items[0]);
             }
         }
@@ -423,7 +427,7 @@ change_template(struct mu_cib_edit *edit, void *context)
                                    mu_doc_first_named(root, "configuration"),
                                    "resources"))),
         template);
-    mu_tool_say(edit->tool, "made %s", id);
+    mu_tool_say(edit->tool, "created template \"%s\"", id);
     return MU_TOOL_OK;
 }
 

@@ -83,9 +83,10 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     mu_cib_edit_close(&edit);
     if (count == 0 && argc > 0) {
         json_decref(operations);
-        return mu_tool_fail(tool, "%s: %s", argv[0],
-                            tool->is_status_hidden ? "no operation is visible"
-                                                   : "nothing has been done with it yet");
+        return mu_tool_fail(tool, "resource \"%s\": %s", argv[0],
+                            tool->is_status_hidden
+                                ? "your roles hide its operation history"
+                                : "no operations are recorded");
     }
     (void)mu_tool_answer(tool, json_pack("{s:o}", "operations", operations));
     return MU_TOOL_OK;
@@ -122,8 +123,8 @@ mu_muster_operation_trace(struct mu_tool *tool, int argc, char **argv)
             wanted.name = argv[i];
         } else {
             return mu_tool_usage(tool,
-                                 "%s: is neither an interval nor a "
-                                 "folder",
+                                 "unexpected argument \"%s\": expected an "
+                                 "interval or a directory",
                                  argv[i]);
         }
     }

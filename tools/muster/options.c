@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "tools/common/error.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
 #include "tools/shell/session.h"
@@ -23,23 +24,35 @@ struct option {
 };
 
 static const struct option options[] = {
-    {"editor", "", NULL, "program for edit; empty: VISUAL, EDITOR or vi"},
-    {"wait", "no", "yes|no", "return when the cluster is idle"},
-    {"force", "no", "yes|no", "do things although they look wrong"},
-    {"output", "color", "color|plain", "colour on terminals"},
-    {"sort-elements", "yes", "yes|no", "show objects sorted"},
+    {"editor", "", NULL,
+     "editor for the edit command; default: VISUAL, EDITOR "
+     "or vi"},
+    {"wait", "no", "yes|no",
+     "wait until the cluster is idle after each change"},
+    {"force", "no", "yes|no", "apply changes even if checks fail"},
+    {"output", "color", "color|plain", "use color on terminals"},
+    {"sort-elements", "yes", "yes|no",
+     "sort objects when showing the "
+     "configuration"},
 };
 
 /* Known to the crm shell, without a meaning here. */
 static const struct option others[] = {
-    {"user", NULL, NULL, "who you are is what the system says"},
-    {"pager", NULL, NULL, "nothing is paged; say: muster ... | less"},
-    {"skill-level", NULL, NULL, "every command is shown to everybody"},
-    {"check-mode", NULL, NULL, "what is wrong is refused unless --force"},
-    {"check-frequency", NULL, NULL, "each change is checked when it is made"},
-    {"add-quotes", NULL, NULL, "words keep their quotes anyway"},
+    {"user", NULL, NULL, "commands always run as the calling user"},
+    {"pager", NULL, NULL,
+     "pipe the output to a pager, as in \"muster ... | "
+     "less\""},
+    {"skill-level", NULL, NULL,
+     "all commands are available at every skill "
+     "level"},
+    {"check-mode", NULL, NULL,
+     "invalid changes are always rejected unless you "
+     "use --force"},
+    {"check-frequency", NULL, NULL, "every change is checked when it is made"},
+    {"add-quotes", NULL, NULL, "quotes are always preserved"},
     {"manage-children", NULL, NULL,
-     "an attribute of a container is always taken off its children"},
+     "setting an attribute on a group or clone always removes it from the "
+     "members"},
 };
 
 enum {
@@ -79,17 +92,17 @@ unknown(struct mu_tool *tool, const char *name)
 
     for (size_t i = 0; i < OTHERS_COUNT; i++) {
         if (strcmp(others[i].name, canonical(tool, name)) == 0) {
-            return mu_tool_fail(tool, "%s: has no meaning here: %s", name,
-                                others[i].summary);
+            return mu_tool_fail(tool, "option \"%s\" is not supported: %s",
+                                name, others[i].summary);
         }
     }
     for (size_t i = 0; i < OPTIONS_COUNT; i++) {
         names[i] = options[i].name;
     }
     nearest = mu_tool_nearest(name, names);
-    return mu_tool_usage(tool, "%s: there is no such option%s%s%s", name,
-                         nearest ? "; did you mean " : "",
-                         nearest ? nearest : "", nearest ? "?" : "");
+    return mu_tool_usage(tool, "unknown option \"%s\"%s%s%s", name,
+                         nearest ? "; did you mean \"" : "",
+                         nearest ? nearest : "", nearest ? "\"?" : "");
 }
 
 /* What is set, one option a line; null when nothing is. */
@@ -196,17 +209,19 @@ mu_muster_options_set(struct mu_tool *tool, int argc, char **argv)
         return unknown(tool, argv[0]);
     }
     if (option->values && !is_among(option->values, argv[1])) {
-        return mu_tool_usage(tool, "%s: %s is one of %s", argv[1], option->name,
-                             option->values);
+        return mu_error_invalid(tool, argv[1], option->name, option->values);
     }
     if (strpbrk(argv[1], "\n")) {
-        return mu_tool_usage(tool, "%s: is one line only", option->name);
+        return mu_tool_usage(tool,
+                             "invalid value for %s: expected a single "
+                             "line",
+                             option->name);
     }
     if (!tool->session) {
         return mu_tool_fail(tool,
-                            "an option holds as long as a shell; start "
-                            "one with: %s; keep it there with: options "
-                            "save",
+                            "options can be set only in the interactive shell; "
+                            "start it with \"%s\", and run \"options save\" "
+                            "there to make them permanent",
                             tool->program);
     }
     mu_text_buffer_init(&text, &tool->arena);
@@ -227,16 +242,15 @@ mu_muster_options_save(struct mu_tool *tool, int argc, char **argv)
     int error;
 
     if (!path) {
-        return mu_tool_fail(tool, "there is no place for them; set HOME or "
-                                  "XDG_CONFIG_HOME to a folder that you own");
+        return mu_tool_fail(tool, "cannot save options: no usable directory; "
+                                  "set HOME or XDG_CONFIG_HOME to a directory "
+                                  "that you own");
     }
     if (!text) {
         return MU_TOOL_OK;
     }
     error = mu_tool_write_file(path, text, strlen(text));
-    return error ? mu_tool_fail(tool, "%s: cannot be written: %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
 }
 
 int

@@ -11,6 +11,7 @@
 #include "model/names.h"
 #include "sys/spawn.h"
 #include "tools/common/agents.h"
+#include "tools/common/error.h"
 #include "tools/common/output.h"
 #include "tools/common/table.h"
 #include "tools/muster/commands.h"
@@ -82,11 +83,8 @@ mu_muster_ra_list(struct mu_tool *tool, int argc, char **argv)
     if (!is_known) {
         const char *nearest = mu_tool_nearest(argv[0], classes);
 
-        return mu_tool_fail(tool, "%s: there is no such class; %s%s", argv[0],
-                            nearest ? "did you mean "
-                                    : "list them with: "
-                                      "muster ra classes",
-                            nearest ? nearest : "");
+        return mu_error_not_found(tool, "agent class", argv[0], nearest,
+                                  "ra classes");
     }
     list = mu_agents_types(&tool->arena, argv[0], argc > 1 ? argv[1] : NULL);
     return print_list(tool, &list);
@@ -99,10 +97,8 @@ mu_muster_ra_providers(struct mu_tool *tool, int argc, char **argv)
 
     list = mu_agents_providers_of(&tool->arena, argv[0]);
     if (list.count == 0) {
-        return mu_tool_fail(tool,
-                            "%s: no provider on this machine has that agent; "
-                            "list agents with: muster ra list ocf",
-                            argv[0]);
+        return mu_error_not_found(tool, "OCF agent", argv[0], NULL,
+                                  "ra list ocf");
     }
     return print_list(tool, &list);
 }
@@ -257,19 +253,23 @@ write_info(struct mu_tool *tool, const struct mu_doc *doc)
     if (name && strncmp(name, "fence_", 6) == 0) {
         mu_text_buffer_add(
             &text,
-            "\n  Of every fence device; action, plug and port are filled in by "
-            "the cluster:\n"
-            "  pcmk_host_list: nodes that it can switch, as in \"node1 "
-            "node2\"; "
-            "without it the device is asked\n"
-            "  pcmk_host_map: what it calls them, as in \"node1:3;node2:4\"\n"
-            "  pcmk_delay_base, pcmk_delay_max: wait before fencing\n"
-            "\nA device that can switch all nodes:\n"
+            "\n"
+            "  Common to all fence devices (the cluster sets action, plug and "
+            "port):\n"
+            "  pcmk_host_list: nodes that the device can fence, such as "
+            "\"node1 node2\"; default: query the device\n"
+            "  pcmk_host_map: maps node names to ports, such as "
+            "\"node1:3;node2:4\"\n"
+            "  pcmk_delay_base, pcmk_delay_max: fixed and maximum random delay "
+            "before fencing\n"
+            "\n"
+            "Example of a device that can fence all nodes:\n"
             "  muster configure primitive power stonith:%s op monitor "
             "interval=60s\n",
             name);
     }
-    mu_text_buffer_add(&text, "\nOperations' advised values:\n");
+    mu_text_buffer_add(&text, "\n"
+                              "Recommended operation settings:\n");
     write_actions(agent, &text);
     mu_output_print(text.data);
 }
@@ -284,7 +284,8 @@ mu_muster_ra_info(struct mu_tool *tool, int argc, char **argv)
     char *xml;
 
     if (!mu_agents_parse(&tool->arena, argv[0], &name)) {
-        return mu_tool_usage(tool, "%s: is no name of an agent", argv[0]);
+        return mu_error_invalid(tool, argv[0], "AGENT",
+                                "[CLASS:[PROVIDER:]]TYPE");
     }
     if (mu_agents_metadata(&tool->arena, &name, &xml, &size, &err)) {
         return mu_tool_fail(tool, "%s", err.text);
@@ -326,20 +327,21 @@ mu_muster_ra_validate(struct mu_tool *tool, int argc, char **argv)
     int status;
 
     if (argc == 0 || !mu_agents_parse(&tool->arena, argv[0], &name)) {
-        return mu_tool_usage(tool, "name an agent, and its parameters as "
-                                   "NAME=VALUE");
+        return argc == 0 ? mu_error_missing(tool, "AGENT")
+                         : mu_error_invalid(tool, argv[0], "AGENT",
+                                            "[CLASS:[PROVIDER:]]TYPE");
     }
     if (strcmp(name.class_name, "ocf") != 0) {
-        return mu_tool_fail(tool, "%s: only OCF agents can judge parameters",
+        return mu_tool_fail(tool,
+                            "cannot validate parameters for \"%s\": only "
+                            "OCF agents support validation",
                             argv[0]);
     }
     path = mu_text_make(&tool->arena, "%s/resource.d/%s/%s",
                         mu_agents_ocf_root(), name.provider, name.type);
     if (strchr(name.type, '/') || access(path, X_OK)) {
-        return mu_tool_fail(tool,
-                            "%s: there is no such agent on this machine; "
-                            "see: %s ra list ocf",
-                            argv[0], tool->program);
+        return mu_error_not_found(tool, "OCF agent", argv[0], NULL,
+                                  "ra list ocf");
     }
     status = mu_spawn_run(
         &(struct mu_spawn){.argv = (const char *const[]){path, "validate-all", NULL},
@@ -347,11 +349,11 @@ mu_muster_ra_validate(struct mu_tool *tool, int argc, char **argv)
         MU_SPAWN_NO_TIMEOUT);
     if (status != 0) {
         return mu_tool_fail(tool,
-                            "%s: its agent does not take these "
-                            "parameters (result %d)",
+                            "agent \"%s\" rejected the parameters (exit status "
+                            "%d)",
                             argv[0],
                             status < 0 ? 127 : mu_spawn_exit_status(status));
     }
-    mu_tool_say(tool, "%s: its agent takes these parameters", argv[0]);
+    mu_tool_say(tool, "agent \"%s\" accepted the parameters", argv[0]);
     return MU_TOOL_OK;
 }

@@ -3,70 +3,74 @@
 
 #include <string.h>
 
-#define BY_SSH  "it would need ssh to the other nodes, which is not used here; "
-#define BY_HAND "Corosync is set up by its own means: corosync.conf(5), "
+#define USE(command) "use \"muster " command "\""
 
-#define SCHEDULE "a schedule is a resource, see muster-job(8): configure primitive NAME " \
-                 "ocf:muster:schedule params when=\"0 2 * * *\" command=COMMAND"
+#define ADD_NODE  USE("cluster add") " or \"muster cluster join\""
+#define BOOTH     "configure booth as described in boothd(8)"
+#define FROM_FILE USE("configure load update FILE")
+#define SCHEDULE \
+    "a schedule is a resource, see muster-job(8): muster configure primitive " \
+    "NAME ocf:muster:schedule params when=\"0 2 * * *\" command=COMMAND"
 
 const struct mu_refused mu_refused_items[] = {
     {"configure rsctest",
-     BY_SSH "let an agent judge with: configure validate-all"},
-    {"configure template",
-     "keep such texts in files, and take them with: configure load update"},
-    {"configure history", "see: events and history at the top"},
+     USE("configure validate-all") " to validate parameters"},
+    {"configure template", FROM_FILE},
+    {"configure history", USE("events") " or \"muster history\""},
     {"resource secret",
-     "a password is a parameter like others; who may read it say roles and "
-     "acl_targets"},
-    {"resource scores", "reasons are told by: why RESOURCE"},
+     "set the password as an ordinary parameter; muster-security(7) explains "
+     "who can read it"},
+    {"resource scores", USE("why RESOURCE")},
     {"maintenance action",
-     "what an agent does by hand the cluster does not see; let it with: "
-     "resource start, stop, refresh"},
-    {"cluster rename", BY_HAND "and property cluster-name"},
-    {"cluster copy", BY_SSH "copy with scp"},
-    {"cluster diff", BY_SSH "compare with: ssh NODE cat FILE | diff FILE -"},
-    {"cluster run", BY_SSH "run it with ssh"},
-    {"cluster geo-init", "set booth up by its own means: boothd(8)"},
-    {"cluster geo-join", "set booth up by its own means: boothd(8)"},
-    {"cluster geo-init-arbitrator", "set booth up by its own means: boothd(8)"},
-    {"cluster crash_test", "try it in a lab: muster-lab(8)"},
-    {"corosync", BY_HAND "corosync-cfgtool(8), corosync-quorumtool(8)"},
-    {"sbd", "set sbd up by its own means: sbd(8)"},
+     USE("resource start") ", \"stop\" or \"refresh\", so that the cluster "
+                           "knows the result"},
+    {"cluster rename",
+     "change cluster_name in corosync.conf(5) and the property cluster-name"},
+    {"cluster copy", "use scp"},
+    {"cluster diff", "use \"ssh NODE cat FILE | diff FILE -\""},
+    {"cluster run", "use ssh"},
+    {"cluster geo-init", BOOTH},
+    {"cluster geo-join", BOOTH},
+    {"cluster geo-init-arbitrator", BOOTH},
+    {"cluster crash_test", "test failures in a lab cluster, see muster-lab(8)"},
+    {"corosync",
+     USE("cluster init") " to set up Corosync; see also corosync.conf(5), "
+                         "corosync-cfgtool(8) and corosync-quorumtool(8)"},
+    {"sbd", "configure SBD as described in sbd(8)"},
     {"job schedule", SCHEDULE},
     {"schedule", SCHEDULE},
-    {"script", "keep such texts in files, and take them with: -f FILE"},
+    {"script", "put the commands in a file and run \"muster -f FILE\""},
     /* The words of pcs. */
-    {"property", "say: configure property NAME=VALUE"},
-    {"constraint",
-     "say: configure location, configure colocation or configure order"},
-    {"stonith", "a fence device is a resource: configure primitive ID "
-                "stonith:AGENT; to fence a node: node fence"},
-    {"tag", "say: configure tag"},
-    {"acl", "say: configure role and configure acl_target"},
-    {"quorum", "say: cluster status"},
-    {"host", "machines get to know each other with: cluster add, cluster join"},
-    {"cluster setup", "say: cluster init, and on the others cluster join"},
-    {"cluster auth", "machines get to know each other with: cluster add, "
-                     "cluster join"},
-    {"cluster verify", "say: verify"},
-    {"node unstandby", "say: node online"},
-    {"node unmaintenance", "say: node ready"},
-    {"node remove", "say: cluster remove"},
-    {"resource create", "say: configure primitive"},
-    {"resource delete", "say: configure delete"},
-    {"resource remove", "say: configure delete"},
-    {"resource enable", "say: resource start"},
-    {"resource disable", "say: resource stop"},
-    {"resource config", "say: configure show"},
-    {"resource update", "say: resource param ID set NAME VALUE"},
-    {"resource defaults", "say: configure rsc_defaults"},
-    {"resource group", "say: configure group"},
-    {"resource ungroup", "say: configure delete"},
-    {"resource clone", "say: configure clone"},
-    {"resource unclone", "say: configure delete"},
-    {"resource promotable", "say: configure ms"},
-    {"template",
-     "keep such texts in files, and take them with: configure load update"},
+    {"property", USE("configure property NAME=VALUE")},
+    {"constraint", USE("configure location") ", \"colocation\" or \"order\""},
+    {"stonith",
+     USE("configure primitive ID stonith:AGENT") " to add a fence device, or "
+     "\"muster node fence\" to fence a node"},
+    {"tag", USE("configure tag")},
+    {"acl", USE("configure role") " and \"muster configure acl_target\""},
+    {"quorum", USE("cluster status")},
+    {"host", ADD_NODE},
+    {"cluster setup",
+     USE("cluster init") ", then \"muster cluster join\" on the other nodes"},
+    {"cluster auth", ADD_NODE},
+    {"cluster verify", USE("verify")},
+    {"node unstandby", USE("node online")},
+    {"node unmaintenance", USE("node ready")},
+    {"node remove", USE("cluster remove")},
+    {"resource create", USE("configure primitive")},
+    {"resource delete", USE("configure delete")},
+    {"resource remove", USE("configure delete")},
+    {"resource enable", USE("resource start")},
+    {"resource disable", USE("resource stop")},
+    {"resource config", USE("configure show")},
+    {"resource update", USE("resource param ID set NAME VALUE")},
+    {"resource defaults", USE("configure rsc_defaults")},
+    {"resource group", USE("configure group")},
+    {"resource ungroup", USE("configure delete")},
+    {"resource clone", USE("configure clone")},
+    {"resource unclone", USE("configure delete")},
+    {"resource promotable", USE("configure ms")},
+    {"template", FROM_FILE},
 };
 
 const size_t mu_refused_count =

@@ -19,6 +19,7 @@
 #include "tools/common/arguments.h"
 #include "tools/common/capture.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/machines.h"
 #include "tools/common/muster_status.h"
@@ -101,16 +102,15 @@ read_words(struct report *report, int argc, char **argv)
     int64_t span_ms;
 
     if (argc > 0) {
-        return mu_tool_usage(report->tool, "unexpected argument \"%s\"", argv[0]);
+        return mu_error_unexpected(report->tool, argv[0]);
     }
     report->output = mu_arguments_text(report->tool, "--output");
     if (from && mu_text_parse_user_duration(from, &span_ms) == 0) {
         report->from_ms = mu_tool_now_ms() - span_ms;
     } else if (from && mu_time_parse(from, &report->from_ms)) {
-        return mu_tool_usage(report->tool,
-                             "--from %s: is neither a span such as 2h "
-                             "nor a time such as 2026-11-22T09:00:00Z",
-                             from);
+        return mu_error_invalid(report->tool, from, "--from",
+                                "a duration such as 2h, or a time such as "
+                                "2026-11-22T09:00:00Z");
     }
     return MU_TOOL_OK;
 }
@@ -130,8 +130,8 @@ begin(struct report *report)
     mu_text_format(report->top, sizeof(report->top),
                    "/tmp/muster-report.XXXXXX");
     if (!mkdtemp(report->top)) {
-        return mu_tool_fail(report->tool, "/tmp: no folder can be made: %s",
-                            strerror(errno));
+        return mu_error_file(report->tool, "create a directory in", "/tmp",
+                             -errno);
     }
     return MU_TOOL_OK;
 }
@@ -144,7 +144,7 @@ ask(struct report *report, json_t *request)
 
     if (mu_client_ask_on(report->tool, report->ipc, request, ANSWER_MS,
                          &answer) != MU_TOOL_OK) {
-        mu_text_buffer_add(&report->manifest, "musterd refused: %s\n",
+        mu_text_buffer_add(&report->manifest, "request to musterd failed: %s\n",
                            answer.text ? answer.text : "no answer");
         return NULL;
     }
@@ -169,7 +169,7 @@ write_file(struct report *report, const char *file, const char *text,
                    file);
     error = mu_tool_write_file(path, text, size);
     if (error) {
-        mu_text_buffer_add(&report->manifest, "%s: left out: %s\n", file,
+        mu_text_buffer_add(&report->manifest, "%s: omitted: %s\n", file,
                            strerror(-error));
     } else {
         mu_text_buffer_add(&report->manifest, "%s: %zu bytes\n", file, size);
@@ -191,7 +191,7 @@ add_cib(struct report *report)
             (struct mu_span){(const unsigned char *)json_string_value(xml),
                              json_string_length(xml)},
             &text, &err)) {
-        mu_text_buffer_add(&report->manifest, "cib.xml: left out: %s\n",
+        mu_text_buffer_add(&report->manifest, "cib.xml: omitted: %s\n",
                            err.text);
     } else if (text.data) {
         write_file(report, "cib.xml", text.data, text.length);
@@ -357,13 +357,13 @@ add_survey(struct report *report)
 
     if (mu_machines_ask(report->tool, report->ipc, NULL, &machines)) {
         mu_text_buffer_add(&report->manifest,
-                           "machines.json: they could not be asked\n");
+                           "machines.json: cannot query the nodes\n");
     }
     json_array_foreach(machines, i, one)
     {
         if (!json_is_object(json_object_get(one, "facts"))) {
             mu_text_buffer_add(&report->manifest,
-                               "machines.json: %s did not answer\n",
+                               "machines.json: node \"%s\" did not respond\n",
                                mu_field_text(one, "node"));
         }
     }
@@ -421,8 +421,7 @@ add_command(struct report *report, const char *file, const char *const *words)
 
     if (error) {
         mu_text_buffer_add(&report->manifest, "%s: %s: %s\n", file, words[0],
-                           error == -EIO ? "did not end well"
-                                         : strerror(-error));
+                           error == -EIO ? "command failed" : strerror(-error));
     }
     if (text && size > 0) {
         add_text(report, file, text, size);
@@ -471,14 +470,19 @@ add_manifest(struct report *report)
     mu_time_format(report->from_ms, from);
     mu_text_buffer_init(&text, &report->tool->arena);
     mu_text_buffer_add(&text,
-                       "%s\nmade by muster %s; logs since %s\n\nREMOVED\n",
+                       "%s\n"
+                       "created by muster %s; logs since %s\n"
+                       "\n"
+                       "REMOVED\n",
                        report->name, PACKAGE_VERSION, from);
     for (size_t i = 0; i < report->scrub.removed.count; i++) {
         mu_text_buffer_add(&text, "%s\n", report->scrub.removed.items[i]);
     }
     mu_text_buffer_add(&text,
-                       "Corosync's authkey is never looked at.\n"
-                       "\nCONTENT\n%s",
+                       "The Corosync authkey is never read.\n"
+                       "\n"
+                       "CONTENT\n"
+                       "%s",
                        report->manifest.data ? report->manifest.data : "");
     write_file(report, "MANIFEST", text.data, text.length);
 }
@@ -509,7 +513,7 @@ pack(struct report *report)
                                words, &text, &size);
 
     if (error) {
-        return mu_tool_fail(report->tool, "%s: cannot be written: %s", output,
+        return mu_tool_fail(report->tool, "cannot write \"%s\": %s", output,
                             text && size > 0 ? text : strerror(-error));
     }
     if (!mu_tool_answer(report->tool,
@@ -518,8 +522,8 @@ pack(struct report *report)
         mu_output_line(output);
     }
     mu_tool_say(report->tool,
-                "secrets are removed; read MANIFEST in it, and look it through "
-                "before you give it away");
+                "secrets were removed, as listed in the archive's MANIFEST; "
+                "review the report before you share it");
     return MU_TOOL_OK;
 }
 
@@ -560,7 +564,7 @@ mu_muster_report_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (mu_connection_open(NULL, ANSWER_MS, &report.ipc, &err)) {
         report.ipc = NULL;
-        mu_text_buffer_add(&report.manifest, "no answers of musterd: %s\n",
+        mu_text_buffer_add(&report.manifest, "cannot connect to musterd: %s\n",
                            err.text);
     }
     add_state(&report);

@@ -9,6 +9,7 @@
 #include "model/failcount.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
@@ -146,7 +147,8 @@ mu_muster_resource_maintenance(struct mu_tool *tool, int argc, char **argv)
     } else if (argc < 1 || argc > 2 ||
                (argc == 2 && strcmp(argv[1], "on") != 0 &&
                 strcmp(argv[1], "true") != 0)) {
-        return mu_tool_usage(tool, "name a resource, then on or off");
+        return mu_tool_usage(tool, "expected a resource, optionally followed "
+                                   "by \"on\" or \"off\"");
     }
     return run(tool, &change);
 }
@@ -160,7 +162,7 @@ mu_muster_resource_forget(struct mu_tool *tool, int argc, char **argv)
         argc--;
     }
     if (argc > 2) {
-        return mu_tool_usage(tool, "%s: is no word of this command", argv[2]);
+        return mu_error_unexpected(tool, argv[2]);
     }
     code =
         mu_request_send(tool, tool->datum,
@@ -182,8 +184,9 @@ mu_muster_resource_fail(struct mu_tool *tool, int argc, char **argv)
         json_decref(status);
     }
     if (!code && node && (!*node || strchr(node, ','))) {
-        return mu_tool_usage(tool, "%s: %s%s; name the node", argv[0],
-                             *node ? "runs on " : "runs nowhere", node);
+        return mu_tool_usage(tool, "resource \"%s\" is %s%s; specify a node",
+                             argv[0], *node ? "running on " : "not running",
+                             node);
     }
     if (!code) {
         code = mu_request_send(
@@ -258,10 +261,7 @@ mu_muster_resource_locate(struct mu_tool *tool, int argc, char **argv)
         json_t *locations = locations_build(status, argv[i]);
 
         if (!locations) {
-            code = mu_tool_fail(tool,
-                                "%s: there is no such resource; list "
-                                "them with: muster resource status",
-                                argv[i]);
+            code = mu_error_no_resource(tool, argv[i]);
             continue;
         }
         if (!tool->is_json) {
@@ -323,10 +323,7 @@ mu_muster_resource_status(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (argc > 0 && json_array_size(shown) == 0) {
-        code = mu_tool_fail(tool,
-                            "%s: there is no such resource; list them "
-                            "with: muster resource status",
-                            argv[0]);
+        code = mu_error_no_resource(tool, argv[0]);
     } else if (!mu_tool_answer(tool, json_incref(shown))) {
         json_array_foreach(shown, i, one)
         {
@@ -361,8 +358,9 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         return run(tool, &change);
     }
     if (argc != 3 || strcmp(argv[1], "show") != 0) {
-        return mu_tool_usage(tool, "say RESOURCE set NAME VALUE, RESOURCE "
-                                   "delete NAME or RESOURCE show NAME");
+        return mu_tool_usage(tool, "expected \"RESOURCE set NAME VALUE\", "
+                                   "\"RESOURCE delete NAME\" or \"RESOURCE "
+                                   "show NAME\"");
     }
     code = mu_cib_edit_open(tool, false, &edit);
     if (code) {
@@ -373,8 +371,8 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         mu_json_result_value(tool, NULL, argv[2], value);
     } else {
         code = mu_tool_fail(tool,
-                            "%s: %s does not set it; see: muster "
-                            "configure show %s",
+                            "\"%s\" is not set for resource \"%s\"; run "
+                            "\"muster configure show %s\"",
                             argv[2], argv[0], argv[0]);
     }
     mu_cib_edit_close(&edit);
@@ -392,7 +390,8 @@ fail_count_set(struct mu_tool *tool, const struct fail_count *count,
     int32_t number;
 
     if (value && (mu_text_parse_score(value, &number) || number < 0)) {
-        return mu_tool_usage(tool, "%s: is no count", value);
+        return mu_error_invalid(tool, value, "the fail count",
+                                "a non-negative number or INFINITY");
     }
     return mu_request_send(tool, "attribute",
                            (const char *[]){"node", count->node, "name", name,
@@ -447,10 +446,10 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
     int own = is_set ? 4 : 3; /* Words before the operation. */
 
     if (argc < own || argc > own + 2) {
-        return mu_tool_usage(tool, "say RESOURCE show NODE, RESOURCE delete "
-                                   "NODE or RESOURCE set NODE NUMBER, and an "
-                                   "operation and its interval if you mean "
-                                   "one");
+        return mu_tool_usage(tool, "expected \"RESOURCE show NODE\", "
+                                   "\"RESOURCE delete NODE\" or \"RESOURCE set "
+                                   "NODE NUMBER\", optionally followed by an "
+                                   "operation and its interval");
     }
     count.resource = argv[0];
     count.node = argv[2];
@@ -458,8 +457,8 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
     count.op = count.has_op ? argv[own] : count.op;
     if (argc > own + 1 &&
         mu_text_parse_user_duration(argv[own + 1], &count.interval_ms)) {
-        return mu_tool_usage(tool, "%s: is no interval such as 10s",
-                             argv[own + 1]);
+        return mu_error_invalid(tool, argv[own + 1], "INTERVAL",
+                                "a duration such as 10s");
     }
     if (is_set) {
         return fail_count_set(tool, &count, argv[3]);
@@ -475,7 +474,10 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
                                (const char *[]){"resource", count.resource, "node",
                                                 count.node, NULL});
     }
-    return mu_tool_usage(tool, "%s: is none of show, delete, set", argv[1]);
+    return mu_tool_usage(tool,
+                         "unknown subcommand \"%s\": expected show, delete "
+                         "or set",
+                         argv[1]);
 }
 
 int

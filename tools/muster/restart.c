@@ -32,15 +32,15 @@ check(struct mu_tool *tool, const char *id, bool is_running, bool would_stop)
 {
     if (!is_running) {
         return mu_tool_fail(tool,
-                            "%s: does not run, so it cannot be restarted; "
-                            "start it with: muster resource start %s",
+                            "cannot restart resource \"%s\": it is not "
+                            "running; run \"muster resource start %s\"",
                             id, id);
     }
     return would_stop ? MU_TOOL_OK
                       : mu_tool_fail(tool,
-                                     "%s: would not be stopped: it is not "
-                                     "managed, in maintenance or blocked; see: "
-                                     "muster why %s",
+                                     "cannot restart resource \"%s\": it is "
+                                     "unmanaged, in maintenance or blocked; "
+                                     "run \"muster why %s\"",
                                      id, id);
 }
 
@@ -177,18 +177,19 @@ follow(struct mu_tool *tool, struct restart *restart)
                               is_well ? 1 : 0, "places", places));
         mu_time_span(mu_tool_now_ms() - began_ms, span);
         if (is_well) {
-            mu_tool_say(tool, "%s runs again on %s after %s", id, places,
-                        span);
+            mu_tool_say(tool, "%s restarted on %s in %s", id, places, span);
         } else if (!is_done) {
             code = mu_tool_fail(tool,
-                                "%s: is still being restarted; the cluster "
-                                "goes on with it; see: muster status",
+                                "timed out waiting for resource \"%s\" to "
+                                "restart; the restart continues in the "
+                                "background; run \"muster status\"",
                                 id);
         } else {
-            code = mu_tool_fail(tool, "%s: does not run as wanted%s%s; see: "
-                                      "muster why %s",
-                                id, reason ? ": " : "", reason ? reason : "",
-                                id);
+            code =
+                mu_tool_fail(tool,
+                             "resource \"%s\" did not restart "
+                             "successfully%s%s; run \"muster why %s\"",
+                             id, reason ? ": " : "", reason ? reason : "", id);
         }
     }
     if (status) {
@@ -221,8 +222,9 @@ mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (tool->file || tool->draft) {
-        return mu_tool_usage(tool, "only a cluster can restart something, not "
-                                   "a file or a draft");
+        return mu_tool_usage(tool, "restart requires a running cluster; it "
+                                   "cannot be used on a file or with "
+                                   "uncommitted changes");
     }
     restart.until = mu_moment_text(tool, mu_tool_now_ms() + RESTART_LIMIT_MS);
     if (tool->is_dry_run) {

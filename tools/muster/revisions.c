@@ -162,7 +162,7 @@ show_difference(struct mu_tool *tool, const struct told *from,
     if (!code) {
         mu_output_format("from %s\nto   %s\n%s", title(tool, from),
                          title(tool, to),
-                         text.data ? text.data : "there is no difference\n");
+                         text.data ? text.data : "no differences\n");
     }
     return code;
 }
@@ -181,8 +181,10 @@ mu_muster_revisions_diff(struct mu_tool *tool, int argc, char **argv)
     if (!code && argc == 1 && is_from_conflict(from.json)) {
         /* It was never in force, so there is no change since then to show. */
         if (!tool->is_json) {
-            mu_output_format("revision %s was kept from a conflict and is not in force;\n"
-                             "\"muster rollback %s\" would make these changes:\n",
+            mu_output_format("revision %s was saved from a conflict and is not "
+                             "applied;\n"
+                             "\"muster rollback %s\" would make these "
+                             "changes:\n",
                              from.name, from.name);
         }
         code = show_difference(tool, &to, &from);
@@ -211,8 +213,9 @@ restore(struct mu_cib_edit *edit, const struct told *told)
     from = mu_doc_first_named(mu_doc_root(doc), "configuration");
     if (!from || !old) {
         mu_doc_free(doc);
-        return mu_tool_fail(edit->tool, "revision %s: holds no configuration; "
-                                        "choose another one",
+        return mu_tool_fail(edit->tool,
+                            "revision %s contains no "
+                            "configuration; choose another revision",
                             told->name);
     }
     new = mu_doc_make_copy(edit->doc, from);
@@ -233,8 +236,9 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
         return code;
     }
     if (!mu_cib_edit_has_changed(edit)) {
-        mu_tool_say(tool, "nothing to change: the configuration is as it was "
-                          "at revision %s",
+        mu_tool_say(tool,
+                    "nothing to change: the configuration already "
+                    "matches revision %s",
                     told->name);
         return MU_TOOL_OK;
     }
@@ -249,10 +253,12 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
         }
     }
     if (!tool->is_dry_run &&
-        !mu_tool_ask(tool, mu_text_make(&tool->arena,
-                                        "go back to revision %s", told->name))) {
-        return mu_tool_fail(tool, "revision %s: not gone back to, nothing has "
-                                  "changed; to do it say --yes",
+        !mu_tool_ask(tool,
+                     mu_text_make(&tool->arena, "Roll back to revision %s",
+                                  told->name))) {
+        return mu_tool_fail(tool,
+                            "confirmation required to roll back to "
+                            "revision %s; nothing was changed; use --yes",
                             told->name);
     }
     code = mu_cib_edit_commit(edit);
@@ -268,7 +274,8 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (tool->file) {
-        return mu_tool_usage(tool, "a file has no revisions; leave --file out");
+        return mu_tool_usage(tool, "a file has no revisions; omit --file and "
+                                   "unset CIB_file");
     }
     tool->draft = NULL;
     code = fetch(tool, argv[0], &told);
@@ -298,9 +305,9 @@ mu_muster_revisions_moved(struct mu_tool *tool, const char *since)
     }
     current = mu_field_text(answer, "current");
     (void)mu_tool_fail(tool,
-                       "the configuration has moved on from revision %s to "
-                       "%s, nothing has changed; look at the difference with: "
-                       "muster diff %s",
+                       "the configuration was modified after revision %s and "
+                       "is now at revision %s; nothing was changed; run "
+                       "\"muster diff %s\" to see the differences",
                        since, current ? current : "none", since);
     json_array_foreach(json_object_get(answer, "revisions"), i, one)
     {

@@ -9,6 +9,7 @@
 #include "sys/spawn.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -30,8 +31,8 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     }
     if (argc > 0) {
         return mu_tool_fail(tool,
-                            "%s: other nodes are not reached from here; say "
-                            "it there, or: ssh %s %s cluster %s",
+                            "cannot control node \"%s\" remotely; run the "
+                            "command on that node: ssh %s %s cluster %s",
                             argv[0], argv[0], tool->program, verb);
     }
     if (is_leaving) {
@@ -46,8 +47,8 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     }
     if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {
         return mu_tool_fail(tool,
-                            "systemctl %s musterd failed; look at: systemctl "
-                            "status musterd",
+                            "\"systemctl %s musterd\" failed; run \"systemctl "
+                            "status musterd\"",
                             verb);
     }
     if (tool->is_waiting && strstr(verb, "start")) {
@@ -71,8 +72,9 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
     struct mu_connection *ipc;
 
     if (argc > 1 || (argc == 1 && mu_text_parse_user_duration(argv[0], &wait_ms))) {
-        return mu_tool_usage(tool, "%s: is no span of time such as 30 or 2min",
-                             argv[argc - 1]);
+        return argc > 1 ? mu_error_unexpected(tool, argv[1])
+                        : mu_error_invalid(tool, argv[0], "the timeout",
+                                           "a duration such as 30 or 2min");
     }
     end_ms = mu_tool_now_ms() + wait_ms;
     while (mu_tool_now_ms() < end_ms) {
@@ -92,8 +94,8 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
         (void)usleep(PAUSE_US);
     }
     return mu_tool_fail(tool,
-                        "the cluster does not answer after %lld s; look at: "
-                        "systemctl status musterd corosync",
+                        "timed out after %lld s waiting for the cluster to "
+                        "start; run \"systemctl status musterd corosync\"",
                         (long long)(wait_ms / 1000));
 }
 

@@ -92,7 +92,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
                             program, WTERMSIG(status));
     }
     if (status < 0 || WEXITSTATUS(status) == 127) {
-        return mu_tool_fail(tool, "%s cannot be run; install the package again",
+        return mu_tool_fail(tool, "cannot run \"%s\"; reinstall the package",
                             program);
     }
     return WEXITSTATUS(status);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "tools/common/draft.h"
+#include "tools/common/error.h"
 #include "tools/shell/session.h"
 
 static bool
@@ -26,16 +27,17 @@ mu_shadow_folder(struct mu_tool *tool, const char *name)
 
     if (!is_name(name)) {
         (void)mu_tool_fail(tool,
-                           "%s: no copy can be called so; take letters, "
-                           "digits, '-', '_' and '.'",
+                           "invalid shadow copy name \"%s\": use only letters, "
+                           "digits, \"-\", \"_\" and \".\"",
                            name);
         return NULL;
     }
     folder = mu_session_home(tool, "XDG_STATE_HOME", ".local/state",
                              mu_text_make(&tool->arena, "shadow/%s", name));
     if (!folder) {
-        (void)mu_tool_fail(tool, "there is no place for copies; set HOME or "
-                                 "XDG_STATE_HOME to a folder that you own");
+        (void)mu_tool_fail(tool, "cannot store shadow copies: no usable "
+                                 "directory; set HOME or XDG_STATE_HOME to a "
+                                 "directory that you own");
     }
     return folder;
 }
@@ -53,9 +55,7 @@ mu_shadow_path(struct mu_tool *tool, const char *name)
         return mu_draft_path(tool, folder);
     }
     nearest = mu_tool_nearest(name, mu_shadow_names(tool));
-    (void)mu_tool_fail(tool, "%s: there is no such copy%s%s%s; see: cib list",
-                       name, nearest ? "; did you mean " : "",
-                       nearest ? nearest : "", nearest ? "?" : "");
+    (void)mu_error_not_found(tool, "shadow copy", name, nearest, "cib list");
     return NULL;
 }
 

@@ -208,8 +208,7 @@ print_state(struct mu_tool *tool, const struct call *call)
     } else if (!json_is_object(json_object_get(machine, "facts"))) {
         code = mu_pcmk_result_error(
             tool, machine ? MU_PCMK_TIMEOUT : MU_PCMK_NOT_THERE, "%s",
-            machine ? "the node does not answer"
-                    : "there is no node of that name");
+            machine ? "the node is not responding" : "node not found");
     } else {
         code = state_find(tool, node, &state);
     }

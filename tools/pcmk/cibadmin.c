@@ -148,14 +148,13 @@ user_become(const char *name)
     int error = mu_act_as_now(name);
 
     if (error == -ENOENT) {
-        (void)fprintf(stderr, "cibadmin: --user=%s: there is no such user\n",
-                      name);
+        (void)fprintf(stderr, "cibadmin: user \"%s\" not found\n", name);
         return MU_PCMK_NO_USER;
     }
     if (error) {
         (void)fprintf(stderr,
-                      "cibadmin: --user=%s: %s; only root can ask for "
-                      "others\n",
+                      "cibadmin: cannot act as user \"%s\": %s; --user "
+                      "requires root\n",
                       name, strerror(-error));
         return MU_PCMK_NO_RIGHT;
     }
@@ -225,7 +224,7 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
                                  "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
                                  mu_pcmk_cibadmin_options, NULL)) != -1) {
         if (letter == '?') {
-            return usage("an option is unknown or lacks its value");
+            return usage("unknown option or missing option value");
         }
         if (letter == 'a') {
             call->what = letter;
@@ -243,7 +242,8 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
     }
     if (call->access_form &&
         !mu_names_is_among(call->access_form, "auto namespace text color")) {
-        return usage("--show-access takes auto, color, text or namespace");
+        return usage("invalid value for --show-access: expected auto, color, "
+                     "text or namespace");
     }
     if (call->is_dangerous && !call->is_forced) {
         (void)fputs(
@@ -455,8 +455,8 @@ user_apply(const struct mu_tool *tool, const struct call *call)
         return MU_PCMK_USAGE;
     }
     if (call->access_form && !tool->file) {
-        return usage("--show-access works on a file; for a cluster use: muster "
-                     "configure access");
+        return usage("--show-access works only on a file; for a cluster, run "
+                     "\"muster configure access\"");
     }
     if (call->access_form || !call->user) {
         return MU_PCMK_OK;

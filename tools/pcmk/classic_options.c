@@ -279,8 +279,8 @@ take_letter(struct mu_arena *arena, struct mu_classic_call *call, char letter,
         call->has_cgi_head = true;
         break;
     case 'W':
-        call->trouble = "-W: no program is run for events; a program can read "
-                        "them from: muster events --follow";
+        call->trouble = "-W is not supported; to process events, use \"muster "
+                        "events --follow\"";
         break;
     default:
         break; /* -V, -j, -N change nothing here. */
@@ -308,9 +308,11 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
         call->is_html = strcmp(value, "html") == 0;
         if (!call->is_xml && !call->is_html && strcmp(value, "text") != 0 &&
                    strcmp(value, "console") != 0) {
-            call->trouble = mu_text_make(
-                arena, "--output-as %s: is neither console, text, html nor xml",
-                value);
+            call->trouble =
+                mu_text_make(arena,
+                             "invalid value \"%s\" for --output-as: expected "
+                             "console, text, html or xml",
+                             value);
         }
     } else if (strcmp(name, "output-to") == 0) {
         call->output = strcmp(value, "-") == 0 ? NULL : value;
@@ -369,19 +371,19 @@ finish(struct mu_arena *arena, struct mu_classic_call *call)
     call->is_parsed = !call->trouble;
     choices_apply(arena, call);
     if ((call->has_cgi_head || call->title || call->style) && !call->is_html) {
-        call->trouble = "--html-...: goes with --output-as=html";
+        call->trouble = "the --html-* options require --output-as=html";
     }
     if (call->trouble || !call->is_kept) {
         return;
     }
     if (call->observer) {
-        call->trouble = "-E: no program is run for events; a program can read "
-                        "them from: muster events --follow";
+        call->trouble = "-E is not supported; to process events, use \"muster "
+                        "events --follow\"";
     } else if (!call->output) {
-        call->trouble = "-d: needs a file to keep up to date: --output-to=FILE";
+        call->trouble = "-d requires --output-to=FILE";
     } else if (call->is_xml) {
-        call->trouble = "-d: keeps text and HTML up to date; for XML call it "
-                        "each time";
+        call->trouble = "-d supports only text and HTML output; for XML, run "
+                        "crm_mon without -d";
     }
 }
 
@@ -395,7 +397,7 @@ mu_classic_options_read(struct mu_arena *arena, int argc,
 
         if (word[0] != '-' || word[1] == '\0') {
             call->trouble =
-                mu_text_make(arena, "%s: is no option of crm_mon", word);
+                mu_text_make(arena, "unknown crm_mon option \"%s\"", word);
             break;
         }
         if (word[1] == '-') {
@@ -463,15 +465,15 @@ mu_classic_options_read_words(struct mu_arena *arena, int argc,
         if (!letters) {
             call->trouble = mu_text_make(
                 arena,
-                "%s: is no word of status; there are: bynode inactive ops "
-                "timing failcounts verbose quiet xml simple tickets noheaders "
-                "detail brief full",
+                "unexpected argument \"%s\": expected bynode, inactive, ops, "
+                "timing, failcounts, verbose, quiet, xml, simple, tickets, "
+                "noheaders, detail, brief or full",
                 argv[i]);
         }
         for (; letters && *letters; letters++) {
             if (!find_letter(*letters)) {
-                call->trouble = mu_text_make(
-                    arena, "-%c: is no option of status", *letters);
+                call->trouble =
+                    mu_text_make(arena, "unknown option \"-%c\"", *letters);
                 break;
             }
             take_letter(arena, call, *letters, NULL);
@@ -479,7 +481,7 @@ mu_classic_options_read_words(struct mu_arena *arena, int argc,
     }
     finish(arena, call);
     if (call->is_kept) {
-        call->trouble = "-d: is no option of status; crm_mon has it";
+        call->trouble = "-d is not supported by status; use \"crm_mon -d\"";
     }
     call->is_repeated = false;
 }

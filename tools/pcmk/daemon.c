@@ -43,12 +43,12 @@ static const struct {
     const char *about;
 } daemons[] = {
     {"pacemaker-based", MU_SCOPE_CLUSTER, based_names,
-     "Options of the configuration's store"},
+     "Cluster Information Base options"},
     {"pacemaker-controld", MU_SCOPE_CLUSTER, controld_names,
-     "Options of the coordinator"},
-    {"pacemaker-schedulerd", MU_SCOPE_CLUSTER, NULL, "Options of the planner"},
+     "Controller options"},
+    {"pacemaker-schedulerd", MU_SCOPE_CLUSTER, NULL, "Scheduler options"},
     {"pacemaker-fenced", MU_SCOPE_DEVICE, NULL,
-     "Parameters that every fence device takes"},
+     "Parameters common to all fence devices"},
 };
 
 static const struct {
@@ -63,7 +63,7 @@ static const struct {
     {"crm_resource", "primitive", MU_SCOPE_RESOURCE, "primitive-meta",
      "Meta attributes of primitive resources"},
     {"crm_resource", "fencing", MU_SCOPE_DEVICE, "fence-attributes",
-     "Parameters that every fence device takes"},
+     "Parameters common to all fence devices"},
 };
 
 enum { LISTS_COUNT = sizeof(lists) / sizeof(lists[0]) };
@@ -307,8 +307,8 @@ mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (argc != 2 || strcmp(argv[1], "metadata") != 0) {
         (void)fprintf(stderr,
-                      "%s: answers to \"metadata\" and \"version\" only; the "
-                      "cluster runs as musterd\n",
+                      "%s: only \"metadata\" and \"version\" are supported; "
+                      "the cluster daemon is musterd\n",
                       tool->program);
         return MU_PCMK_USAGE;
     }

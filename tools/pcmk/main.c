@@ -82,22 +82,23 @@ static const struct {
     const char *advice;
 } refusals[] = {
     {"stonith_admin", "--unfence -U",
-     "nodes are let in by themselves when they return"},
+     "nodes are unfenced automatically when they rejoin"},
     {"stonith_admin", "--query -Q --list-targets -s",
-     "to ask the devices use: muster fence check"},
+     "use \"muster fence check\" to query the devices"},
     {"stonith_admin", "--register -R --deregister -D",
-     "devices stand in the configuration; use: muster configure primitive"},
+     "fence devices are part of the configuration; use \"muster configure "
+     "primitive\""},
     {"stonith_admin", "--register-level -r --deregister-level -d",
-     "levels stand in the configuration; use: muster configure "
-     "fencing_topology"},
+     "fencing levels are part of the configuration; use \"muster configure "
+     "fencing_topology\""},
     {"stonith_admin", "--delay -y",
-     "a delay belongs to the device; set its pcmk_delay_base"},
+     "set pcmk_delay_base on the fence device instead"},
     {"pacemakerd", "--shutdown -S",
-     "to stop the cluster on this node use: muster cluster stop"},
+     "use \"muster cluster stop\" to stop the cluster on this node"},
     {"pacemakerd", "--standby -s",
-     "to keep services off this node use: muster node standby"},
+     "use \"muster node standby\" to keep resources off this node"},
     {"pacemakerd", "--foreground -f --pid-file -p",
-     "to start the cluster on this node use: muster cluster start"},
+     "use \"muster cluster start\" to start the cluster on this node"},
 };
 
 /* Says of each refused option what to do instead. */
@@ -112,8 +113,8 @@ advise(const char *program, int argc, char **argv)
         for (size_t k = 0; k < sizeof(refusals) / sizeof(refusals[0]); k++) {
             if (strcmp(refusals[k].program, program) == 0 &&
                 mu_names_is_among(word, refusals[k].options)) {
-                (void)fprintf(stderr, "%s: %s: %s\n", program, word,
-                              refusals[k].advice);
+                (void)fprintf(stderr, "%s: %s is not supported; %s\n", program,
+                              word, refusals[k].advice);
             }
         }
     }
@@ -123,9 +124,9 @@ advise(const char *program, int argc, char **argv)
 static int
 help(const char *program, const struct option *options)
 {
-    (void)printf("Usage:\n  %s [OPTION...]\n\nAnswers as that of "
-                 "Pacemaker " MU_PCMK_PEER_VERSION
-                 " does; what it cannot do it refuses.\n\n"
+    (void)printf("Usage:\n  %s [OPTION...]\n\nCompatible with the "
+                 "same command of Pacemaker " MU_PCMK_PEER_VERSION
+                 "; unsupported options are rejected.\n\n"
                  "Options:\n",
                  program);
     for (; options->name; options++) {
@@ -193,7 +194,7 @@ main(int argc, char **argv)
         tool.file = mu_pcmk_shadow_path(&tool, shadow);
         if (!tool.file) {
             (void)fprintf(stderr,
-                          "%s: CIB_shadow=%s: no copy can be called so\n",
+                          "%s: invalid shadow copy name \"%s\" in CIB_shadow\n",
                           tool.program, shadow);
             return MU_PCMK_NOT_THERE;
         }
@@ -219,7 +220,7 @@ main(int argc, char **argv)
             return code;
         }
     }
-    (void)fprintf(stderr, "%s: is none of the commands that agents call\n",
+    (void)fprintf(stderr, "%s: not a supported Pacemaker command\n",
                   tool.program);
     mu_arena_done(&tool.arena);
     return code;

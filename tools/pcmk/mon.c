@@ -50,7 +50,7 @@ keep(struct mu_tool *tool, const struct mu_classic_call *call, int lock)
 static int
 refuse(const char *path)
 {
-    (void)fprintf(stderr, "crm_mon: %s: cannot be written: %s\n", path,
+    (void)fprintf(stderr, "crm_mon: cannot write \"%s\": %s\n", path,
                   strerror(errno));
     return MU_PCMK_ERROR;
 }
@@ -70,7 +70,8 @@ keep_begin(struct mu_tool *tool, const struct mu_classic_call *call)
         return refuse(path);
     }
     if (call->pid_file && flock(lock, LOCK_EX | LOCK_NB) < 0) {
-        (void)fprintf(stderr, "crm_mon: runs already, see %s\n", path);
+        (void)fprintf(stderr, "crm_mon: already running (PID file \"%s\")\n",
+                      path);
         return MU_PCMK_OK;
     }
     if (page_make(call->output) < 0) {
@@ -104,35 +105,34 @@ help(void)
         "Usage:\n"
         "  crm_mon [OPTION...]\n"
         "\n"
-        "Shows the state of the cluster in a form that does not change.\n"
+        "Show the cluster status in the format of Pacemaker.\n"
         "\n"
-        "  -1, --one-shot              Show it once (always so)\n"
-        "  -r, --inactive              Resources that run nowhere too\n"
-        "  -n, --group-by-node         Resources by node\n"
-        "  -f, --failcounts            How often resources failed\n"
-        "  -o, --operations            History of operations\n"
-        "  -t, --timing-details        The same with times\n"
-        "  -c, --tickets               Tickets\n"
+        "  -1, --one-shot              Show the status once (always on)\n"
+        "  -r, --inactive              Include inactive resources\n"
+        "  -n, --group-by-node         Group resources by node\n"
+        "  -f, --failcounts            Show fail counts\n"
+        "  -o, --operations            Show the operation history\n"
+        "  -t, --timing-details        Show it with timing details\n"
+        "  -c, --tickets               Show tickets\n"
         "  -m, --fence-history=LEVEL   0 none, 1 failed and pending, 2 all\n"
-        "  -L, --neg-locations         Constraints that keep resources off\n"
-        "  -A, --show-node-attributes  Attributes of nodes\n"
-        "  -D, --hide-headers          No headings\n"
-        "  -R, --show-detail           Ids of nodes, every instance\n"
-        "  -j, --pending               Operations in flight (always so)\n"
-        "  -s, --simple-status         One line for monitoring\n"
-        "  -I, --include=SECTIONS      Choose sections\n"
-        "  -U, --exclude=SECTIONS      Leave sections out\n"
-        "  --node=NODE --resource=ID   Only this one\n"
+        "  -L, --neg-locations         Show negative location constraints\n"
+        "  -A, --show-node-attributes  Show node attributes\n"
+        "  -D, --hide-headers          Hide headers\n"
+        "  -R, --show-detail           Show node IDs and all instances\n"
+        "  -j, --pending               Show pending operations (always on)\n"
+        "  -s, --simple-status         Print one line for monitoring\n"
+        "  -I, --include=SECTIONS      Include these sections\n"
+        "  -U, --exclude=SECTIONS      Exclude these sections\n"
+        "  --node=NODE --resource=ID   Show only this node or resource\n"
         "  --output-as=console|text|html|xml\n"
         "  --output-to=FILE\n"
-        "  -h, --as-html=FILE          Both for a web page\n"
-        "  -d, --daemonize             Go on in the background, and renew "
-        "FILE\n"
-        "  -i, --interval=TIME         How often (5s)\n"
-        "  -p, --pid-file=FILE         Where its process id is kept\n"
-        "  -X, --as-xml                The document of old\n"
+        "  -h, --as-html=FILE          Write HTML to FILE\n"
+        "  -d, --daemonize             Update FILE in the background\n"
+        "  -i, --interval=TIME         Update interval (default: 5s)\n"
+        "  -p, --pid-file=FILE         Write the process ID to FILE\n"
+        "  -X, --as-xml                Print XML in the legacy format\n"
         "\n"
-        "CIB_file or CIB_shadow in the environment names a file to show instead.");
+        "Set CIB_file or CIB_shadow to show a file instead of the cluster.");
     return MU_PCMK_OK;
 }
 
@@ -185,8 +185,9 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
         return keep_begin(tool, &call);
     }
     if (call.is_repeated && isatty(STDOUT_FILENO) && !tool->file) {
-        (void)fprintf(stderr, "crm_mon: shown once; for a page that renews "
-                              "itself use: muster status --watch\n");
+        (void)fprintf(stderr, "crm_mon: interactive mode is not supported; use "
+                              "\"muster status --watch\" for a continuously "
+                              "updated display\n");
     }
     code = mu_classic_run(tool, &call);
     if (code == MU_TOOL_NO_DAEMON) {

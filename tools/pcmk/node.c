@@ -58,8 +58,9 @@ remove_node(struct mu_tool *tool, const json_t *nodes, const char *name)
 
     if (mu_field_is_true(node, "member") && !tool->is_forced) {
         (void)fprintf(stderr,
-                      "crm_node: %s: is in the cluster; stop it there "
-                      "first, or say --force\n",
+                      "crm_node: cannot remove node \"%s\": it is an active "
+                      "member; stop the cluster on that node first, or use "
+                      "--force\n",
                       name);
         return MU_PCMK_ERROR;
     }

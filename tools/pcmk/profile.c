@@ -54,8 +54,8 @@ mu_pcmk_profile_run(struct mu_tool *tool, const char *folder, int64_t repeats)
     int count = scandir(folder, &entries, is_situation, alphasort);
 
     if (count < 0) {
-        (void)fprintf(stderr, "crm_simulate: --profile: %s: cannot be read\n",
-                      folder);
+        (void)fprintf(
+            stderr, "crm_simulate: cannot read \"%s\" for --profile\n", folder);
         return MU_PCMK_NOT_THERE;
     }
     (void)puts("Timings:");

@@ -363,8 +363,8 @@ mu_pcmk_shadow_run(struct mu_tool *tool, int argc, char **argv)
     call.path = mu_pcmk_shadow_path(tool, call.name);
     if (!call.path) {
         return fail(*call.name ? MU_PCMK_USAGE : MU_PCMK_NOT_THERE,
-                    "crm_shadow: the name of a copy must not be empty or "
-                    "contain \"/\"");
+                    "crm_shadow: the name of a shadow copy must not be empty "
+                    "or contain \"/\"");
     }
     call.prompt = mu_text_make(&tool->arena, "shadow[%.40s] # ", call.name);
     /* What copies are made of, and committed to. */

@@ -168,8 +168,8 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
         case LONG_TOLERANCE:
             if (mu_text_parse_user_duration(optarg, c == 't' ? &call->timeout_ms
                                                              : &call->tolerance_ms) < 0) {
-                (void)fprintf(stderr, "stonith_admin: \"%s\": is no time\n",
-                              optarg);
+                (void)fprintf(
+                    stderr, "stonith_admin: invalid duration \"%s\"\n", optarg);
                 return MU_PCMK_USAGE;
             }
             break;
@@ -183,18 +183,17 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
         }
     }
     if (call->what == 0 || optind < argc) {
-        (void)fprintf(stderr, "stonith_admin: say --reboot, --fence, "
-                              "--confirm or --history, and the node\n");
+        (void)fprintf(stderr, "stonith_admin: expected --reboot, --fence, "
+                              "--confirm or --history, followed by a node\n");
         return MU_PCMK_USAGE;
     }
     if (call->options && call->what != 'K') {
-        (void)fprintf(stderr, "stonith_admin: --option: goes with --validate; "
-                              "devices are resources of the cluster\n");
+        (void)fprintf(stderr, "stonith_admin: --option requires --validate; "
+                              "configure fence devices as cluster resources\n");
         return MU_PCMK_USAGE;
     }
     if ((call->what == 'M' || call->what == 'K') && !call->agent) {
-        (void)fprintf(stderr, "stonith_admin: which agent? Name one with "
-                              "--agent\n");
+        (void)fprintf(stderr, "stonith_admin: missing option --agent\n");
         return MU_PCMK_USAGE;
     }
     return MU_PCMK_OK;
@@ -276,15 +275,17 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
         }
         if (strcmp(word, "failed") == 0) {
             (void)fprintf(stderr,
-                          "%s: %s: not fenced: it was found to be down "
-                          "or back; see: muster status\n",
+                          "%s: node \"%s\" was not fenced: it was found to be "
+                          "down already, or it has rejoined; run \"muster "
+                          "status\"\n",
                           tool->program, call->node);
             return MU_PCMK_ERROR;
         }
         if (mu_tool_now_ms() - begin_ms > call->timeout_ms) {
             (void)fprintf(stderr,
-                          "%s: %s: not fenced in time; it goes on, see: "
-                          "muster status\n",
+                          "%s: timed out waiting for node \"%s\" to be fenced; "
+                          "fencing is still in progress; run \"muster "
+                          "status\"\n",
                           tool->program, call->node);
             return MU_PCMK_TIMEOUT;
         }
@@ -573,8 +574,8 @@ mu_pcmk_stonith_dlm(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (!read_dlm(argc, argv, &id, &failed_s)) {
-        (void)fprintf(stderr, "dlm_stonith: say -n NODE-ID -t TIME, or node= "
-                              "and fail_time= on standard input\n");
+        (void)fprintf(stderr, "dlm_stonith: expected -n NODE-ID -t TIME, or "
+                              "node= and fail_time= on standard input\n");
         return MU_PCMK_USAGE;
     }
     code = mu_pcmk_nodes(tool, &nodes);
@@ -590,7 +591,7 @@ mu_pcmk_stonith_dlm(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (!call.node) {
-        (void)fprintf(stderr, "dlm_stonith: no node has the id %lld\n",
+        (void)fprintf(stderr, "dlm_stonith: node ID %lld not found\n",
                       (long long)id);
         return MU_PCMK_NOT_THERE;
     }

@@ -44,11 +44,11 @@ one_strike(struct mu_tool *tool, const struct mu_doc_element *one)
     return history && strstr(mu_doc_get(one, "id"), "_last_failure_")
                ? mu_request_send(tool, "cleanup",
                                  (const char *[]){"resource",
-                                                  mu_doc_get(history, "id"), "node",
-                                                  node, NULL})
-               : mu_tool_fail(tool, "one result cannot be deleted alone; delete "
-                                    "its <lrm_resource>, or say: crm_resource "
-                                    "--refresh");
+                                                  mu_doc_get(history, "id"),
+                                                  "node", node, NULL})
+               : mu_tool_fail(tool, "cannot delete a single operation result; "
+                                    "delete its <lrm_resource>, or run "
+                                    "\"crm_resource --refresh\"");
 }
 
 int

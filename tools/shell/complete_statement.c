@@ -183,7 +183,7 @@ offer_option(const struct mu_complete *complete,
     if (!is_given(complete, name)) {
         mu_complete_offer(complete, with_equals(complete, name),
                           mu_text_make(&complete->tool->arena, "%s%s%s%s",
-                                       option->help, usual ? " (usual: " : "",
+                                       option->help, usual ? " (default: " : "",
                                        usual ? usual : "", usual ? ")" : ""));
     }
 }
@@ -245,10 +245,10 @@ offer_actions(const struct mu_complete *complete, const struct mu_doc *agent)
 
         if (name && strcmp(name, "meta-data") != 0) {
             mu_complete_offer(complete, name,
-                              timeout
-                                  ? mu_text_make(&complete->tool->arena,
-                                                 "advised: timeout=%s", timeout)
-                                  : NULL);
+                              timeout ? mu_text_make(&complete->tool->arena,
+                                                     "recommended: timeout=%s",
+                                                     timeout)
+                                      : NULL);
         }
     }
 }
@@ -283,7 +283,7 @@ offer_advice(const struct mu_complete *complete, const struct mu_doc *agent)
                 mu_complete_offer(complete,
                                   mu_text_make(&complete->tool->arena, "%s=%s",
                                                names[i], value),
-                                  "advised by the agent");
+                                  "recommended by the agent");
             }
         }
         return;
@@ -312,12 +312,12 @@ static void
 offer_sections(const struct mu_complete *complete, const char *sections)
 {
     static const char *const notes[][2] = {
-        {"params", "parameters of the agent"},
-        {"meta", "how the cluster treats it"},
-        {"utilization", "what it takes of a node, or a node has"},
+        {"params", "agent parameters"},
+        {"meta", "meta-attributes"},
+        {"utilization", "capacity that a resource requires or a node provides"},
         {"op", "an operation: monitor, start, stop, ..."},
-        {"operations", "id of all operations"},
-        {"attributes", "attributes of the node"},
+        {"operations", "ID of the operation set"},
+        {"attributes", "node attributes"},
     };
 
     for (size_t i = 0; i < sizeof(notes) / sizeof(notes[0]); i++) {
@@ -455,7 +455,7 @@ mu_complete_statement(const struct mu_complete *complete, const char *keyword)
                (strcmp(keyword, "rename") == 0 && count == 0)) {
         (void)mu_complete_offer_kind(complete, "ID");
     } else if (strcmp(keyword, "erase") == 0) {
-        mu_complete_offer(complete, "nodes", "the nodes, too");
+        mu_complete_offer(complete, "nodes", "also erase the nodes");
     } else if (count >= 1 && (strcmp(keyword, "acl_target") == 0 ||
                               strcmp(keyword, "acl_group") == 0)) {
         (void)mu_complete_offer_kind(complete, "ROLE");

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "tools/common/draft.h"
+#include "tools/common/error.h"
 
 /* Everything that is kept in a session, so that it can be removed. */
 static const char *const names[] = {"shadow", "events", "source", "options"};
@@ -24,8 +25,7 @@ mu_session_open(struct mu_tool *tool)
     }
     folder = mu_text_make(&tool->arena, "%s/muster-shell.XXXXXX", base);
     if (!mkdtemp(folder)) {
-        return mu_tool_fail(tool, "%s: %s; make room there", base,
-                            strerror(errno));
+        return mu_error_file(tool, "create a directory in", base, -errno);
     }
     tool->session = folder;
     return MU_TOOL_OK;
@@ -71,8 +71,8 @@ mu_session_set(struct mu_tool *tool, const char *name, const char *text)
 
     if (!tool->session) {
         return mu_tool_fail(tool,
-                            "this lasts as long as a shell; start one "
-                            "with: %s",
+                            "this command works only in the interactive shell; "
+                            "start it with \"%s\"",
                             tool->program);
     }
     if (!text) {
@@ -80,8 +80,7 @@ mu_session_set(struct mu_tool *tool, const char *name, const char *text)
     } else {
         error = mu_tool_write_file(place_of(tool, name), text, strlen(text));
     }
-    return error ? mu_tool_fail(tool, "%s: cannot be written: %s",
-                                place_of(tool, name), strerror(-error))
+    return error ? mu_error_file(tool, "write", place_of(tool, name), error)
                  : MU_TOOL_OK;
 }
 

@@ -75,7 +75,7 @@ run_child(struct shell *shell, struct words *words, bool in_draft)
     }
     child = mu_spawn_fork(&(struct mu_spawn_worker){0});
     if (child < 0) {
-        return mu_tool_fail(shell->tool, "no process can be started: %s",
+        return mu_tool_fail(shell->tool, "cannot start a process: %s",
                             strerror(-child));
     }
     if (child == 0) {
@@ -126,22 +126,21 @@ settle_draft(struct shell *shell)
     if (!shell->line && shell->has_failed_draft) {
         shell->code = mu_tool_fail(
             tool,
-            "%s: nothing has been committed, as a line failed; mend it "
-            "and run it again",
+            "%s: nothing was committed because a command failed; fix the error "
+            "and run the script again",
             shell->name);
         shell->has_failed = true;
         mu_draft_drop(tool, mu_session_draft(tool));
         return true;
     }
     if (!shell->line ||
-        mu_tool_ask(tool, "There are changes that are not committed. Commit "
-                          "them")) {
+        mu_tool_ask(tool, "There are uncommitted changes. Commit them")) {
         shell->code = run_child(shell, &words, true);
         shell->has_failed = shell->has_failed || shell->code;
         if (shell->line && has_draft(shell)) {
             return false; /* It was refused: they can be mended. */
         }
-    } else if (!mu_tool_ask(tool, "Drop them")) {
+    } else if (!mu_tool_ask(tool, "Discard them")) {
         return false;
     }
     mu_draft_drop(tool, mu_session_draft(tool));
@@ -181,14 +180,19 @@ descend(struct shell *shell, struct mu_arena *arena, const char *word)
     struct mu_command_find find;
 
     if (!mu_command_find(arena, NULL, word, &find) || !find.level) {
-        (void)mu_tool_fail(shell->tool, "%s: is no level; see: help", word);
+        (void)mu_tool_fail(shell->tool,
+                           "unknown level \"%s\"; run \"help\" to "
+                           "list the levels",
+                           word);
         return false;
     }
     if (is_in(shell, find.level)) {
         return true;
     }
     if (shell->depth == DEPTH_MAX) {
-        (void)mu_tool_fail(shell->tool, "%s: too deep; leave a level with: up",
+        (void)mu_tool_fail(shell->tool,
+                           "cannot enter level \"%s\": too many "
+                           "nested levels; run \"up\" first",
                            word);
         return false;
     }
@@ -548,7 +552,7 @@ run_terminal(struct shell *shell)
     shell->line = mu_line_open(shell->tool->program, history, complete, shell);
     if (!shell->line) {
         shell->code =
-            mu_tool_fail(shell->tool, "this terminal cannot be used (TERM=%s)",
+            mu_tool_fail(shell->tool, "unsupported terminal (TERM=%s)",
                          getenv("TERM") ? getenv("TERM") : "");
         return;
     }
@@ -558,7 +562,8 @@ run_terminal(struct shell *shell)
     (void)signal(SIGHUP, SIG_IGN);
     find_node(shell);
     if (!shell->tool->is_quiet) {
-        mu_output_format("Type help for the commands, quit to leave.\n");
+        mu_output_format("Type \"help\" for a list of commands, or \"quit\" to "
+                         "exit.\n");
     }
     while (!shell->is_over) {
         const char *text = "";
