@@ -147,9 +147,9 @@ class Case:
             name = re.sub(r":\d+$", "", name.rstrip(":.,"))
             if kind in KINDS and name not in self.names:
                 yield f"{kind} {name} is not in the input"
-        for name, where in re.findall(r"(\S+), which is placed on ([^\s,;]+)",
-                                      text):
-            if name in self.places and where not in self.places[name]:
+        for name, where, blocked in re.findall(
+                r"(\S+), which is placed on ([^\s,;]+)( but cannot)?", text):
+            if not blocked and where not in self.places.get(name, {where}):
                 yield f"{name} is not placed on {where}"
         for name in re.findall(r"with (\S+), which cannot run", text):
             if self.places.get(name, {None}) != {None}:
