@@ -388,6 +388,7 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
     const struct mu_snapshot *snapshot = waits->why->snapshot;
     const struct mu_action *action = &waits->why->plan->actions[index];
     const char *until = mu_why_spared(waits, index);
+    const char *cause = action->cause;
     struct mu_table_row *row = mu_table_add(table);
     const char *node = action->node == MU_PLAN_NONE
                            ? NULL
@@ -410,11 +411,13 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
                                         : "",
                      action->op.resource && node ? " on " : "", node ? node : "",
                      action->in_flight ? " (running)" : "");
-    row->cells[2].text =
-        until ? mu_text_make(table->arena, "after %s%s%s", until,
-                             action->cause ? ": " : "",
-                             action->cause ? action->cause : "")
-              : action->cause;
+    row->cells[2].text = mu_why_first_line(table->arena, &cause);
+    while (cause) {
+        mu_table_add(table)->cells[2].text = mu_why_step(table->arena, &cause);
+    }
+    if (until) {
+        mu_table_add(table)->cells[2].text = mu_text_make(table->arena, "after %s", until);
+    }
 }
 
 static void
@@ -487,9 +490,14 @@ write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
         const struct mu_plan_placement *one = &plan->after[i];
 
         if (one->role <= MU_ROLE_STOPPED && one->reason) {
+            const char *reason = one->reason;
+
             mu_text_buffer_add(text, "%s stays stopped: %s\n",
                                one->instance ? one->instance : one->resource,
-                               one->reason);
+                               mu_why_first_line(text->arena, &reason));
+            while (reason) {
+                mu_text_buffer_add(text, "  %s\n", mu_why_step(text->arena, &reason));
+            }
         }
     }
     for (uint32_t i = 0; i < plan->warnings_count; i++) {
