@@ -12,8 +12,8 @@ import time
 from cluster import AGENT, OPS, Cluster, LabError
 
 REFUSED = re.compile(r"not changed|nothing (has|was) changed|has no quorum"
-                     r"|too few nodes have"
-                     r" confirmed|does not run on this node|ask another one|^off$")
+                     r"|too few nodes have stored|has not stored the new membership"
+                     r"|is not running on this node|run the command on another node|^off$")
 PROPERTIES = {"a": "pe-input-series-max", "b": "pe-warn-series-max"}
 
 

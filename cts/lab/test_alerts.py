@@ -154,7 +154,7 @@ alert slow {PROGRAM} meta timeout=1h to {TOLD}.slow
         done = self.tool("alert", "test", node="node2")
         self.assertEqual(done.returncode, 4)
         self.assertIn(f"log to {TOLD}: sent", done.stdout)
-        self.assertIn("hangs to hangs: not done in time, killed", done.stdout)
+        self.assertIn("hangs to hangs: timed out and was killed", done.stdout)
         self.wait_told("node2", "node node2 member")
         self.done("alert", "test", "log", node="node2")
 

@@ -74,7 +74,7 @@ class Doubts(LabTest):
         self.lab.run("node2", "touch", "/run/stubborn")
         self.tool("node", "standby", "node2")
         self.lab.wait(lambda: "promote is blocked by a safety check: "
-                      "node node2 may have it promoted"
+                      "the resource might be promoted on node \"node2\""
                       in self.problems(), "status says why nobody takes over")
         self.assertEqual(self.primaries(), ["node2"])
 

@@ -31,8 +31,8 @@ OWN_LEVELS = {"cib", "cibstatus", "options", "ra", "history", "report"}
 # What this cluster would refuse, a dry run refuses with the same words.
 REFUSED = {
     "node fence": "fencing is disabled",
-    "node clearstate": "plainly not down",
-    "job retry": "no part of job 1 has failed",
+    "node clearstate": "it is a cluster member",
+    "job retry": "job 1 has no failed tasks",
 }
 
 # Commands that change the cluster, with words for them.

@@ -160,7 +160,7 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         try:
             lab.start_daemon("node1")
             # Its own disk may lack a job that the cluster has.
-            lab.wait(lambda: "has not received the state" in lab.shell(
+            lab.wait(lambda: "has not received the cluster state" in lab.shell(
                 "node1", "muster job show 999 --timeout 1 2>&1 || true"),
                 "it is not ready")
             late = self.start("job", "wait", number)

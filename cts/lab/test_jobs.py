@@ -97,7 +97,7 @@ class BadInput(JobTest):
         self.assertEqual(self.tool("job", "wait", number).returncode, 125)
 
     def test_words_that_make_no_sense_are_refused(self):
-        self.refused("not known", "job", "submit", "--after", "999999", "--", "true")
+        self.refused("job not found", "job", "submit", "--after", "999999", "--", "true")
         self.refused("expected a job ID", "job", "submit", "--after", "itself", "--", "true")
         self.refused("expected 1-N", "job", "submit", "--array", "0", "--", "true")
         self.refused('must follow "--"', "job", "submit", "true")
@@ -112,7 +112,7 @@ class BadInput(JobTest):
         self.good("configure", "load", "update", "-", text=(
             'primitive never ocf:muster:schedule params when="0 2 30 2 *" command=true\n'))
         self.settle()
-        self.assertIn("never comes", self.good("why", "never"))
+        self.assertIn("never matches", self.good("why", "never"))
         self.good("configure", "delete", "--force", "never")
         self.settle()
 
@@ -133,7 +133,7 @@ class BadInput(JobTest):
         said = self.lab.shell("node2", "setpriv --reuid bob --regid bob --init-groups"
                               " sh -c 'for i in $(seq 30); do muster job submit --hold --"
                               " true; done; muster status; muster job list' 2>&1")
-        self.assertIn("may submit jobs and see its own, and nothing else", said)
+        self.assertIn("can only submit jobs and view their own jobs", said)
         self.assertEqual(len([line for line in said.splitlines() if line.isdigit()]), 30)
         for line in said.splitlines():
             if line.isdigit():
@@ -195,8 +195,8 @@ class Options(JobTest):
         self.good("job", "cancel", number)
         self.assertEqual(self.tool("job", "wait", number).returncode, 125)
         self.assertEqual(places(preview("retry", number)[0]), places(told))
-        self.refused("has ended already", "job", "hold", number, "--dry-run")
-        self.refused("no such job|not known", "job", "cancel", "999999", "--dry-run")
+        self.refused("has already finished", "job", "hold", number, "--dry-run")
+        self.refused("job (999999 )?not found", "job", "cancel", "999999", "--dry-run")
 
     def test_an_environment_is_handed_on_and_shown_to_nobody(self):
         number = self.lab.shell(

@@ -263,7 +263,7 @@ exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"
         done = self.tool("configure", "delete", "fatal", "--force", node=node)
         self.assertEqual(done.returncode, 3)
         self.assertIn("the result is unknown", done.stderr)
-        self.assertNotIn("does not run on this node", done.stderr)
+        self.assertNotIn("is not running on this node", done.stderr)
         self.lab.wait_online()
         self.settle()
 
@@ -418,7 +418,7 @@ property stonith-enabled=true
         self.lab.wait(lambda: not self.status()["overrides"],
                       "the ban is over")
         self.assert_nothing_left()
-        self.assertIn("ends at its time",
+        self.assertIn("expired",
                       self.status()["cluster"]["changed"]["message"])
 
 

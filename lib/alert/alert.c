@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "base/phrase.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -174,15 +175,15 @@ mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fenc
     draft_text(&draft, "node", name);
     draft_text(&draft, "task", fence->action);
     draft_number(&draft, "rc", is_done ? 0 : FENCING_FAILED_RC);
-    draft_text(&draft, "desc",
-               mu_text_make(arena, "Operation %s of %s by %s: %s%s%s",
-                            fence->action, name,
-                            by               ? by->name
-                            : *fence->device ? fence->device
-                                             : "nobody",
-                            is_done ? "OK" : "Error",
-                            is_done || !*fence->reason ? "" : ": ",
-                            is_done ? "" : fence->reason));
+    draft_text(
+        &draft, "desc",
+        mu_text_make(
+            arena, "Operation %s of %s by %s: %s%s%s", fence->action, name,
+            by               ? by->name
+            : *fence->device ? fence->device
+                             : "nobody",
+            is_done ? "OK" : "Error", is_done || !*fence->reason ? "" : ": ",
+            is_done ? "" : mu_phrase_translate(arena, fence->reason)));
     return draft_end(&draft, MU_ALERT_FENCING,
                      is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -197,11 +198,13 @@ find_fencing(struct update *update)
                 : NULL;
 
         if (fault) {
-            describe(update, fault,
-                     mu_text_make(update->scratch, "fencing (%s) of %s failed%s%s",
-                                  fence->action, node->name, *fence->reason ? ": " : "",
-                                  fence->reason),
-                     mu_alert_describe_fence(state, fence, false, update->scratch));
+            describe(
+                update, fault,
+                mu_text_make(
+                    update->scratch, "fencing (%s) of %s failed%s%s",
+                    fence->action, node->name, *fence->reason ? ": " : "",
+                    mu_phrase_translate(update->scratch, fence->reason)),
+                mu_alert_describe_fence(state, fence, false, update->scratch));
         }
     }
 }
@@ -270,8 +273,10 @@ find_failures(struct update *update)
             describe(update, fault,
                      mu_text_make(update->scratch, "%s of %s on %s failed: %s",
                                   row->op.name, row->op.resource, node->name,
-                                  *row->exit_reason ? row->exit_reason
-                                                    : mu_alert_describe_outcome(row)),
+                                  *row->exit_reason
+                                      ? mu_phrase_translate(update->scratch,
+                                                            row->exit_reason)
+                                      : mu_alert_describe_outcome(row)),
                      mu_alert_describe_result(state, row, update->scratch));
         }
     }

@@ -28,6 +28,10 @@ static const struct {
      ": the name is not in the device's port list; map the node to a port with pcmk_host_map"},
     /* Frozen: matches the stored text. */
     {" does not say which nodes it knows", " did not return a port list"},
+    /* Fencing causes. */
+    {"its daemon is no longer there", "its musterd is no longer running"},
+    {" is thought to be active there", " might be active on the node"},
+    {"it is not known how far it has joined", "its join state is unknown"},
     /* Exit reasons. */
     {"not done within ", "timed out after "},
     {"could not be killed: a process hangs in the kernel",
@@ -83,4 +87,18 @@ mu_phrase_translate(struct mu_arena *arena, const char *text)
         }
     }
     return text;
+}
+
+void
+mu_phrase_translate_in(char *text, size_t size)
+{
+    struct mu_arena arena;
+    const char *shown;
+
+    mu_arena_init(&arena, 64 << 20);
+    shown = mu_phrase_translate(&arena, text);
+    if (strlen(shown) < size) {
+        memmove(text, shown, strlen(shown) + 1);
+    }
+    mu_arena_done(&arena);
 }

@@ -14,4 +14,7 @@
  * if it contains none or is null. Translating a translation changes nothing. */
 const char *mu_phrase_translate(struct mu_arena *arena, const char *text);
 
+/* Translates 'text' in its buffer of 'size' bytes, unless the result does not fit. */
+void mu_phrase_translate_in(char *text, size_t size);
+
 #endif /* MU_BASE_PHRASE_H */

@@ -30,11 +30,14 @@ on_connect(struct mu_errbuf *err)
 {
     int error = mu_act_as_now(pending_name);
 
-    if (error) {
-        mu_errbuf_set(err, "%s=%s: %s; unset it to act as yourself",
-                      pending_origin, pending_name,
-                      error == -ENOENT ? "user not found"
-                                       : "only root can act as another user");
+    if (error == -ENOENT) {
+        mu_errbuf_set(err, "user \"%s\" not found; unset %s to act as yourself", pending_name,
+                      pending_origin);
+    } else if (error) {
+        mu_errbuf_set(err,
+                      "permission denied: acting as user \"%s\" requires root; unset %s to "
+                      "act as yourself",
+                      pending_name, pending_origin);
     }
     return error ? -EACCES : 0;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/names.h"
@@ -307,9 +308,10 @@ block_text(const struct mu_why *why, uint32_t instance)
         mu_why_failure(why, instance, about->current);
 
     if (op && op->task == MU_OP_TASK_STOP && !has_fencing) {
-        return mu_text_make(why->arena, "%s, and %s cannot be fenced",
-                            mu_names_failure(why->arena, op),
-                            node_name(why, about->current));
+        return mu_text_make(
+            why->arena, "%s, and %s cannot be fenced",
+            mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)),
+            node_name(why, about->current));
     }
     if (about->active_count > 1) {
         return mu_text_make(why->arena,
@@ -317,8 +319,9 @@ block_text(const struct mu_why *why, uint32_t instance)
                             "block",
                             about->active_count);
     }
-    return mu_text_make(why->arena, "%s, and on-fail is block",
-                        mu_names_failure(why->arena, op));
+    return mu_text_make(
+        why->arena, "%s, and on-fail is block",
+        mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)));
 }
 
 const char *

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/phrase.h"
 #include "base/text.h"
 #include "explain/why.h"
 #include "model/names.h"
@@ -221,7 +222,8 @@ cause_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             : mu_why_failure(why, reason->other, reason->node);
 
     return op ? mu_text_make(why->arena, ": %s",
-                             mu_names_failure(why->arena, op))
+                             mu_phrase_translate(
+                                 why->arena, mu_names_failure(why->arena, op)))
               : "";
 }
 
@@ -261,12 +263,13 @@ failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     bool is_block =
         reason->kind == MU_REASON_ON_FAIL_STOP && reason->numbers[1];
 
-    return mu_text_make(why->arena, "%s%s%s",
-                        before[reason->kind] ? before[reason->kind] : "",
-                        mu_names_failure(why->arena, reason->op),
-                        is_block              ? ", and on-fail is block"
-                        : after[reason->kind] ? after[reason->kind]
-                                              : "");
+    return mu_text_make(
+        why->arena, "%s%s%s", before[reason->kind] ? before[reason->kind] : "",
+        mu_phrase_translate(why->arena,
+                            mu_names_failure(why->arena, reason->op)),
+        is_block              ? ", and on-fail is block"
+        : after[reason->kind] ? after[reason->kind]
+                              : "");
 }
 
 /* Groups hold together by colocations that have the group's id. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "job/spec.h"
 #include "replica/job_scene.h"
@@ -87,14 +88,15 @@ ends_json(const struct view *view, const struct mu_job *job)
         if (end->job == job->id) {
             (void)json_array_append_new(
                 ends,
-                json_pack("{s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}", "part",
-                          (json_int_t)end->part, "node",
+                json_pack("{s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}",
+                          "part", (json_int_t)end->part, "node",
                           mu_show_node(view->state, end->node_id), "how",
                           how_word(end->how), "code", (int)end->rc, "text",
-                          text_json(view, end->text), "tries", (json_int_t)end->tries,
-                          "final", end->is_final, "since",
-                          mu_show_time(end->granted_ms), "ended",
-                          mu_show_time(end->ended_ms)));
+                          text_json(view, mu_phrase_translate(view->scratch,
+                                                              end->text)),
+                          "tries", (json_int_t)end->tries, "final",
+                          end->is_final, "since", mu_show_time(end->granted_ms),
+                          "ended", mu_show_time(end->ended_ms)));
         }
     }
     return ends;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "show/notes.h"
@@ -349,6 +350,7 @@ compare_fences(struct pass *pass)
                        one->device, words[one->state], has_failed ? ": " : "",
                        has_failed ? one->reason : "",
                        *one->cause ? "; cause: " : "", one->cause);
+        mu_phrase_translate_in(text, sizeof(text));
         if (one->state == MU_FENCE_DONE) {
             operation =
                 json_pack("{s:s, s:i, s:b, s:I, s:s}", "task", one->action,
@@ -435,6 +437,9 @@ compare_config(struct pass *pass)
                    state->admin_epoch, state->config_epoch, newest->author.user,
                    *newest->author.message ? MU_NOTES_MESSAGE_SEPARATOR : "",
                    newest->author.message);
+    if (strcmp(newest->author.program, "musterd") == 0) {
+        mu_phrase_translate_in(text, sizeof(text));
+    }
     pass->history->trigger = link_make(NULL, "r%" PRId64 ".%" PRId64,
                                        state->admin_epoch, state->config_epoch);
     note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION},
@@ -565,6 +570,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         : one->rc == 7                      ? "not running"
                                             : "failed",
         one->exec_ms, *exit_reason ? ": " : "", exit_reason);
+    mu_phrase_translate_in(text, sizeof(text));
     if (!is_good) {
         history->trigger = link;
         mu_timeline_begin(history->timeline, link.id, node, one->op.resource,
@@ -677,6 +683,7 @@ note_job(struct pass *pass, const struct mu_job *job, const struct mu_job_end *e
                    "%s%s%s",
                    job->id, job->name, parts, words[end->how], code,
                    node ? node : "?", *end->text ? ": " : "", end->text);
+    mu_phrase_translate_in(text, sizeof(text));
     note(pass,
          &(struct about){
              .kind = "job", .node = node, .resource = *schedule ? schedule : NULL},

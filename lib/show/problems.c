@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
@@ -59,12 +60,12 @@ add(struct report *report, const struct problem *problem)
     report->is_degraded = report->is_degraded || problem->severity != NOTICE;
     (void)json_array_append_new(
         report->problems,
-        json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:o}", "what",
-                  problem->what, "node", problem->node, "severity",
-                  words[problem->severity], "text",
-                  clean(report, problem->text), "next",
-                  clean(report, problem->next), "clear", problem->clear,
-                  "since", mu_show_time(problem->since_ms)));
+        json_pack(
+            "{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:o}", "what", problem->what,
+            "node", problem->node, "severity", words[problem->severity], "text",
+            clean(report, mu_phrase_translate(report->arena, problem->text)),
+            "next", clean(report, problem->next), "clear", problem->clear,
+            "since", mu_show_time(problem->since_ms)));
 }
 
 /* Returns the awaited nodes that run Corosync without musterd, or null. */

@@ -23,15 +23,20 @@ static json_t *
 revision_build(const struct mu_state *state, const struct mu_revision *revision)
 {
     const struct mu_revision_author *author = &revision->author;
+    struct mu_arena arena;
     char text[64];
+    json_t *json;
 
-    return json_pack(
-        "{s:s, s:o, s:s, s:s, s:s, s:s, s:I, s:b}", "revision",
-        name_of(revision, text), "at", mu_show_time(author->wall_ms), "by",
-        author->user, "node", author->node, "program", author->program,
-        "message", author->message, "objects",
-        (json_int_t)author->objects_count, "kept",
-        mu_revision_has_content(state, revision) ? 1 : 0);
+    mu_arena_init(&arena, 64 << 20);
+    json = json_pack("{s:s, s:o, s:s, s:s, s:s, s:s, s:I, s:b}", "revision",
+                     name_of(revision, text), "at",
+                     mu_show_time(author->wall_ms), "by", author->user, "node",
+                     author->node, "program", author->program, "message",
+                     mu_revision_message(&arena, author), "objects",
+                     (json_int_t)author->objects_count, "kept",
+                     mu_revision_has_content(state, revision) ? 1 : 0);
+    mu_arena_done(&arena);
+    return json;
 }
 
 const struct mu_revision *

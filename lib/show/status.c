@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "base/phrase.h"
 #include "show/show.h"
 
 #include <stdlib.h>
@@ -145,12 +146,11 @@ cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
         state ? mu_show_revision_name(state, arena, true) : NULL, "maintenance",
         options.maintenance_mode ? 1 : 0, "fencing_enabled",
         !sight->snapshot || options.fencing_enabled, "idle",
-        sight->is_idle ? 1 : 0, "local",
-        mu_show_node(state, sight->node_id), "version", PACKAGE_VERSION,
-        "changed",
-        "at", mu_show_time(newest ? newest->author.wall_ms : 0), "by",
+        sight->is_idle ? 1 : 0, "local", mu_show_node(state, sight->node_id),
+        "version", PACKAGE_VERSION, "changed", "at",
+        mu_show_time(newest ? newest->author.wall_ms : 0), "by",
         newest ? or_null(newest->author.user) : NULL, "message",
-        newest ? or_null(newest->author.message) : NULL);
+        newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
     fields_add(cluster, verdict_build(sight, arena));
     fields_add(cluster, mu_hazard_build(sight, arena));
     return cluster;
@@ -454,20 +454,24 @@ mu_show_fencing(const struct mu_sight *sight,
 
         (void)json_array_append_new(
             fencing,
-            json_pack("{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?}",
-                      "target", mu_show_node(sight->state, one->target_id),
-                      "action", one->action, "state", words[one->state],
-                      "device", *one->device ? one->device : NULL, "by",
-                      mu_show_node(sight->state, one->executor_id), "asked",
-                      mu_show_time(one->asked_wall_ms), "ended",
-                      mu_show_time(one->ended_wall_ms), "attempt",
-                      (int)one->attempt, "cause",
-                      *one->cause ? mu_show_clean(mu_arena_strdup(scratch, one->cause))
-                                  : NULL,
-                      "reason",
-                      *one->reason && one->state <= MU_FENCE_PAUSING
-                          ? mu_show_clean(mu_arena_strdup(scratch, one->reason))
-                          : NULL));
+            json_pack(
+                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?}",
+                "target", mu_show_node(sight->state, one->target_id), "action",
+                one->action, "state", words[one->state], "device",
+                *one->device ? one->device : NULL, "by",
+                mu_show_node(sight->state, one->executor_id), "asked",
+                mu_show_time(one->asked_wall_ms), "ended",
+                mu_show_time(one->ended_wall_ms), "attempt", (int)one->attempt,
+                "cause",
+                *one->cause
+                    ? mu_show_clean(mu_arena_strdup(
+                          scratch, mu_phrase_translate(scratch, one->cause)))
+                    : NULL,
+                "reason",
+                *one->reason && one->state <= MU_FENCE_PAUSING
+                    ? mu_show_clean(mu_arena_strdup(
+                          scratch, mu_phrase_translate(scratch, one->reason)))
+                    : NULL));
     }
     return fencing;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "show/show.h"
 
@@ -151,6 +152,7 @@ mu_timeline_fence(struct mu_timeline *timeline, const char *target,
             char cause[CAUSE_SIZE];
 
             (void)mu_text_format(cause, sizeof(cause), "%s", fence->cause);
+            mu_phrase_translate_in(cause, sizeof(cause));
             (void)json_object_set_new(one, "fence_cause",
                                       json_string(mu_show_clean(cause)));
         }
