@@ -91,7 +91,7 @@ class Users(LabTest):
     def refused(self, name, *words):
         done = self.as_user(name, *words)
         self.assertNotEqual(done.returncode, 0, words)
-        self.assertIn(f"{name} may not", done.stderr, words)
+        self.assertIn(f'permission denied: user "{name}"', done.stderr, words)
 
     def requests_of(self, name, which="all", **options):
         """What the daemon says to each request that a user can think of."""
@@ -119,7 +119,7 @@ class Access(Users):
         done = self.lab.run("node1", *ask, f"--groups={others},{GROUP}", *show)
         self.assertIn("primitive web", done.stdout)
         done = self.lab.run("node1", *ask, f"--groups={others}", *show, check=False)
-        self.assertIn("anna may not use the cluster", done.stderr)
+        self.assertIn('"anna" has no access to the cluster', done.stderr)
 
     def directory_add(self, kind, name, number, **fields):
         """A user or group that only the NSS module of systemd knows."""
@@ -153,7 +153,7 @@ class Access(Users):
         self.assertIn("primitive web", ask(50001, GROUP, "configure", "show"))
         ask(50001, GROUP, "resource", "meta", "web", "set", "priority", "7")
         self.assertRegex(self.good("revisions"), "dora.*priority")
-        self.assertRegex(self.good("configure", "access"), "finn +sees all but web")
+        self.assertRegex(self.good("configure", "access"), "finn +may read everything except web")
         # The deny role applies by the process's groups, and by the directory's members.
         for uid, groups in ((50001, 50100), (50002, GROUP)):
             seen = ask(uid, groups, "configure", "show")
@@ -177,7 +177,7 @@ class Access(Users):
         haclient = self.lab.shell("node1", "groupadd -f haclient; getent group haclient")
         group = haclient.split(":")[2]
         stop = ["muster", "resource", "stop", "web"]
-        self.assertIn("in the role look", self.run_as("anna", *stop, group=group).stderr)
+        self.assertIn('in role "look"', self.run_as("anna", *stop, group=group).stderr)
         self.assertEqual(self.run_as("bert", *stop, group=group).returncode, 0)
 
     def test_cib_user_is_obeyed_or_refused(self):
@@ -189,7 +189,7 @@ class Access(Users):
         def as_root(name, command):
             return self.lab.run("node1", "env", f"CIB_user={name}", *command, check=False)
 
-        self.assertIn("anna may not", as_root("anna", change).stderr)
+        self.assertIn('user "anna" may not', as_root("anna", change).stderr)
         self.assertNotIn("batch-limit", self.good("configure", "show"))
         seen = as_root("bert", query).stdout
         self.assertIn("/run/web", seen)
@@ -229,7 +229,7 @@ class Access(Users):
         done = self.as_user("eve", "configure", "primitive", "cli-prefer-web", DUMMY)
         self.assertIn("root access", done.stderr)
         done = self.done("configure", "role", "bare", "deny", "xpath://primitive[@id=web]")
-        self.assertIn("lost its quotes", done.stderr)
+        self.assertIn("added missing quotes", done.stderr)
         self.assertIn("[@id='web']", self.good("configure", "show", "bare"))
         access = json.loads(self.good("configure", "access", "--format", "json"))["access"]
         self.assertEqual([one["who"] for one in access if "root" in one], ["bert"])
@@ -484,7 +484,7 @@ class HiddenJob(Views):
             self.assertFalse(concurrent.futures.wait(waits.values(), timeout=2).done)
             self.load("acl_target carl most\n")
             self.good("configure", "delete", "eve")
-            for name, refusal in (("carl", "no such job"), ("eve", "may not see anything")):
+            for name, refusal in (("carl", "no such job"), ("eve", "has no role that grants read access")):
                 done = waits[name].result()
                 self.assertIn(refusal, done.stdout + done.stderr, name)
             self.assertFalse(waits["anna"].done())
@@ -505,13 +505,13 @@ class ChangedRole(Views):
         self.lab.shell("node1", f"setsid setpriv --reuid={USERS['carl']} --regid={VIEW_GROUP} --clear-groups"
                                 " muster-web --metrics 127.0.0.1:9664 --page 127.0.0.1:7630"
                                 " >/dev/null 2>&1 </dev/null &")
-        wait_for("carl may not see")
+        wait_for("has no role that grants read access")
         self.load("acl_target carl look\n")
         wait_for('muster_resources{state="running"} 2')
         self.load("role narrow read ref:web\nacl_target carl narrow\n")
         wait_for('muster_resources{state="running"} 1')
         self.good("configure", "delete", "carl")
-        wait_for("carl may not see")
+        wait_for("has no role that grants read access")
 
 
 class AbsentNode(Views):

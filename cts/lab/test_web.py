@@ -213,7 +213,7 @@ class Web(LabTest):
         browser.wait_text("#why", "mail")
         browser.click("[data-do=stop]")
         browser.click("#apply")
-        browser.wait_text("#outcome", "Carl may not")
+        browser.wait_text("#outcome", 'user "carl" may not')
         browser.press("Escape", 27)
         self.leave(browser)
 

@@ -63,10 +63,10 @@ class FileTest(OnFile):
         self.assertEqual(self.run_tool(*"configure role r0 write meta:web".split()).stderr, "")
         for line, warning in (
                 ("role r1 read xpath://primitive[", "invalid XPath"),
-                ("role r2 write meta:wbe", 'no primitive "wbe"'),
+                ("role r2 write meta:wbe", 'primitive "wbe" does not exist'),
                 ("role r3 write location:bew", '"bew"'),
-                ("alert a1 /bin/true meta min_severity=critical", "probably min-severity"),
-                ("alert a2 /usr/share/muster/alerts/mail", "needs a recipient")):
+                ("alert a1 /bin/true meta min_severity=critical", 'did you mean "min-severity"'),
+                ("alert a2 /usr/share/muster/alerts/mail", "requires a recipient")):
             self.assertIn(warning, self.run_tool("configure", *line.split()).stderr)
             self.assertIn(warning, self.run_tool("configure", "verify").stderr)
 
@@ -75,7 +75,7 @@ class FileTest(OnFile):
         stored = self.content().replace('"77s"', '"2x"')
         with open(self.path, "w", encoding="utf-8") as file:
             file.write(stored)
-        self.assertIn('"bad": timeout=2x', self.run_tool("configure", "verify").stderr)
+        self.assertIn('"bad": invalid value "2x" for timeout', self.run_tool("configure", "verify").stderr)
         done = self.run_tool("configure", "verify", "--format", "json")
         self.assertRegex(done.stdout + done.stderr, r'"object": ?"bad"')
 
@@ -346,7 +346,7 @@ class Judgement(OnFile):
         path = f"{self.folder}/site.crm"
         for text, code, said in (
                 ("primitive web ocf:heartbeat:Dummy op monitor interval=10s\n"
-                 "property stonith-enabled=true\n", 4, "no fencing device"),
+                 "property stonith-enabled=true\n", 4, "no fence device"),
                 ("primitve web ocf:heartbeat:Dummy\n", 1, 'did you mean "primitive"')):
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)

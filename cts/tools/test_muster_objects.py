@@ -96,7 +96,7 @@ class Objects(OnFile):
                 "params", "ip=192.0.2.9", "username=a",
                 f"pcmk_reboot_action={action}", "op", "monitor", "interval=60s")
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertEqual("no such action" in done.stderr, is_told)
+            self.assertEqual("does not support this action" in done.stderr, is_told)
 
     @unittest.skipUnless(os.path.exists("/usr/sbin/fence_apc"), "no fence agents are installed")
     def test_a_parameter_may_have_its_old_name(self):
@@ -106,15 +106,15 @@ class Objects(OnFile):
         self.good("configure", "primitive", "old", "stonith:fence_apc", "params",
                   "ipaddr=192.0.2.20", "login=apc")
         self.refused("configure", "primitive", "none", "stonith:fence_apc", "params",
-                     "login=apc", holds="lacks the parameter \"ip\"")
+                     "login=apc", holds="parameter \"ip\" is missing")
 
     @unittest.skipUnless(os.path.exists(AGENT), "no agents are installed")
     def test_what_an_agent_does_not_take_is_refused_when_it_is_typed(self):
         self.refused("configure", "primitive", "three", "IPaddr2",
-                     holds="lacks the parameter \"ip\"")
+                     holds="parameter \"ip\" is missing")
         self.refused("configure", "primitive", "three", "IPaddr2", "params",
                      "ip=192.0.2.3", "cidr_netmsk=24",
-                     holds="probably cidr_netmask")
+                     holds='did you mean "cidr_netmask"')
         self.good("configure", "primitive", "three", "IPaddr2", "--force")
         # The cluster itself tells a fence agent which plug is meant.
         if os.path.exists("/usr/sbin/fence_dummy"):
@@ -124,7 +124,7 @@ class Objects(OnFile):
         done = self.run_tool("configure", "primitive", "four",
                              "ocf:nobody:Nothing")
         self.assertEqual(done.returncode, 0)
-        self.assertIn("no agent ocf:nobody:Nothing on this node", done.stderr)
+        self.assertIn("agent ocf:nobody:Nothing is not installed on this node", done.stderr)
         # Agents are asked once, and again when they have changed.
         self.assertTrue(os.path.exists(
             f"{self.folder}/.cache/muster/agents/" +
@@ -141,7 +141,7 @@ class Objects(OnFile):
         self.good("configure", "delete", "disk")
         for value, is_warned in (("unfencing", False), ("fencing", True)):
             done = self.run_tool(*words, "meta", f"provides={value}")
-            self.assertEqual("add: meta provides=unfencing" in done.stderr,
+            self.assertEqual('add "meta provides=unfencing"' in done.stderr,
                              is_warned, done.stderr)
             self.good("configure", "delete", "disk")
         # What templates and defaults say counts as well.
@@ -156,9 +156,9 @@ class Objects(OnFile):
                 (("primitive", "d", "ocf:heartbeat:Dummy"), "no monitor"),
                 (("location", "l", "one", "10:", "gamma"), "gamma"),
                 (("property", "stonith-enable=false"),
-                 "probably stonith-enabled"),
+                 'did you mean "stonith-enabled"'),
                 (("rsc_defaults", "resource-stickyness=1"),
-                 "probably resource-stickiness")):
+                 'did you mean "resource-stickiness"')):
             done = self.run_tool("configure", *words)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertIn("warning", done.stderr)

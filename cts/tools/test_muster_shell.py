@@ -72,7 +72,7 @@ class Script(InShell):
             f"cib list\ncib diff\ncib use live\nconfigure show a\n")
         self.assertIn("winter (in use)", done.stdout)
         self.assertIn("+ primitive a", done.stdout)
-        self.assertIn('no object "a"', done.stderr)
+        self.assertIn('object "a" not found', done.stderr)
         self.assertEqual(self.content(), EMPTY)
         # What others do meanwhile stays.
         self.run_script("", "configure", "primitive", "b", DUMMY)
@@ -99,7 +99,7 @@ class Script(InShell):
         before = self.content()
         done = self.run_script("", "cib", "commit", "mine")
         self.assertEqual(done.returncode, 1)
-        self.assertIn('"a" was changed by others', done.stderr)
+        self.assertIn('"a" was changed by another user', done.stderr)
         self.assertEqual(self.content(), before)
         done = self.run_script("", "cib", "commit", "mine", "force")
         self.assertEqual(done.returncode, 0, done.stderr)

@@ -67,13 +67,13 @@ class TextTest(OnFile):
         said = self.load(primitive.format(
             '"', '<instance_attributes id="i"><nvpair id="n" name="passwd">'
             "hunter2</nvpair></instance_attributes>") + "\n")
-        self.assertIn("between its tags has no effect", said)
+        self.assertIn("between the tags is ignored", said)
         self.assertNotIn("hunter2", said)
 
     def test_counts_and_times_below_zero_are_refused(self):
-        for meta, holds in (("migration-threshold=-3", "from 0 on, or INF"),
-                            ("failure-timeout=-5", "a time such as"),
-                            ("clone-max=-1", "a number from 0 on")):
+        for meta, holds in (("migration-threshold=-3", "at least 0, or INF"),
+                            ("failure-timeout=-5", "a duration such as"),
+                            ("clone-max=-1", "an integer of at least 0")):
             with self.subTest(meta):
                 self.load_refused(f"primitive a {DUMMY}\nclone c a meta {meta}\n",
                                   holds)
@@ -88,7 +88,7 @@ class TextTest(OnFile):
         verify, check = self.run_tool("configure", "verify"), self.run_tool("check")
         self.assertEqual((verify.returncode, check.returncode), (1, 4))
         for output in (warnings, verify.stderr, check.stdout):
-            for fault in ('"power": pcmk_off_timeout=soon', '"mail": timeout=soon'):
+            for fault in ('"power": pcmk_off_timeout=soon', '"mail": invalid value "soon" for timeout'):
                 self.assertEqual(output.count(fault), 1, output)
 
     def test_what_is_not_run_yet_is_said(self):
@@ -107,13 +107,13 @@ class TextTest(OnFile):
             with self.subTest(agent):
                 said = self.load(f"primitive one {agent} op monitor "
                                  "interval=10s\n", "replace")
-                self.assertIn(agent.replace("::", ":") + " on this node", said)
+                self.assertIn(agent.replace("::", ":") + " is not installed on this node", said)
 
     def test_a_finding_is_told_once(self):
         self.load("primitive far ocf:pacemaker:remote server=192.0.2.1\n"
                   "property dc-deadtime=2min\n")
         said = self.run_tool("check").stdout
-        for part in ("remote nodes are not run", "dc-deadtime"):
+        for part in ("remote nodes are not supported", "dc-deadtime"):
             self.assertEqual(said.count(part), 1, said)
 
     def test_words_of_pcs_are_answered_with_ours(self):
@@ -135,8 +135,8 @@ class TextTest(OnFile):
         another name of one that looks the same."""
         for name, old, new, *holds in (
                 ("section", "</constraints>",
-                 "</constraints><constraints/>", "<constraints>", "only one"),
-                ("blank", 'id="fake"', 'id="fake\u00a0"', "U+00A0"),
+                 "</constraints><constraints/>", "<constraints>", "duplicate"),
+                ("remove the space", 'id="fake"', 'id="fake\u00a0"', "U+00A0"),
                 ("invisible", 'id="fake"', 'id="fa\u200bke"', "U+200B")):
             with self.subTest(name):
                 self.load("primitive fake Dummy op monitor interval=10s\n"
@@ -149,8 +149,8 @@ class TextTest(OnFile):
 
     def test_a_compressed_backup_is_named(self):
         path = self.save("cib.gz", gzip.compress(self.content().encode()))
-        self.refused("--file", path, "configure", "show", holds="unpack it")
-        self.refused("configure", "load", "update", path, holds="unpack it")
+        self.refused("--file", path, "configure", "show", holds="decompress it")
+        self.refused("configure", "load", "update", path, holds="decompress it")
 
     def test_an_unmarked_code_page_is_named_with_its_place(self):
         path = self.save("latin", f"# x\n{WEB}\n".encode("latin-1"))
@@ -171,37 +171,37 @@ class TextTest(OnFile):
                      holds=("koi8-r", "iconv"))
 
     def test_what_a_line_was_copied_with_is_told(self):
-        self.load_refused(f"\033[1m{WEB}\033[0m", "colour of a terminal")
+        self.load_refused(f"\033[1m{WEB}\033[0m", "terminal escape sequence")
         for front in ("> ", "- ", "root@alpha:~$ crm configure ", "1. ",
                       "\u2022 ", "muster configure "):
             with self.subTest(front):
                 self.load_refused(f"\n{front}{WEB}", "line 2, column 1",
-                                  'in front of "primitive"')
+                                  'before "primitive"')
         self.load_refused(f"{WEB}\n  op start timeout=9s", "line 2, column 3",
                           "backslash")
         self.load_refused("property a=b \\\nrsc_defaults priority=1",
-                          "line 2, column 1", "the line before", "backslash")
+                          "line 2, column 1", "the previous line", "backslash")
 
     def test_lines_that_are_no_statements_say_what_they_are(self):
-        for line, cause in (("commit", "a word for a shell"),
+        for line, cause in (("commit", "a shell command"),
                             ("delete a", "configure delete"),
-                            ("// ours", 'a comment begins with "#"'),
-                            ("; ours", 'a comment with "#"'),
-                            ("```", 'a comment begins with "#"'),
-                            ("+primitive a Dummy", "in front of")):
+                            ("// ours", 'comments start with "#"'),
+                            ("; ours", 'comments start with "#"'),
+                            ("```", 'comments start with "#"'),
+                            ("+primitive a Dummy", "remove the text before")):
             with self.subTest(line):
                 self.load_refused(line, "line 1, column 1", cause)
 
     def test_sources_of_web_pages_and_templates_are_told(self):
         for value, cause in (("a&amp;b", "&amp;"), ("&quot;x&quot;", "&quot;"),
-                             ("<IP>", "stands for a value of yours"),
+                             ("<IP>", "or a placeholder"),
                              ("x<br>", "markup")):
             with self.subTest(value):
                 self.load_refused(f"primitive a {DUMMY} params fake={value}",
                                   "line 1, column", cause)
         for value in ("$IP", "${IP}", "{{ip}}", "%IP%", '"<your IP>"'):
             with self.subTest(value):
-                self.assertIn("stand for another one",
+                self.assertIn("looks like a variable",
                               self.load(f"primitive a {DUMMY} params "
                                         f"fake={value}", "replace"))
         said = self.load(f"primitive a {DUMMY} params fake=C:\\temp", "replace")
@@ -219,20 +219,20 @@ class TextTest(OnFile):
     def test_rules_that_say_nothing_are_told(self):
         self.load(f"primitive a {DUMMY} {MONITOR}")
         for rule, cause in (
-                ("#uname eq alpha and #uname eq beta", "it never holds"),
-                ("#uname ne alpha or #uname ne beta", "always holds"),
-                ("pingd gt 5 and pingd lt 3", "it never holds"),
-                ("defined x and not_defined x", "it never holds"),
-                ("date gt 2051-01-01 and date lt 2050-01-01", "never holds"),
-                ("date in start=2051-01-01 end=2050-01-01", "never holds"),
-                ("date lt 2020-01-01", "never holds again"),
-                ("date spec years=2019", "never holds again"),
-                ("date spec hours=17-9", "never holds"),
+                ("#uname eq alpha and #uname eq beta", "never matches"),
+                ("#uname ne alpha or #uname ne beta", "always matches"),
+                ("pingd gt 5 and pingd lt 3", "never matches"),
+                ("defined x and not_defined x", "never matches"),
+                ("date gt 2051-01-01 and date lt 2050-01-01", "never matches"),
+                ("date in start=2051-01-01 end=2050-01-01", "never matches"),
+                ("date lt 2020-01-01", "never match again"),
+                ("date spec years=2019", "never match again"),
+                ("date spec hours=17-9", "never matches"),
                 ("date spec weekdays=0", "1 is Monday"),
-                ("date spec months=2 monthdays=30", "never holds"),
+                ("date spec months=2 monthdays=30", "never matches"),
                 ("#uname eq gamma", '"gamma", which is not configured'),
-                ("uname eq alpha", "a node's name is #uname"),
-                ("pingd lt many", "no number")):
+                ("uname eq alpha", 'did you mean "#uname"'),
+                ("pingd lt many", "not a number")):
             with self.subTest(rule):
                 text = f"location l a rule 100: {rule}"
                 self.assertIn(cause, self.load(text))
@@ -251,16 +251,16 @@ class TextTest(OnFile):
                 self.good("configure", "delete", "l")
 
     def test_strength_and_size_are_as_they_look(self):
-        self.assertIn("is no wish but a must",
+        self.assertIn("makes the constraint mandatory",
                       self.load(f"primitive a {DUMMY}\n"
                                 "location l a 5000000: alpha"))
         self.load("location k a Infinity: beta")
         self.assertIn('score="INFINITY"', self.content())
-        self.assertIn("no whole number",
+        self.assertIn("not an integer",
                       self.load(f"primitive b {DUMMY} utilization memory=4G"))
         self.load_refused(f"primitive c {DUMMY} op monitor interval=-5",
-                          "interval=-5")
-        self.assertIn("probably interval",
+                          '"-5" for interval')
+        self.assertIn('did you mean "interval"',
                       self.load(f"primitive c {DUMMY} op monitor intervall=5"))
 
     @needs_agents
@@ -290,7 +290,7 @@ class TextTest(OnFile):
 
     def test_words_that_were_no_parameters_do_not_become_some(self):
         self.load_refused(f"primitive a {DUMMY} params fake= b",
-                          "column 46", "blank")
+                          "column 46", "remove the space")
         self.load_refused(f"primitive a {DUMMY} params x=1 (see below)",
                           "column 44")
         self.assertIn("without a value",
@@ -308,21 +308,21 @@ class TextTest(OnFile):
     def test_an_option_may_be_repeated_but_not_contradicted(self):
         self.assertIn("set twice",
                       self.load("property a=1 b=2 a=1"))
-        self.load_refused("property a=1 a=2", "column 14", "another value")
-        self.assertIn("another value in line 1",
+        self.load_refused("property a=1 a=2", "column 14", "different values")
+        self.assertIn("a different value on line 1",
                       self.load("property a=1\nproperty a=2"))
-        self.assertIn("two values, in two sets",
+        self.assertIn("different values in two attribute sets",
                       self.load(f"primitive a {DUMMY} meta priority=1 "
                                 "meta priority=2"))
         self.load_refused(f"primitive a {DUMMY} op monitor interval=1 "
-                          "interval=2", "another value")
+                          "interval=2", "different values")
 
     def test_one_text_does_not_put_a_member_into_two_containers(self):
         both = "".join(f"primitive {name} {DUMMY}\n" for name in "abc")
         self.load_refused(f"{both}group g a b\nclone k b",
-                          "line 5, column 9", 'is in group "g" already')
+                          "line 5, column 9", 'is already in group "g"')
         self.load(f"{both}group g a b")
-        self.assertIn('leaves group "g"', self.load("group h b c"))
+        self.assertIn('is moved out of group "g"', self.load("group h b c"))
         self.assertIn("group g a\n", self.good("configure", "show", "g"))
 
     def test_loading_warns_as_typing_does(self):
@@ -330,14 +330,14 @@ class TextTest(OnFile):
                          "location l a 100: alpha.example.com\n"
                          "clone k a params notify=true")
         self.assertIn("alpha.example.com", said)
-        self.assertIn("notify is an option", said)
+        self.assertIn("notify is a meta attribute", said)
         # What was so before is no news.
         self.assertNotIn("alpha.example.com",
                          self.load("property cluster-name=x"))
 
     def test_an_option_has_one_value_whatever_it_is_called(self):
         self.load("property stonith-enabled=false cluster-name=x")
-        self.assertIn("by its other name, stonith-enabled",
+        self.assertIn("its equivalent name stonith-enabled",
                       self.load("property fencing-enabled=true"))
         shown = self.good("configure", "show")
         self.assertIn("stonith-enabled=true", shown)
@@ -357,19 +357,19 @@ class TextTest(OnFile):
         for line, other in (("colocation far -inf: b a", "near"),
                             ("order late Mandatory: b a", "early")):
             said = self.load(line)
-            self.assertIn("cannot both be kept", said)
+            self.assertIn("conflict: ", said)
             self.assertIn(f'"{other}"', said)
         self.good("configure", "delete", "far", "late")
         for line in ("colocation wish -50: b a", "order soft Optional: b a",
                      "order again Mandatory: a b"):
-            self.assertNotIn("cannot both be kept", self.load(line))
+            self.assertNotIn("conflict: ", self.load(line))
 
     @needs_agents
     def test_commands_warn_as_loading_does(self):
         self.load(f"primitive a {DUMMY} {MONITOR}")
         for words, holds in (
-                ("resource promote a", "never more than started"),
-                ("resource meta a set clone-max 3", "it is for clones"),
+                ("resource promote a", "is not promotable"),
+                ("resource meta a set clone-max 3", "applies only to clones"),
                 ("resource param a set nosuch 3", "no parameter"),
                 ("node attribute alpha set standby maybe", "standby=maybe"),
                 ("configure monitor a 10", "neither will run")):
@@ -382,18 +382,18 @@ class TextTest(OnFile):
     def test_words_between_names_are_no_resources(self):
         """Other tools have them."""
         both = f"primitive a {DUMMY}\nprimitive b {DUMMY}\n"
-        self.load_refused(f"{both}order o a then b", "line 3", "side by side")
-        self.load_refused(f"{both}colocation c inf: a with b", "side by side")
+        self.load_refused(f"{both}order o a then b", "line 3", "with spaces only")
+        self.load_refused(f"{both}colocation c inf: a with b", "with spaces only")
 
     def test_a_node_that_nothing_can_switch_is_named(self):
         """A slip in a list of hosts shows when the node is lost."""
         device = ("primitive f stonith:fence_x params pcmk_host_list="
                   "\"alpha {}\" op monitor interval=60s")
-        self.assertIn('can switch node "beta"', self.load(device.format("bta")))
-        self.assertNotIn("can switch", self.load(device.format("beta")))
+        self.assertIn('can fence node "beta"', self.load(device.format("bta")))
+        self.assertNotIn("can fence", self.load(device.format("beta")))
 
     def test_a_node_in_another_letter_case_is_no_second_one(self):
-        self.assertIn('is taken for node "alpha"',
+        self.assertIn('is treated as the existing node "alpha"',
                       self.load("node ALPHA attributes rack=1"))
         self.assertNotIn("ALPHA", self.content())
 
@@ -438,7 +438,7 @@ class TextTest(OnFile):
         shown = self.good("configure", "show")
         self.load(shown, "replace")
         self.assertIn('score-attribute="near"', self.content())
-        self.assertIn('"c" has no score', self.run_tool("verify").stderr)
+        self.assertIn('"c" has no effect, because it has no score', self.run_tool("verify").stderr)
 
     def test_constraints_of_a_resource_are_listed(self):
         self.load(f"primitive a {DUMMY}\nprimitive b {DUMMY}\n"
@@ -447,7 +447,7 @@ class TextTest(OnFile):
         self.assertIn("location l ", shown)
         self.assertIn("order o ", shown)
         self.assertNotIn("location m ", shown)
-        self.refused("configure", "show", "type:constrain", holds="no kind")
+        self.refused("configure", "show", "type:constrain", holds="unknown object type")
 
     def test_simulate_tells_what_it_leaves_out(self):
         path = self.write("old.xml", self.start.replace(

@@ -153,13 +153,14 @@ START_TEST(who_may_only_look_changes_nothing)
     for (size_t i = 0; i < sizeof(attempts) / sizeof(attempts[0]); i++) {
         const char *text = refusal("anna", attempts[i]);
 
-        ck_assert_msg(strstr(text, "anna may not"), "%zu: %s", i, text);
+        ck_assert_msg(strstr(text, "user \"anna\" may not"), "%zu: %s", i, text);
         mu_doc_free(docs[--docs_count]);
         mu_doc_free(docs[--docs_count]);
     }
     ck_assert_ptr_nonnull(
         strstr(refusal("anna", attempts[0]),
-               "anna may not delete primitive db: so says all in the role look"));
+               "user \"anna\" may not delete primitive \"db\": restricted by all in "
+               "role \"look\""));
 }
 END_TEST
 
@@ -167,8 +168,9 @@ START_TEST(who_may_write_a_thing_writes_that_alone)
 {
     ck_assert_str_eq(
         refusal("bert", CIB("true", "<primitive id='web' type='other'/>" DB, ROLES)),
-        "bert may not delete nvpair wp: so says no-passwords in the role look; root "
-        "can change that: muster configure edit type:role type:acl_target");
+        "permission denied: user \"bert\" may not delete nvpair \"wp\": restricted by "
+        "no-passwords in role \"look\"; root can grant access with \"muster configure "
+        "edit type:role type:acl_target\"");
     ck_assert_str_eq(
         refusal("bert",
                 CIB("true",
@@ -187,12 +189,12 @@ END_TEST
 START_TEST(people_read_who_may_do_what)
 {
     static const char *const expected[][2] = {
-        {"anna", "sees all but wp; changes nothing"},
-        {"bert", "sees all but wp; changes web; effectively root: may change the agent of "
-                 "web"},
-        {"cleo", "sees nothing; changes nothing"},
-        {"group night", "sees all but nodes, wp; changes nothing"},
-        {"others", "see nothing; root and hacluster may do everything"}};
+        {"anna", "may read everything except wp; may change nothing"},
+        {"bert", "may read everything except wp; may change web; effectively root: may "
+                 "change the agent of web"},
+        {"cleo", "may read nothing; may change nothing"},
+        {"group night", "may read everything except nodes, wp; may change nothing"},
+        {"others", "no access; root and hacluster have full access"}};
     const struct mu_acl_lines lines = mu_acl_tell(&arena, read_doc(standard));
 
     ck_assert_uint_eq(lines.count, 5);
@@ -248,7 +250,7 @@ END_TEST
 START_TEST(write_access_to_missing_elements_is_shown)
 {
     ck_assert_str_eq(mu_acl_tell(&arena, read_doc(WRITER("//rsc_location"))).items[0].text,
-                     "sees nothing; may create and change //rsc_location");
+                     "may read nothing; may create and change //rsc_location");
 }
 END_TEST
 
@@ -263,11 +265,12 @@ START_TEST(access_follows_the_groups_of_accounts)
         mu_acl_tell_accounts(&arena, read_doc(standard), &(struct mu_acl_accounts){items, 5});
 
     ck_assert_uint_eq(lines.count, 6);
-    ck_assert_str_eq(lines.items[0].text, "sees all but nodes, wp; changes nothing");
-    ck_assert_ptr_nonnull(strstr(lines.items[1].text, "is refused"));
-    ck_assert_ptr_nonnull(strstr(lines.items[2].text, "is no user"));
+    ck_assert_str_eq(lines.items[0].text, "may read everything except nodes, wp; may "
+                                          "change nothing");
+    ck_assert_ptr_nonnull(strstr(lines.items[1].text, "has no access"));
+    ck_assert_ptr_nonnull(strstr(lines.items[2].text, "user not found"));
     ck_assert_str_eq(lines.items[4].who, "dora");
-    ck_assert_ptr_nonnull(strstr(lines.items[5].text, "see nothing, including hank;"));
+    ck_assert_ptr_nonnull(strstr(lines.items[5].text, "no access, including hank;"));
 }
 END_TEST
 

@@ -79,41 +79,39 @@ static const struct {
     const char *sentence;
 } faults[] = {
     {"<cib><status/></cib>", -EBADMSG, 1,
-     "element \"cib\": there is no configuration in it"},
+     "element \"cib\": element \"configuration\" is missing"},
     {RESOURCES("\n<primitve id='web'/>") END, -EBADMSG, 2,
-     "primitve \"web\": this element is not known in resources; did you mean "
+     "primitve \"web\": this element is not allowed in resources; did you mean "
      "\"primitive\"?"},
     {RESOURCES("\n\n<primitive id='web' clas='ocf' type='Dummy'/>") END,
      -EBADMSG, 3,
-     "primitive \"web\": attribute \"clas\" is not known here; did you mean "
-     "\"class\"?"},
+     "primitive \"web\": unknown attribute \"clas\"; did you mean \"class\"?"},
     {RESOURCES("<primitive id='web' class='ocf' provider='heartbeat'/>") END,
      -EBADMSG, 1, "primitive \"web\": attribute \"type\" is missing"},
     {RESOURCES("<primitive id='web' class='ocf' type='nginx'/>") END, -EBADMSG,
      1,
-     "primitive \"web\": attribute \"provider\" is missing, such as "
-     "heartbeat"},
+     "primitive \"web\": attribute \"provider\" is missing (for example, "
+     "provider=\"heartbeat\")"},
     {RESOURCES("<primitive id='web' class='ofc' provider='a' type='b'/>") END,
      -EBADMSG, 1,
      "primitive \"web\": class \"ofc\" is not one of ocf, systemd, lsb, "
      "service, stonith; did you mean \"ocf\"?"},
     {RESOURCES("<primitive id='1st' class='lsb' type='b'/>") END, -EBADMSG, 1,
-     "primitive \"1st\": \"1st\" is not an id: a letter or \"_\" comes first, "
-     "then letters, digits, \"_\", \"-\" and \".\""},
+     "primitive \"1st\": invalid id \"1st\": expected a letter or \"_\", followed by "
+     "letters, digits, \"_\", \"-\" or \".\""},
     {RESOURCES(DUMMY("web") "\n" DUMMY("web")) END, -EEXIST, 2,
-     "primitive \"web\": the id \"web\" is used twice, first in line 1"},
+     "primitive \"web\": duplicate id \"web\", first used on line 1"},
     {RESOURCES("<primitive id='web' template='tpl'/><template id='tlp' "
                "class='lsb' type='x'/>") END,
      -ENOENT, 1,
-     "primitive \"web\": there is no template \"tpl\"; did you mean "
-     "\"tlp\"?"},
+     "primitive \"web\": template \"tpl\" not found; did you mean \"tlp\"?"},
     {RESOURCES("<group id='g'/>") END, -EBADMSG, 1,
-     "group \"g\": there is no primitive in it"},
+     "group \"g\": at least one primitive is required"},
     {RESOURCES("<clone id='c'>" DUMMY("a") DUMMY("b") "</clone>") END, -EBADMSG,
-     1, "clone \"c\": it needs one primitive or group, and has 2"},
+     1, "clone \"c\": expected exactly one primitive or group, found 2"},
     {RESOURCES("<group id='g'>" DUMMY("a") "<group id='h'>" DUMMY(
          "b") "</group></group>") END,
-     -EBADMSG, 1, "group \"h\": this element is not known here"},
+     -EBADMSG, 1, "group \"h\": this element is not allowed here"},
     {RESOURCES("<primitive id='web' class='lsb' type='x'><operations>\n<op "
                "id='o' name='monitor' interval='10s' timeout='5x'/>"
                "</operations></primitive>") END,
@@ -136,8 +134,8 @@ static const struct {
     {RESOURCES("<primitive id='web' class='lsb' type='x'>"
                "<meta_attributes id-ref='nothing'/></primitive>") END,
      -ENOENT, 1,
-     "primitive \"web\": element \"meta_attributes\": id-ref: there is no "
-     "meta_attributes with the id \"nothing\""},
+     "primitive \"web\": element \"meta_attributes\": id-ref: meta_attributes "
+     "\"nothing\" not found"},
     {"<configuration><crm_config><cluster_property_set "
      "id='cib-bootstrap-options'>" PAIR(
          "n", "stonith-enabled",
@@ -155,7 +153,7 @@ static const struct {
     {RESOURCES(DUMMY("web"))
          CONSTRAINTS("\n<rsc_order id='o' first='wbe' then='web'/>"),
      -ENOENT, 2,
-     "order \"o\": there is no resource \"wbe\"; did you mean \"web\"?"},
+     "order \"o\": resource \"wbe\" not found; did you mean \"web\"?"},
     {RESOURCES(DUMMY("web")) CONSTRAINTS("<rsc_order id='o' first='web'/>"),
      -EBADMSG, 1, "order \"o\": attribute \"then\" is missing"},
     {RESOURCES(DUMMY("a") DUMMY("b"))
@@ -165,7 +163,7 @@ static const struct {
      "Serialize; did you mean \"Mandatory\"?"},
     {RESOURCES(DUMMY("a"))
          CONSTRAINTS("<rsc_order id='o' first='a' then='a'/>"),
-     -EBADMSG, 1, "order \"o\": it names the same resource twice"},
+     -EBADMSG, 1, "order \"o\": the constraint refers to the same resource twice"},
     {RESOURCES(DUMMY("a") DUMMY("b")) CONSTRAINTS(
          "<rsc_colocation id='c' rsc='a' with-rsc='b' score='lots'/>"),
      -EBADMSG, 1,
@@ -173,19 +171,18 @@ static const struct {
      "-INFINITY"},
     {RESOURCES(DUMMY("a"))
          CONSTRAINTS("<rsc_location id='l' rsc='a' score='1'/>"),
-     -EBADMSG, 1, "location \"l\": it needs a node or a rule"},
+     -EBADMSG, 1, "location \"l\": a node or a rule is required"},
     {RESOURCES(DUMMY("a"))
          CONSTRAINTS("<rsc_location id='l' rsc-pattern='a(' node='n'/>"),
      -EBADMSG, 1,
-     "location \"l\": rsc-pattern \"a(\" is not a regular "
-     "expression, or too large a one"},
+     "location \"l\": rsc-pattern \"a(\" is not a valid regular expression, or is too "
+     "large"},
     {RESOURCES(DUMMY("a")) CONSTRAINTS(
          "<rsc_location id='l' rsc='a'><rule id='r' score='1'><expression "
          "id='e' attribute='x' operation='equals' value='y'/></rule>"
          "</rsc_location>"),
      -EBADMSG, 1,
-     "location \"l\": rule \"r\": expression \"e\": operation \"equals\" is "
-     "not known"},
+     "location \"l\": rule \"r\": expression \"e\": unknown operation \"equals\""},
     {RESOURCES(DUMMY("a")) CONSTRAINTS(
          "<rsc_location id='l' rsc='a'><rule id='r' score='1'>"
          "<date_expression id='e' operation='gt' start='tomorrow'/></rule>"
@@ -196,13 +193,13 @@ static const struct {
     {RESOURCES(DUMMY("a"))
          CONSTRAINTS("<rsc_location id='l' rsc='a'><rule id='r' score='1'/>"
                      "</rsc_location>"),
-     -EBADMSG, 1, "location \"l\": rule \"r\": there is no condition in it"},
+     -EBADMSG, 1, "location \"l\": rule \"r\": the rule has no conditions"},
     {RESOURCES(DUMMY("a")) CONSTRAINTS(
          "<rsc_order id='o'><resource_set id='s'><resource_ref id='b'/>"
          "</resource_set></rsc_order>"),
      -ENOENT, 1,
-     "order \"o\": set \"s\": reference \"b\": there is no resource \"b\"; did "
-     "you mean \"a\"?"},
+     "order \"o\": set \"s\": reference \"b\": resource \"b\" not found; did you mean "
+     "\"a\"?"},
     {RESOURCES(DUMMY("a")) CONSTRAINTS(
          "<rsc_ticket id='t' rsc='a' ticket='T' loss-policy='panic'/>"),
      -EBADMSG, 1,
@@ -217,16 +214,15 @@ static const struct {
                                                             "fencing-"
                                                             "topology>" END,
      -EBADMSG, 1,
-     "fencing level \"f\": index \"10\" is not a level from 1 to "
-     "9"},
+     "fencing level \"f\": invalid value \"10\" for index: expected a level from 1 to 9"},
     {"<configuration><nodes><node id='1' uname='a'/>\n<node id='2' "
      "uname='a'/></nodes></configuration>",
-     -EEXIST, 2, "node \"a\": there are two nodes of this name"},
+     -EEXIST, 2, "node \"a\": a node with this name already exists"},
     {RESOURCES("<bundle id='b'><primitive id='a' class='lsb' type='x'/>"
                "</bundle>") END,
      -EBADMSG, 1, "bundle \"b\": element \"docker\" or \"podman\" is missing"},
     {"<cib epoch='x'><configuration/></cib>", -EBADMSG, 1,
-     "element \"cib\": epoch \"x\" is not a revision number"},
+     "element \"cib\": epoch \"x\" is not a valid revision number"},
 };
 
 static const struct {
@@ -238,20 +234,20 @@ static const struct {
                "<template id='u' class='lsb' type='x'/>")
          CONSTRAINTS("<rsc_colocation id='c' rsc='t' with-rsc='u'/>"),
      1,
-     "colocation \"c\": only one side can be a template or tag; it has no "
-     "effect"},
+     "colocation \"c\": the constraint has no effect, because both sides are templates "
+     "or tags"},
     {RESOURCES("<primitive id='web' class='lsb' type='x'><operations>"
                "<op id='o' name='monitor' interval='10s'/>\n"
                "<op id='p' name='monitor' interval='10000ms' role='Promoted'/>"
                "</operations></primitive>") END,
      2,
-     "primitive \"web\": op \"monitor\": there are two of this name with the "
-     "interval \"10000ms\"; neither will run"},
+     "primitive \"web\": op \"monitor\": duplicate operation with interval "
+     "\"10000ms\"; neither will run"},
     {RESOURCES(DUMMY("a")) "<fencing-topology>\n<fencing-level id='f' "
                            "target='n' index='1' devices='a'/>"
                            "</fencing-topology>" END,
      2,
-     "fencing level \"f\": \"a\" is not a fence device: its class is not "
+     "fencing level \"f\": resource \"a\" is not a fence device: its class is not "
      "stonith"},
     {RESOURCES(
          "<primitive id='ipmi' class='stonith' type='x'/>") "<fencing-topology>"
@@ -262,13 +258,11 @@ static const struct {
                                                             "fencing-"
                                                             "topology>" END,
      1,
-     "fencing level \"f\": there is no fence device \"impi\"; did you mean "
-     "\"ipmi\"?"},
+     "fencing level \"f\": fence device \"impi\" not found; did you mean \"ipmi\"?"},
     {RESOURCES(
          DUMMY("a")) "<tags><tag id='t'><obj_ref id='b'/></tag></tags>" END,
      1,
-     "tag \"t\": reference \"b\": there is nothing with this id; did you mean "
-     "\"a\"?"},
+     "tag \"t\": reference \"b\": no object has this id; did you mean \"a\"?"},
 };
 
 /* The sentence is the product: place, name, reason and hint, word by word. */
@@ -325,7 +319,7 @@ START_TEST(what_was_dropped_is_told)
     ck_assert_uint_eq(config->warnings_count, 1);
     ck_assert_uint_eq(config->warnings[0].line, 1);
     ck_assert_str_eq(config->warnings[0].text,
-                     "order \"o\": there is no resource \"gone\"");
+                     "order \"o\": resource \"gone\" not found");
 }
 END_TEST
 
@@ -620,7 +614,8 @@ START_TEST(sec_an_arena_that_is_too_small_is_an_error)
     ck_assert_int_eq(mu_doc_parse(span, &doc, &err), 0);
     ck_assert_int_eq(
         mu_config_read(&small, doc, MU_CONFIG_STRICT, &config, &err), -E2BIG);
-    ck_assert_str_eq(err.text, "element \"configuration\": it is too large");
+    ck_assert_str_eq(err.text, "element \"configuration\": the configuration is too "
+                               "large");
     mu_doc_free(doc);
     mu_arena_done(&small);
 }
@@ -689,7 +684,7 @@ START_TEST(options_judge_their_values)
     const struct mu_option *option =
         mu_option_find(MU_SCOPE_CLUSTER, "batch-limit");
 
-    ck_assert_str_eq(mu_option_judge(option, "-2", &arena), "is less than -1");
+    ck_assert_str_eq(mu_option_judge(option, "-2", &arena), "is below the minimum of -1");
     ck_assert_str_eq(mu_option_judge(option, "many", &arena),
                      "is not an integer");
     option = mu_option_find(MU_SCOPE_DEVICE, "pcmk_reboot_timeout");

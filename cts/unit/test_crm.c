@@ -457,8 +457,8 @@ START_TEST(pushing_a_group_needs_what_its_members_refer_to)
                      0);
     ck_assert_int_eq(apply(MU_CRM_PUSH, "group g b"), -ENOENT);
     ck_assert_str_eq(report.items[report.count - 1].text,
-                     "\"b\" refers to resource template \"t\", which would "
-                     "not be there");
+                     "object \"b\" refers to resource template \"t\", which would no "
+                     "longer exist");
     ck_assert_int_eq(apply(MU_CRM_PUSH, "rsc_template t ocf:x:y\ngroup g b"),
                      0);
     ck_assert_str_eq(attribute("b", "template"), "t");
@@ -719,14 +719,14 @@ check_reported(const char *const *expected, size_t expected_count)
 START_TEST(verify_names_options_without_effect)
 {
     static const char *const expected[] = {
-        "enabled=false has no effect here",
+        "enabled=false has no effect in an attribute set",
         "requires=quorum has no effect",
-        "no option \"pcmk_host_lst\"; probably pcmk_host_list",
-        "\"web\": its parameter config has no effect",
-        "\"web\": clone-max has no effect here",
-        "\"web\": its utilization has no effect while",
+        "unknown option \"pcmk_host_lst\"; did you mean \"pcmk_host_list\"?",
+        "\"web\": parameter \"config\" has no effect",
+        "\"web\": clone-max has no effect, because",
+        "\"web\": utilization has no effect while",
         "\"gamma\": standby=maybe has no effect",
-        "maintenance-mode of nodes; probably maintenance",
+        "\"maintenance-mode\" has no special meaning; did you mean \"maintenance\"?",
         "\"theirs\": stonith-watchdog-timeout=10s has no effect"};
     struct mu_verify_options options = {0};
 
@@ -756,12 +756,12 @@ END_TEST
 START_TEST(verify_names_roles_that_never_come)
 {
     static const char *const expected[] = {
-        "\"plain\": its monitor for the role Promoted never runs",
-        "\"plain\": its target-role is Promoted",
-        "\"near\" is for the role Promoted of \"plain\"",
-        "\"later\" is for the promote of \"plain\"",
-        "\"bases\": nothing will notice when base fails where it is promoted",
-        "\"logs\": its monitor for the role Started never runs"};
+        "\"plain\": the monitor operation for role Promoted never runs",
+        "\"plain\" has target-role=Promoted",
+        "\"near\" applies to role Promoted of resource \"plain\"",
+        "\"later\" orders the promote action of resource \"plain\"",
+        "\"bases\": failures of the promoted instance of \"base\" will not be detected",
+        "\"logs\": the monitor operation for role Started never runs"};
     struct mu_verify_options options = {0};
     unsigned others = 0;
 
@@ -792,9 +792,12 @@ END_TEST
 START_TEST(verify_says_what_an_ignored_stop_or_demote_means)
 {
     static const char *const expected[] = {
-        "\"mail\": stop has on-fail=ignore: it is started elsewhere",
-        "\"news\": stop has on-fail=ignore: it is started elsewhere",
-        "\"base\": demote has on-fail=ignore: no other copy is promoted"};
+        "\"mail\": stop has on-fail=ignore, so after a failure the resource is started "
+        "elsewhere",
+        "\"news\": stop has on-fail=ignore, so after a failure the resource is started "
+        "elsewhere",
+        "\"base\": demote has on-fail=ignore, so after a failure no other instance is "
+        "promoted"};
     struct mu_verify_options options = {0};
 
     ck_assert_int_eq(apply(MU_CRM_TYPED,
@@ -813,9 +816,9 @@ END_TEST
 START_TEST(verify_names_settings_of_agents_that_cost_data)
 {
     static const char *const expected[] = {
-        "\"my\": its binary is mysqld_safe: ",
-        "\"safe\": its binary is /usr/bin/mariadbd-safe: ",
-        "\"pg\": its migration-threshold is 1: "};
+        "\"my\": binary is mysqld_safe: ",
+        "\"safe\": binary is /usr/bin/mariadbd-safe: ",
+        "\"pg\": migration-threshold is 1: "};
     struct mu_verify_options options = {0};
     unsigned total = 0;
 
@@ -837,7 +840,7 @@ START_TEST(verify_names_settings_of_agents_that_cost_data)
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
     check_reported(expected, COUNT(expected));
     for (size_t k = 0; k < report.count; k++) {
-        total += strstr(report.items[k].text, ": its ") ? 1 : 0;
+        total += strstr(report.items[k].text, "; set it to ") ? 1 : 0;
     }
     ck_assert_uint_eq(total, COUNT(expected));
 }
@@ -847,11 +850,11 @@ END_TEST
 START_TEST(verify_names_options_with_two_values)
 {
     static const char *const expected[] = {
-        ("\"cib-bootstrap-options\": fencing-enabled=true has no effect, as "
-         "stonith-enabled=false is the same"),
-        "\"more\": cluster-name=b has no effect, as cluster-name=a in",
-        "\"bases\": master-max=2 has no effect, as promoted-max=1 is the same",
-        "\"op-options\": timeout=20s has no effect, as timeout=30s in late"};
+        ("\"cib-bootstrap-options\": fencing-enabled=true has no effect, because "
+         "stonith-enabled=false sets the same"),
+        "\"more\": cluster-name=b has no effect, because cluster-name=a in",
+        "\"bases\": master-max=2 has no effect, because promoted-max=1 sets the same",
+        "\"op-options\": timeout=20s has no effect, because timeout=30s in late"};
     struct mu_verify_options options = {0};
     unsigned total = 0;
 
@@ -869,7 +872,7 @@ START_TEST(verify_names_options_with_two_values)
         0);
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
     for (size_t k = 0; k < report.count; k++) {
-        total += strstr(report.items[k].text, "is the same option") ? 1 : 0;
+        total += strstr(report.items[k].text, "sets the same option") ? 1 : 0;
     }
     ck_assert_uint_eq(total, COUNT(expected));
     check_reported(expected, COUNT(expected));

@@ -99,7 +99,7 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
     unsigned column = 1;
 
     if (is_packed(text)) {
-        mu_errbuf_set(err, "this is a compressed file: unpack it first");
+        mu_errbuf_set(err, "the file is compressed; decompress it first");
         return -EBADMSG;
     }
     for (size_t i = 0; i < text.size;) {
@@ -116,14 +116,14 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
             unsigned byte = text.data[i];
 
             mu_errbuf_set(err,
-                          byte == 0x1B ? "the byte 0x%02X begins a colour of a "
-                                         "terminal; save the text without them"
+                          byte == 0x1B ? "byte 0x%02X starts a terminal escape "
+                                         "sequence; save the file without "
+                                         "colors"
                           : byte < 0x80
-                              ? "the byte 0x%02X is no character of a "
-                                "text; take it out"
-                              : "the byte 0x%02X is no UTF-8 text: the "
-                                "file may be in Latin-1 or "
-                                "Windows-1252; save it as UTF-8",
+                              ? "byte 0x%02X is a control character; remove it"
+                              : "byte 0x%02X is not valid UTF-8: the file "
+                                "might be in Latin-1 or Windows-1252; save it "
+                                "as UTF-8",
                           byte);
             if (err) {
                 err->line = line;
@@ -259,8 +259,8 @@ declared_obey(struct mu_arena *arena, struct mu_span xml,
     }
     if (!is_among(name, latin)) {
         mu_errbuf_set(err,
-                      "the encoding \"%s\" is not read here; convert the file "
-                      "with: iconv -f %s -t UTF-8, and declare UTF-8",
+                      "encoding \"%s\" is not supported; convert the file with "
+                      "\"iconv -f %s -t UTF-8\" and declare it as UTF-8",
                       name, name);
         if (err) {
             err->line = 1;
@@ -328,7 +328,7 @@ mu_encoding_decode(struct mu_arena *arena, struct mu_span bytes,
 
     if (size >= 4 && (memcmp(data, "\xFF\xFE\0\0", 4) == 0 ||
                       memcmp(data, "\0\0\xFE\xFF", 4) == 0)) {
-        mu_errbuf_set(err, "the text is in UTF-32; save it as UTF-8");
+        mu_errbuf_set(err, "UTF-32 is not supported; save the file as UTF-8");
         return -EBADMSG;
     }
     if (is_big || is_little) {

@@ -45,17 +45,17 @@ static const struct {
     const char *name;
     const char *plain;
 } words[] = {
-    [MU_TYPOGRAPHY_LINE] = {"an end of line", NULL},
-    [MU_TYPOGRAPHY_BLANK] = {"a special blank", "a plain blank"},
+    [MU_TYPOGRAPHY_LINE] = {"a Unicode line separator", NULL},
+    [MU_TYPOGRAPHY_BLANK] = {"a non-ASCII space", "a plain space"},
     [MU_TYPOGRAPHY_INVISIBLE] = {"an invisible character", NULL},
-    [MU_TYPOGRAPHY_QUOTE] = {"a typographic quote", "a plain one"},
+    [MU_TYPOGRAPHY_QUOTE] = {"a typographic quote", "a plain quote"},
     [MU_TYPOGRAPHY_DASH] = {"a typographic dash", "\"-\""},
-    [MU_TYPOGRAPHY_WIDE] = {"a character of full width", "the narrow one"},
-    [MU_TYPOGRAPHY_LIGATURE] = {"letters in one character", "them one by one"},
-    [MU_TYPOGRAPHY_ELLIPSIS] = {"an ellipsis", "what it stands for"},
-    [MU_TYPOGRAPHY_LOST] = {"a character that was lost when the text was "
-                            "converted",
-                            "the right one"},
+    [MU_TYPOGRAPHY_WIDE] = {"a full-width character", "the ASCII character"},
+    [MU_TYPOGRAPHY_LIGATURE] = {"a ligature", "separate letters"},
+    [MU_TYPOGRAPHY_ELLIPSIS] = {"an ellipsis", "the omitted text"},
+    [MU_TYPOGRAPHY_LOST] = {"a replacement character from a failed encoding "
+                            "conversion",
+                            "the original character"},
 };
 
 bool

@@ -93,13 +93,14 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
                           role, xpath, quoted);
     } else if (missing) {
         mu_report_warning(report, NULL, role,
-                          "role \"%s\": %s matches nothing, because there is no primitive "
-                          "\"%s\"; check the spelling",
+                          "role \"%s\": %s matches nothing, because primitive "
+                          "\"%s\" does not exist; check the spelling",
                           role, word, missing);
     } else if (!word && mu_doc_path_find(cib, xpath, report->arena, &found, &err) < 0) {
         mu_report_warning(report, NULL, role,
-                          "role \"%s\": invalid XPath %s (%s); until it is corrected it grants "
-                          "nothing, and as a deny it hides everything",
+                          "role \"%s\": invalid XPath %s (%s); until it is "
+                          "corrected, it grants nothing, and in a deny rule it "
+                          "hides everything",
                           role, xpath, err.text);
     }
 }

@@ -20,15 +20,16 @@ static const struct {
      .name = "binary",
      .value = "mysqld_safe",
      .harmful = "mysqld_safe mariadbd-safe safe_mysqld",
-     .consequence = "it starts a killed primary again before the cluster has missed it, "
-                    "and rows that were acknowledged may be lost",
-     .remedy = "/usr/sbin/mariadbd, or where the server itself is"},
+     .consequence = "this wrapper restarts a crashed primary before the "
+                    "cluster detects the failure, so committed rows might be "
+                    "lost",
+     .remedy = "the path of the server, such as /usr/sbin/mariadbd"},
     {.type = "pgsql",
      .name = "migration-threshold",
      .value = "INFINITY",
      .harmful = "1",
-     .consequence = "a replica that fails once while it is about to be promoted stays "
-                    "out, and nobody may be left who takes writes",
+     .consequence = "a replica that fails once during promotion is banned from "
+                    "its node, which might leave no instance to accept writes",
      .remedy = "3",
      .is_meta = true},
 };
@@ -59,8 +60,9 @@ ignored_warn(const struct mu_params_context *context, const char *op_name,
     if (params.on_fail == MU_ON_FAIL_IGNORE) {
         mu_report_warning(
             report, NULL, id,
-            "\"%.80s\": %s has on-fail=ignore: %s; on-fail=fence recovers it safely", id,
-            op_name, consequence);
+            "resource \"%.80s\": %s has on-fail=ignore, so after a failure %s; "
+            "use on-fail=fence for safe recovery",
+            id, op_name, consequence);
     }
 }
 
@@ -68,13 +70,16 @@ ignored_warn(const struct mu_params_context *context, const char *op_name,
 static void
 ignored_check(const struct mu_params_context *context, struct mu_report *report)
 {
-    static const char held[] = "no other copy is promoted while this one may still be";
+    static const char held[] = "no other instance is promoted, because the "
+                               "failed one might still be promoted";
 
     if (mu_params_is_promotable(context->config, context->resource, context->now_ms)) {
         ignored_warn(context, "demote", held, report);
         ignored_warn(context, "stop", held, report);
     } else {
-        ignored_warn(context, "stop", "it is started elsewhere while it may still run",
+        ignored_warn(context, "stop",
+                     "the resource is started elsewhere while "
+                     "it might still be running",
                      report);
     }
 }
@@ -107,7 +112,8 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
             end = strrchr(value, '/');
             if (mu_names_is_among(end ? end + 1 : value, rows[k].harmful)) {
                 mu_report_warning(report, NULL, resource->id,
-                                  "\"%.80s\": its %s is %.80s: %s; set it to %s",
+                                  "resource \"%.80s\": %s is %.80s: %s; set it "
+                                  "to %s",
                                   resource->id, rows[k].name, value,
                                   rows[k].consequence, rows[k].remedy);
             }

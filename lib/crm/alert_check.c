@@ -27,9 +27,9 @@ options_check(struct mu_report *report, const struct mu_doc_element *set,
             nearest = mu_report_nearest(name, known, count);
             mu_report_warning(
                 report, NULL, id,
-                "alert \"%.80s\": there is no option \"%.80s\"; %s%s", id, name,
-                nearest ? "probably " : "see muster-alert(8)",
-                nearest ? nearest : "");
+                "alert \"%.80s\": unknown option \"%.80s\"%s", id, name,
+                nearest ? mu_report_hint(report, nearest)
+                        : "; see muster-alert(8)");
         }
     }
 }
@@ -66,8 +66,8 @@ filters_check(struct mu_report *report, const struct mu_doc_element *owner,
             if (!*known) {
                 (void)mu_report_error(
                     report, MU_REPORT_REASON_VALUE, NULL,
-                    "alert \"%.80s\": invalid value \"%.80s\" for %s; "
-                    "expected %s",
+                    "alert \"%.80s\": invalid value \"%.80s\" for %s: expected "
+                    "%s",
                     id, value, options[i].name, options[i].expected);
             }
         }
@@ -86,15 +86,17 @@ mu_alert_check(const struct mu_doc_element *object,
     const char *fault = path && program ? program(report->arena, path) : NULL;
 
     if (fault) {
-        mu_report_warning(report, NULL, id, "\"%.80s\" will tell nobody: %s",
+        mu_report_warning(report, NULL, id,
+                          "alert \"%.80s\" will not be "
+                          "delivered: %s",
                           id ? id : "", fault);
     }
     if (agent && mu_names_is_among(agent + strlen(directory), "mail webhook") &&
         !mu_doc_first_named(object, "recipient")) {
         mu_report_warning(
             report, NULL, id,
-            "alert \"%.80s\" will send nothing, because its agent needs a "
-            "recipient; add: to RECIPIENT",
+            "alert \"%.80s\" will not be delivered: its agent requires a "
+            "recipient; add \"to RECIPIENT\"",
             id ? id : "");
     }
     filters_check(report, object, id ? id : "");

@@ -70,7 +70,8 @@ names_keep(struct mu_workspace *workspace, struct mu_doc_element *set,
         if (pair && strcmp(kept, name) != 0 &&
             !mu_doc_first_with(from, "nvpair", "name", kept)) {
             mu_report_info(workspace->report, mu_doc_get(set, "id"),
-                           "%s is changed by its other name, %s", name, kept);
+                           "%s is stored under its equivalent name %s", name,
+                           kept);
             mu_doc_set(child, "name", kept);
         }
     }
@@ -145,7 +146,7 @@ options_apply(struct mu_apply *apply, enum mu_kind kind,
     mu_doc_append(section, object);
     if (!mu_workspace_claim(workspace, object, id)) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_NAME, word,
-                               "the id \"%.80s\" is taken already", id);
+                               "id \"%.80s\" is already in use", id);
     }
     return mu_workspace_identify(workspace, object, NULL);
 }
@@ -188,7 +189,9 @@ node_named(const struct mu_workspace *workspace, struct mu_doc_element *object)
 
         if (name && mu_text_casecmp(name, uname) == 0) {
             mu_report_warning(workspace->report, mu_doc_origin(object, "uname"),
-                              name, "\"%.80s\" is taken for node \"%.80s\"",
+                              name,
+                              "\"%.80s\" is treated as the existing node "
+                              "\"%.80s\"",
                               uname, name);
             mu_doc_set(object, "uname", name);
             return node;
@@ -196,8 +199,8 @@ node_named(const struct mu_workspace *workspace, struct mu_doc_element *object)
         if (name && is_same_host(name, uname)) {
             mu_report_warning(workspace->report, mu_doc_origin(object, "uname"),
                               name,
-                              "\"%.80s\" is another node than \"%.80s\"; is "
-                              "that one meant?",
+                              "node \"%.80s\" is added as a new node; did you "
+                              "mean the existing node \"%.80s\"?",
                               uname, name);
         }
     }
@@ -246,14 +249,16 @@ node_apply(struct mu_apply *apply, struct mu_doc_element *object)
     struct mu_doc_element *other = node_find(workspace, "id", new_id);
 
     if (other && other != old) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
-                               mu_doc_origin(object, id ? "id" : "uname"),
-                               "the node id %.80s belongs to \"%.80s\"", new_id,
-                               mu_kinds_name_of(other));
+        return mu_report_error(
+            workspace->report, MU_REPORT_REASON_NAME,
+            mu_doc_origin(object, id ? "id" : "uname"),
+            "node id %.80s is already used by node \"%.80s\"", new_id,
+            mu_kinds_name_of(other));
     }
     if (old_id && id && strcmp(id, old_id) != 0) {
         mu_report_warning(workspace->report, mu_doc_origin(object, "id"), uname,
-                          "node \"%.80s\" keeps its id %.80s", uname, old_id);
+                          "node \"%.80s\" keeps its existing id %.80s", uname,
+                          old_id);
     }
     mu_doc_set(object, "id", old_id ? old_id : id ? id : uname);
     if (old && apply->is_typed) {
@@ -301,10 +306,8 @@ name_check(struct mu_apply *apply, enum mu_kind kind,
                ? "part of another object"
                : mu_kinds_info(mu_kinds_of(old))->keyword;
     return mu_report_error(apply->workspace->report, MU_REPORT_REASON_NAME,
-                           word,
-                           "the id \"%.80s\" is taken: there is a %s of "
-                           "that name",
-                           id, what);
+                           word, "id \"%.80s\" is already in use by a %s", id,
+                           what);
 }
 
 static int
@@ -325,8 +328,9 @@ member_check(struct mu_apply *apply, const struct mu_doc_element *container,
     if (above || (!mu_doc_is(member, "primitive") &&
                   !(may_be_group && mu_doc_is(member, "group")))) {
         return mu_report_error(report, MU_REPORT_REASON_VALUE, word,
-                               "\"%.80s\" is a %s; a %s takes %s", id,
-                               mu_doc_name(member), mu_doc_name(container),
+                               "\"%.80s\" is a %s, but a member of a %s must "
+                               "be %s",
+                               id, mu_doc_name(member), mu_doc_name(container),
                                may_be_group ? "a primitive or a group"
                                             : "primitives");
     }
@@ -335,17 +339,18 @@ member_check(struct mu_apply *apply, const struct mu_doc_element *container,
     }
     if (parent == container) {
         return mu_report_error(report, MU_REPORT_REASON_SYNTAX, word,
-                               "\"%.80s\" is in it already", id);
+                               "resource \"%.80s\" is already a member", id);
     }
     /* A file may bring another layout, but not two at once. */
     if (apply->is_typed || mu_doc_origin(parent, "id")) {
         return mu_report_error(report, MU_REPORT_REASON_USED, word,
-                               "\"%.80s\" is in %s \"%.80s\" already", id,
-                               mu_doc_name(parent), mu_doc_get(parent, "id"));
+                               "resource \"%.80s\" is already in %s \"%.80s\"",
+                               id, mu_doc_name(parent),
+                               mu_doc_get(parent, "id"));
     }
     mu_report_warning(report, word, id,
-                      "\"%.80s\" leaves %s \"%.80s\", where it was until now",
-                      id, mu_doc_name(parent), mu_doc_get(parent, "id"));
+                      "resource \"%.80s\" is moved out of %s \"%.80s\"", id,
+                      mu_doc_name(parent), mu_doc_get(parent, "id"));
     return 0;
 }
 
@@ -421,7 +426,7 @@ object_put(struct mu_apply *apply, enum mu_kind kind,
     if (has_id && !mu_workspace_claim(workspace, object, id)) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
                                mu_doc_origin(object, "id"),
-                               "the id \"%.80s\" is taken already", id);
+                               "id \"%.80s\" is already in use", id);
     }
     return mu_workspace_identify(workspace, object, old);
 }
@@ -489,8 +494,8 @@ mu_apply_check_containers(struct mu_workspace *workspace)
         if (!child) {
             result = mu_report_error(
                 workspace->report, MU_REPORT_REASON_USED, NULL,
-                "%s \"%.80s\" would be left without a member: delete it or "
-                "give it another",
+                "%s \"%.80s\" would have no members; delete it, or add another "
+                "member",
                 mu_kinds_info(kind)->keyword, mu_doc_get(object, "id"));
         }
     }
@@ -534,8 +539,7 @@ xml_members_free(struct mu_apply *apply, struct mu_doc_element *object)
         }
         if (!mu_workspace_claim(workspace, element, id)) {
             return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
-                                   NULL, "the id \"%.80s\" is taken already",
-                                   id);
+                                   NULL, "id \"%.80s\" is already in use", id);
         }
         r = mu_workspace_identify(workspace, element, NULL);
         if (r < 0) {
@@ -559,7 +563,9 @@ mu_apply_xml(struct mu_apply *apply, struct mu_doc_element *object,
         object = mu_doc_first_named(object, "meta_attributes");
         if (!object) {
             return mu_report_error(workspace->report, MU_REPORT_REASON_SYNTAX,
-                                   word, "expected a <meta_attributes> in it");
+                                   word,
+                                   "expected a <meta_attributes> child "
+                                   "element");
         }
         mu_doc_remove(object);
     }

@@ -50,7 +50,8 @@ delete_run(struct command *command)
             return mu_report_error(
                 command->workspace->report, MU_REPORT_REASON_USED,
                 &command->words[i],
-                "\"%.80s\" is a node: use \"node delete\", or force it",
+                "\"%.80s\" is a node; use \"muster node delete\", or use "
+                "--force",
                 names[i]);
         }
     }
@@ -76,20 +77,19 @@ rename_run(struct command *command)
         if (mu_workspace_object(workspace, from)) {
             return mu_report_error(workspace->report, MU_REPORT_REASON_USED,
                                    &command->words[0],
-                                   "\"%.80s\" cannot be renamed", from);
+                                   "object \"%.80s\" cannot be renamed", from);
         }
         return mu_workspace_missing(workspace, &command->words[0], "object",
                                     from);
     }
     if (!mu_text_is_id(to)) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
-                               &command->words[1], "\"%.80s\" is no valid id",
-                               to);
+                               &command->words[1], "invalid id \"%.80s\"", to);
     }
     if (mu_workspace_find(workspace, to)) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
                                &command->words[1],
-                               "the id \"%.80s\" is taken already", to);
+                               "id \"%.80s\" is already in use", to);
     }
     /* The ids inside stay as they are: others may have kept them. */
     mu_workspace_release(workspace, from);
@@ -111,8 +111,8 @@ group_add(struct command *command, struct mu_doc_element *group,
     if (!mu_doc_is(mu_doc_parent(member), "resources")) {
         return mu_report_error(
             workspace->report, MU_REPORT_REASON_USED, &command->words[2],
-            "\"%.80s\" is in %s \"%.80s\" already", command->words[2].text,
-            mu_doc_name(mu_doc_parent(member)),
+            "resource \"%.80s\" is already in %s \"%.80s\"",
+            command->words[2].text, mu_doc_name(mu_doc_parent(member)),
             mu_doc_get(mu_doc_parent(member), "id"));
     }
     if (command->count > 3) {
@@ -126,8 +126,7 @@ group_add(struct command *command, struct mu_doc_element *group,
         neighbour = mu_workspace_find(workspace, command->words[4].text);
         if (!neighbour || mu_doc_parent(neighbour) != group) {
             return mu_workspace_missing(workspace, &command->words[4],
-                                        "member of this group",
-                                        command->words[4].text);
+                                        "group member", command->words[4].text);
         }
         neighbour = is_before ? neighbour : mu_doc_next(neighbour);
     }
@@ -164,14 +163,14 @@ group_remove(struct command *command, struct mu_doc_element *group,
     }
     if (mu_doc_parent(member) != group) {
         return mu_workspace_missing(workspace, &command->words[2],
-                                    "member of this group",
-                                    command->words[2].text);
+                                    "group member", command->words[2].text);
     }
     mu_doc_append(mu_workspace_section_get(workspace, "resources"), member);
     if (!has_member(group)) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_USED,
                                &command->words[2],
-                               "\"%.80s\" is the last member: delete the group "
+                               "cannot remove resource \"%.80s\": it is the "
+                               "last member of the group; delete the group "
                                "instead",
                                command->words[2].text);
     }
@@ -270,8 +269,7 @@ op_attribute_set(struct command *command, struct mu_doc_element *op,
     if (is_key || !mu_option_find(MU_SCOPE_OPERATION, name)) {
         return mu_report_error(report, MU_REPORT_REASON_MISSING,
                                &command->words[0],
-                               "an operation has no attribute \"%.80s\" to set",
-                               name);
+                               "unknown operation attribute \"%.80s\"", name);
     }
     mu_doc_set(op, name, value);
     return mu_values_check_one(report, MU_SCOPE_OPERATION, name, value, word);
@@ -298,9 +296,9 @@ op_value_set(struct command *command, struct mu_doc_element *object,
         return mu_report_error(
             command->workspace->report, MU_REPORT_REASON_MISSING,
             &command->words[0],
-            count == 0 ? "\"%.80s\" has no operation \"%.80s\""
-                       : "\"%.80s\" has several operations \"%.80s\": add the "
-                         "interval, as in ID.monitor.10s.timeout",
+            count == 0 ? "resource \"%.80s\" has no operation \"%.80s\""
+                       : "resource \"%.80s\" has several \"%.80s\" operations; "
+                         "specify the interval, as in ID.monitor.10s.timeout",
             mu_kinds_name_of(object), op_name);
     }
     return op_attribute_set(command, op, last + 1);
@@ -326,7 +324,7 @@ value_set(struct command *command, struct mu_doc_element *object,
     }
     return mu_report_error(command->workspace->report, MU_REPORT_REASON_MISSING,
                            &command->words[0],
-                           "\"%.80s\" has no attribute \"%.80s\"",
+                           "object \"%.80s\" has no attribute \"%.80s\"",
                            mu_kinds_name_of(object), path);
 }
 
@@ -374,7 +372,9 @@ monitor_role(struct command *command, struct mu_doc_element *op,
     if (!role) {
         return mu_report_error(command->workspace->report,
                                MU_REPORT_REASON_SYNTAX, &command->words[0],
-                               "\"%.80s\" is no role", text);
+                               "invalid role \"%.80s\": expected Started, "
+                               "Stopped, Promoted or Unpromoted",
+                               text);
     }
     mu_doc_set(op, "role", role);
     return 0;
@@ -440,7 +440,7 @@ erase_run(struct command *command)
                       mu_text_casecmp(command->words[0].text, "nodes") == 0;
 
     if (command->count > 0 && !with_nodes) {
-        return usage_fail(command, 0, "nodes, or nothing");
+        return usage_fail(command, 0, "\"nodes\" or no argument");
     }
     mu_command_erase(command->workspace, with_nodes);
     return 0;
@@ -515,7 +515,8 @@ delete_check(struct mu_workspace *workspace,
 
     if (holder && !is_named(holder, names, count)) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_USED, word,
-                               "\"%.80s\" refers to attributes of \"%.80s\"",
+                               "object \"%.80s\" still refers to attributes of "
+                               "\"%.80s\"",
                                mu_kinds_name_of(holder), name);
     }
     if (!mu_doc_is(object, "template")) {
@@ -528,7 +529,7 @@ delete_check(struct mu_workspace *workspace,
             !is_named(other, names, count)) {
             return mu_report_error(workspace->report, MU_REPORT_REASON_USED,
                                    word,
-                                   "primitive \"%.80s\" is made from template "
+                                   "primitive \"%.80s\" still uses template "
                                    "\"%.80s\"",
                                    mu_kinds_name_of(other), name);
         }
@@ -570,7 +571,10 @@ members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *cont
             mu_text_make(workspace->arena, "%s-target-role", mu_doc_get(set, "id")));
         mu_doc_set(pair, "name", "target-role");
         mu_doc_set(pair, "value", role);
-        mu_report_info(workspace->report, id, "resource \"%.80s\" is kept, and stays stopped", id);
+        mu_report_info(workspace->report, id,
+                       "resource \"%.80s\" is kept and "
+                       "remains stopped",
+                       id);
     }
 }
 

@@ -103,8 +103,8 @@ line_judge(struct loader *loader, const struct mu_statement *statement)
     const char *name = first + strcspn(first, letters);
 
     if (mu_grammar_match(first, parts) || strchr(first, '=')) {
-        return "; if it belongs to the statement before, that must end in a "
-               "backslash";
+        return "; to continue the previous statement, end the previous line "
+               "with a backslash";
     }
     for (size_t i = 1; i < statement->words_count && i <= PROMPT_WORDS_MAX;
          i++) {
@@ -112,26 +112,23 @@ line_judge(struct loader *loader, const struct mu_statement *statement)
 
         if (mu_kinds_by_keyword(text) != MU_KIND_NONE) {
             return mu_text_make(loader->arena,
-                                "; take out what stands in front of "
-                                "\"%.80s\"",
-                                text);
+                                "; remove the text before \"%.80s\"", text);
         }
     }
     if (name != first && mu_kinds_by_keyword(name) != MU_KIND_NONE) {
-        return mu_text_make(loader->arena,
-                            "; take out what stands in front of \"%.80s\"",
+        return mu_text_make(loader->arena, "; remove the text before \"%.80s\"",
                             name);
     }
     if (mu_command_is(first)) {
         return mu_text_make(loader->arena,
-                            ", but a command; run it by itself: configure "
-                            "%.80s ...",
+                            "; this is a command, so run it separately: "
+                            "\"muster configure %.80s ...\"",
                             first);
     }
     if (mu_grammar_match(first, others)) {
-        return ", but a word for a shell; take the line out";
+        return "; this is a shell command, so remove the line";
     }
-    return *name ? "" : "; a comment begins with \"#\"";
+    return *name ? "" : "; comments start with \"#\"";
 }
 
 static int
@@ -142,7 +139,7 @@ keyword_fail(struct loader *loader, const struct mu_statement *statement)
     size_t count = 0;
     const char *why = line_judge(loader, statement);
     int r = mu_report_error(loader->report, MU_REPORT_REASON_SYNTAX, word,
-                            "\"%.80s\" is no statement%s", word->text, why);
+                            "unknown statement \"%.80s\"%s", word->text, why);
 
     for (enum mu_kind kind = 0; kind < MU_KIND_NONE; kind++) {
         keywords[count++] = mu_kinds_info(kind)->keyword;
@@ -395,7 +392,8 @@ options_check(struct loader *loader, const struct entries *entries)
 
                 mu_report_warning(
                     loader->report, mu_doc_origin(pair, "name"), NULL,
-                    "\"%.80s\" has another value in line %u; this one counts",
+                    "option \"%.80s\" has a different value on line %u; the "
+                    "later value is used",
                     name, first ? first->line : 0);
                 pairs.items[other] = pair;
             }
@@ -429,7 +427,7 @@ entries_check(struct loader *loader, const struct entries *entries)
         } else if (entries->items[other].kind == entry->kind) {
             result = mu_report_error(
                 loader->report, MU_REPORT_REASON_NAME, word,
-                "\"%.80s\" is described in line %u already", entry->name,
+                "object \"%.80s\" is already defined on line %u", entry->name,
                 entries->items[other].statement->words[0].line);
         }
     }

@@ -99,8 +99,8 @@ inner_remove(struct mu_edit *edit, struct mu_doc_element *container,
             mu_kinds_is_resource(mu_kinds_of(element)) &&
             pair_find(element, "meta_attributes", name)) {
             mu_report_info(edit->workspace.report, mu_doc_get(element, "id"),
-                           "%s of \"%.80s\" is removed: that of \"%.80s\" "
-                           "counts now",
+                           "removed %s from resource \"%.80s\"; it now "
+                           "inherits the value of \"%.80s\"",
                            name, mu_doc_get(element, "id"),
                            mu_doc_get(container, "id"));
             pair_remove(edit, element, name);
@@ -149,7 +149,9 @@ value_change(struct mu_edit *edit, struct mu_doc_element *object,
     if (!*name || (value && !mu_doc_can_hold(value)) ||
         !mu_doc_can_hold(name)) {
         return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE,
-                               NULL, "a name or value of %s is no text",
+                               NULL,
+                               "%s: a name or value contains invalid "
+                               "characters",
                                mu_doc_name(object));
     }
     value = mu_values_convert(&edit->arena, place->tag, name, value);
@@ -235,7 +237,8 @@ meta_set(struct mu_doc *cib, const char *id, const struct meta *meta,
         if (meta->conflict &&
             pair_find(target, "meta_attributes", meta->conflict)) {
             mu_report_info(report, mu_doc_get(target, "id"),
-                           "%s of \"%.80s\" is removed: it would contradict",
+                           "removed the conflicting attribute %s from resource "
+                           "\"%.80s\"",
                            meta->conflict, mu_doc_get(target, "id"));
             pair_remove(&edit, target, meta->conflict);
         }
@@ -519,7 +522,7 @@ place_begin(struct mu_edit *edit, const struct mu_edit_place *place,
     }
     if (place->until && !mu_doc_can_hold(place->until)) {
         return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE,
-                               NULL, "the end of a move or ban is no date");
+                               NULL, "invalid expiry date for the move or ban");
     }
     *ret_resource = mu_doc_get(mu_edit_topmost(resource), "id");
     return 0;

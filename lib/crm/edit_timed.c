@@ -58,7 +58,8 @@ property_free(struct mu_edit *edit, struct mu_doc_element *section)
 
     if (pair) {
         mu_report_info(edit->workspace.report, "maintenance-mode",
-                       "maintenance-mode=%s is removed: it would have no end",
+                       "removed maintenance-mode=%s, because it would never "
+                       "expire",
                        mu_doc_get(pair, "value"));
         mu_workspace_drop(&edit->workspace, pair);
     }
@@ -143,7 +144,7 @@ mu_edit_timed(struct mu_doc *cib, const struct mu_edit_timed *timed,
     }
     if (r == 0 && timed->until && !mu_doc_can_hold(timed->until)) {
         r = mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
-                            "the end is no date");
+                            "invalid expiry date");
     }
     if (r == 0 && set.object) {
         old = mu_doc_first_with(set.object, set.tag, "id", set.id);

@@ -47,7 +47,8 @@ statement_parse(struct mu_grammar *grammar, enum mu_kind kind,
         return mu_report_error(
             grammar->report, MU_REPORT_REASON_VALUE,
             &grammar->statement->words[0],
-            "users were replaced by acl_target and role in schema 2.0");
+            "\"user\" was removed in schema 2.0; use \"acl_target\" and "
+            "\"role\"");
     case MU_KIND_ALERT:
         return mu_grammar_alert(grammar, element);
     case MU_KIND_NONE:
@@ -106,9 +107,11 @@ mu_grammar_parse(struct mu_grammar *grammar, enum mu_kind kind,
     }
     if (grammar->twice) {
         /* Neither is sure to be the one that was meant. */
-        return mu_grammar_fail(
-            grammar, grammar->twice, "\"%.*s\" is set twice, to another value",
-            (int)strcspn(grammar->twice->text, "="), grammar->twice->text);
+        return mu_grammar_fail(grammar, grammar->twice,
+                               "\"%.*s\" is set twice with different "
+                               "values",
+                               (int)strcspn(grammar->twice->text, "="),
+                               grammar->twice->text);
     }
     *ret_element = element;
     return 0;

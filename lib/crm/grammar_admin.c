@@ -136,7 +136,7 @@ mu_grammar_fencing(struct mu_grammar *grammar, struct mu_doc_element *topology)
         if (strchr(word->text, '=') || !*word->text) {
             return mu_grammar_fail(grammar, word,
                                    "expected NODE:, attr:NAME=VALUE, "
-                                   "pattern:REGEX or a device");
+                                   "pattern:REGEX or a fence device");
         }
         if (!target.attribute) {
             const struct mu_doc_element *nodes =
@@ -148,8 +148,8 @@ mu_grammar_fencing(struct mu_grammar *grammar, struct mu_doc_element *topology)
                 mu_doc_first_with(nodes, "node", "uname", word->text)) {
                 return mu_grammar_fail(
                     grammar, word,
-                    "\"%.80s\" is a node: put a colon behind "
-                    "it, as in %.80s: DEVICE",
+                    "\"%.80s\" is a node; add a colon after it, as in \"%.80s: "
+                    "DEVICE\"",
                     word->text, word->text);
             }
             /* Without a target all that follows holds for every node. */
@@ -157,8 +157,9 @@ mu_grammar_fencing(struct mu_grammar *grammar, struct mu_doc_element *topology)
             if (!mu_doc_first(topology)) {
                 return mu_grammar_fail(
                     grammar, word,
-                    "no node is configured that this could hold for; name "
-                    "one, as in NODE: %.80s, or configure the nodes first",
+                    "the fencing level has no target, because no nodes are "
+                    "configured; specify a node, as in \"NODE: %.80s\", or "
+                    "configure the nodes first",
                     word->text);
             }
             has_device = true;
@@ -169,7 +170,7 @@ mu_grammar_fencing(struct mu_grammar *grammar, struct mu_doc_element *topology)
     }
     if (!mu_doc_first(topology) || !has_device) {
         grammar->position -= word != NULL;
-        return mu_grammar_expected(grammar, "a fencing device", NULL);
+        return mu_grammar_expected(grammar, "a fence device", NULL);
     }
     return 0;
 }
@@ -240,8 +241,8 @@ permission_spec_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
                                              : NULL;
     if (quoted) {
         mu_report_warning(grammar->report, word, NULL,
-                          "a value in the XPath has lost its quotes; it is stored as "
-                          "xpath:\"%s\"",
+                          "added missing quotes to a value in the XPath; it is "
+                          "stored as xpath:\"%s\"",
                           quoted);
         value = quoted;
     }
@@ -269,7 +270,7 @@ permissions_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
     if (id) {
         if (!mu_text_is_id(id)) {
             return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
-                                   "\"%.80s\" is no valid id", id);
+                                   "invalid id \"%.80s\"", id);
         }
         mu_grammar_say(grammar, permission, "id", id, word);
     }

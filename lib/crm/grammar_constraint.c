@@ -129,8 +129,9 @@ reference_parse(struct mu_grammar *grammar, const struct mu_word *word,
             return mu_grammar_fail(
                 grammar, word, "expected RESOURCE or RESOURCE:%s",
                 qualifier == QUALIFIER_ROLE
-                    ? "ROLE with Started, Stopped, Promoted or Unpromoted"
-                    : "ACTION with start, stop, promote or demote");
+                    ? "ROLE, where ROLE is Started, Stopped, Promoted or "
+                      "Unpromoted"
+                    : "ACTION, where ACTION is start, stop, promote or demote");
         }
     }
     *ret_id = colon ? mu_arena_strndup(grammar->arena, word->text,
@@ -165,7 +166,7 @@ set_add(struct mu_grammar *grammar, struct mu_doc_element **set,
     }
     if (mu_doc_first_with(*set, "resource_ref", "id", id)) {
         return mu_grammar_fail(grammar, word,
-                               "\"%.80s\" is in this set already", id);
+                               "resource \"%.80s\" is already in this set", id);
     }
     if (value) {
         mu_doc_set(*set, attribute, value);
@@ -191,8 +192,8 @@ bracket_parse(struct mu_grammar *grammar, struct mu_doc_element *set,
         int r;
 
         if (references->position == references->count) {
-            return mu_grammar_fail(
-                grammar, opening, "this \"%s\" is never closed", opening->text);
+            return mu_grammar_fail(grammar, opening, "unmatched \"%s\"",
+                                   opening->text);
         }
         word = &references->words[references->position++];
         if (strcmp(word->text, closing) == 0) {
@@ -215,7 +216,7 @@ bracket_parse(struct mu_grammar *grammar, struct mu_doc_element *set,
     }
     if (!mu_doc_first(first_set)) {
         return mu_report_error(grammar->report, MU_REPORT_REASON_VALUE, opening,
-                               "a set needs a resource");
+                               "a set requires at least one resource");
     }
     for (set = first_set; set; set = mu_doc_next(set)) {
         if (!require_all) {
@@ -245,7 +246,8 @@ sets_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint,
                                mu_doc_first_named(constraint, "resource_set")
                            ? 0
                            : mu_grammar_fail(grammar, word,
-                                             "a set needs a resource");
+                                             "a set requires at least one "
+                                             "resource");
             }
         }
         if (is_bracket(word, "([")) {
@@ -254,7 +256,9 @@ sets_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint,
                               word->text[0] == '(' ? ")" : "]");
             set = NULL;
         } else if (is_bracket(word, ")]{}")) {
-            r = mu_grammar_fail(grammar, word, "no \"%s\" is open here",
+            r = mu_grammar_fail(grammar, word,
+                                "closing bracket without a "
+                                "matching \"%s\"",
                                 word->text[0] == ')'   ? "("
                                 : word->text[0] == ']' ? "["
                                                        : "{");
@@ -287,7 +291,7 @@ location_target_parse(struct mu_grammar *grammar,
             end++;
         }
         if (end == statement->words_count) {
-            return mu_grammar_fail(grammar, word, "this \"{\" is never closed");
+            return mu_grammar_fail(grammar, word, "unmatched \"{\"");
         }
         r = references_split(grammar, end + 1, &references);
         if (r < 0) {
@@ -334,7 +338,10 @@ location_options_parse(struct mu_grammar *grammar,
             const char *canonical = mu_grammar_role(grammar, role);
 
             if (!canonical) {
-                return mu_grammar_fail(grammar, word, "\"%.80s\" is no role",
+                return mu_grammar_fail(grammar, word,
+                                       "invalid role \"%.80s\": expected "
+                                       "Started, Stopped, Promoted or "
+                                       "Unpromoted",
                                        role);
             }
             mu_grammar_say(grammar, location, "role", canonical, word);
@@ -371,7 +378,8 @@ location_score_parse(struct mu_grammar *grammar,
     score = mu_grammar_score(grammar, text);
     if (!score) {
         return mu_report_error(grammar->report, MU_REPORT_REASON_VALUE, word,
-                               "\"%.80s\" is no score: a number, inf or -inf",
+                               "invalid score \"%.80s\": expected an integer, "
+                               "inf or -inf",
                                text);
     }
     mu_grammar_say(grammar, location, "score", score, word);
@@ -504,15 +512,16 @@ mu_grammar_colocation(struct mu_grammar *grammar,
     word = mu_grammar_peek(grammar);
     text = mu_grammar_label(grammar);
     if (!text) {
-        return mu_grammar_expected(grammar,
-                                   "a score with a colon (such as inf:)", NULL);
+        return mu_grammar_expected(
+            grammar, "a score followed by a colon (such as inf:)", NULL);
     }
     score = mu_grammar_score(grammar, text);
     if (!score) {
         /* Other shells take it for the name of an attribute, which no schema
          * of today allows and which has no effect. */
         return mu_report_error(grammar->report, MU_REPORT_REASON_VALUE, word,
-                               "\"%.80s\" is no score: a number, inf or -inf",
+                               "invalid score \"%.80s\": expected an integer, "
+                               "inf or -inf",
                                text);
     }
     mu_grammar_say(grammar, colocation, "score", score, word);
@@ -634,7 +643,7 @@ mu_grammar_ticket(struct mu_grammar *grammar, struct mu_doc_element *ticket)
     word = mu_grammar_peek(grammar);
     text = mu_grammar_label(grammar);
     if (!text) {
-        return mu_grammar_expected(grammar, "the name of a ticket with a colon",
+        return mu_grammar_expected(grammar, "a ticket name followed by a colon",
                                    NULL);
     }
     mu_grammar_say(grammar, ticket, "ticket", text, word);

@@ -123,8 +123,8 @@ operations_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive,
 
     if (*operations) {
         return mu_grammar_fail(grammar, word,
-                               "the operations of this "
-                               "primitive began further in front already");
+                               "\"operations\" can appear only once, before "
+                               "the first \"op\"");
     }
     if (!text || !mu_text_is_id(text)) {
         return mu_grammar_expected(grammar, "$id=ID or $id-ref=ID", NULL);
@@ -159,14 +159,17 @@ op_attribute_set(struct mu_grammar *grammar, struct mu_doc_element *op,
     if (strcmp(name, "$id") == 0) {
         if (!mu_text_is_id(value)) {
             return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
-                                   "\"%.80s\" is no valid id", value);
+                                   "invalid id \"%.80s\"", value);
         }
         name = "id";
     } else if (mu_text_casecmp(name, "role") == 0) {
         const char *role = mu_grammar_role(grammar, value);
 
         if (!role) {
-            return mu_grammar_fail(grammar, word, "\"%.80s\" is no role",
+            return mu_grammar_fail(grammar, word,
+                                   "invalid role \"%.80s\": expected "
+                                   "Started, Stopped, Promoted or "
+                                   "Unpromoted",
                                    value);
         }
         value = role;
@@ -184,8 +187,8 @@ near_check(struct mu_grammar *grammar, const struct mu_word *word,
 
     if (nearest) {
         mu_report_warning(grammar->report, word, NULL,
-                          "\"%.80s\" becomes a parameter of the operation; "
-                          "probably %s is meant",
+                          "\"%.80s\" is treated as a parameter of the "
+                          "operation; did you mean \"%s\"?",
                           name, nearest);
     }
 }
@@ -216,8 +219,8 @@ op_pairs_parse(struct mu_grammar *grammar, struct mu_doc_element *op)
         if (is_op_attribute(name)) {
             if (mu_doc_first(parameters)) {
                 return mu_grammar_fail(grammar, word,
-                                       "%.80s of the operation must stand in "
-                                       "front of its parameters",
+                                       "operation attribute \"%.80s\" must "
+                                       "come before the operation's parameters",
                                        name);
             }
             r = op_attribute_set(grammar, op, name, word);
@@ -252,8 +255,8 @@ op_parse(struct mu_grammar *grammar, struct mu_doc_element *operations)
     }
     if (mu_doc_get(operations, "id-ref")) {
         return mu_grammar_fail(grammar, word,
-                               "operations taken over with $id-ref cannot be "
-                               "added to");
+                               "cannot add an operation to operations that are "
+                               "referenced with $id-ref");
     }
     op = mu_doc_add(operations, "op");
     mu_grammar_say(grammar, op, "name", word->text, word);
@@ -403,9 +406,9 @@ mu_grammar_group(struct mu_grammar *grammar, struct mu_doc_element *group)
             break;
         }
         if (mu_doc_first_with(members, MU_GRAMMAR_MEMBER, "id", word->text)) {
-            return mu_grammar_fail(grammar, word,
-                                   "\"%.80s\" is in this group already",
-                                   word->text);
+            return mu_grammar_fail(
+                grammar, word, "resource \"%.80s\" is already in this group",
+                word->text);
         }
         member_add(grammar, members, word);
         grammar->position++;
@@ -465,7 +468,7 @@ bundle_pairs_parse(struct mu_grammar *grammar, struct mu_doc_element *element)
             return mu_grammar_expected(grammar, "NAME=VALUE", NULL);
         }
         if (mu_doc_attributes_count(element) == MU_ATTRIBUTES_COUNT_MAX) {
-            return mu_grammar_fail(grammar, word, "these are too many values");
+            return mu_grammar_fail(grammar, word, "too many attributes");
         }
         mu_grammar_say(grammar, element, name, equals + 1, word);
         grammar->position++;

@@ -16,7 +16,7 @@ rule_head_parse(struct mu_grammar *grammar, struct mu_doc_element *rule)
     if (text) {
         if (!mu_text_is_id(text)) {
             return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
-                                   "\"%.80s\" is no valid id", text);
+                                   "invalid id \"%.80s\"", text);
         }
         mu_grammar_say(grammar, rule, "id", text, word);
         grammar->position++;
@@ -28,7 +28,11 @@ rule_head_parse(struct mu_grammar *grammar, struct mu_doc_element *rule)
         const char *role = mu_grammar_role(grammar, text);
 
         if (!role) {
-            return mu_grammar_fail(grammar, word, "\"%.80s\" is no role", text);
+            return mu_grammar_fail(grammar, word,
+                                   "invalid role \"%.80s\": expected "
+                                   "Started, Stopped, Promoted or "
+                                   "Unpromoted",
+                                   text);
         }
         mu_grammar_say(grammar, rule, "role", role, word);
         grammar->position++;
@@ -74,7 +78,8 @@ date_compare_parse(struct mu_grammar *grammar, struct mu_doc_element *date,
     if (strchr(mu_grammar_peek(grammar)->text, ':') &&
         strspn(mu_grammar_peek(grammar)->text, "0123456789") > 0) {
         return mu_grammar_fail(grammar, mu_grammar_peek(grammar),
-                               "put date and time in quotes: \"%.40s %.40s\"",
+                               "put the date and time in quotes: \"%.40s "
+                               "%.40s\"",
                                word->text, mu_grammar_peek(grammar)->text);
     }
     mu_grammar_say(grammar, date, limit, word->text, word);
@@ -308,7 +313,7 @@ mu_grammar_rule(struct mu_grammar *grammar, struct mu_doc_element *parent)
         if (r) {
             return mu_grammar_fail(grammar, word,
                                    "\"and\" and \"or\" cannot be mixed in one "
-                                   "rule: write two rules");
+                                   "rule; use two rules");
         }
     }
     if (operation && strcmp(operation, "or") == 0) {

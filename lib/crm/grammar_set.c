@@ -35,7 +35,7 @@ set_id_parse(struct mu_grammar *grammar, struct mu_doc_element *set)
     }
     if (!mu_text_is_id(id)) {
         mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
-                        "\"%.80s\" is no valid id", id);
+                        "invalid id \"%.80s\"", id);
         return false;
     }
     mu_grammar_say(grammar, set, "id", id, word);
@@ -70,11 +70,11 @@ is_astray(const struct mu_grammar *grammar, const struct mu_word *word,
     size_t length = before ? strlen(before->text) : 0;
 
     if (length > 0 && before->text[length - 1] == '=' && !before->is_quoted) {
-        *ret_why = "no blank may stand behind \"=\"";
+        *ret_why = "remove the space after \"=\"";
         return true;
     }
     if (*word->text == '=' && !word->is_quoted) {
-        *ret_why = "no blank may stand in front of \"=\"";
+        *ret_why = "remove the space before \"=\"";
         return true;
     }
     *ret_why = "";
@@ -114,8 +114,8 @@ bare_check(struct mu_grammar *grammar, const struct mu_word *word,
         return r;
     }
     mu_report_warning(grammar->report, word, NULL,
-                      "\"%.80s\" becomes a parameter without a value; if that "
-                      "is not meant, say %.80s=VALUE or take it out",
+                      "\"%.80s\" is treated as a parameter without a value; if "
+                      "that is not intended, use %.80s=VALUE or remove it",
                       word->text, word->text);
     return 0;
 }
@@ -167,12 +167,13 @@ pair_parse(struct mu_grammar *grammar, struct mu_doc_element *set,
         /* Old shells print options again that a wizard set twice. */
         if (value && equals && strcmp(value, equals + 1) == 0) {
             mu_report_warning(grammar->report, word, NULL,
-                              "\"%.80s\" is set twice, to the same value",
+                              "\"%.80s\" is set twice with the same value",
                               name);
             return 0;
         }
-        return mu_grammar_fail(
-            grammar, word, "\"%.80s\" is set twice, to another value", name);
+        return mu_grammar_fail(grammar, word,
+                               "\"%.80s\" is set twice with different values",
+                               name);
     }
     if (name) {
         mu_grammar_say(grammar, pair, "name", name, word);
@@ -195,7 +196,7 @@ mu_grammar_set(struct mu_grammar *grammar, struct mu_doc_element *set,
     if (reference) {
         if (!*reference) {
             return mu_grammar_fail(grammar, word,
-                                   "expected the id of a set behind $id-ref=");
+                                   "expected the id of a set after $id-ref=");
         }
         mu_grammar_say(grammar, set, "id-ref", reference, word);
         grammar->position++;
@@ -258,7 +259,8 @@ node_name_parse(struct mu_grammar *grammar, struct mu_doc_element *node)
         if (!type || colon == uname) {
             return mu_grammar_fail(
                 grammar, word,
-                "expected NAME:TYPE with normal, member, ping or remote");
+                "expected NAME:TYPE, where TYPE is normal, member, ping or "
+                "remote");
         }
         uname =
             mu_arena_strndup(grammar->arena, uname, (size_t)(colon - uname));
@@ -314,7 +316,7 @@ mu_grammar_tag(struct mu_grammar *grammar, struct mu_doc_element *tag)
         name = word->text;
     } else if (!mu_text_is_id(name)) {
         return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
-                               "\"%.80s\" is no valid id", name);
+                               "invalid id \"%.80s\"", name);
     }
     mu_grammar_say(grammar, tag, "id", name, word);
     if (mu_grammar_is_end(grammar)) {
@@ -325,7 +327,7 @@ mu_grammar_tag(struct mu_grammar *grammar, struct mu_doc_element *tag)
 
         if (mu_doc_first_with(tag, "obj_ref", "id", word->text)) {
             return mu_grammar_fail(
-                grammar, word, "\"%.80s\" is in this tag already", word->text);
+                grammar, word, "\"%.80s\" is already in this tag", word->text);
         }
         reference = mu_doc_add(tag, "obj_ref");
         mu_grammar_say(grammar, reference, "id", word->text, word);
@@ -352,7 +354,7 @@ mu_grammar_property(struct mu_grammar *grammar, struct mu_doc_element *set)
     if (id) {
         if (!mu_text_is_id(id)) {
             return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
-                                   "\"%.80s\" is no valid id", id);
+                                   "invalid id \"%.80s\"", id);
         }
         if (mu_option_find(MU_SCOPE_CLUSTER, id)) {
             return mu_grammar_fail(grammar, word,

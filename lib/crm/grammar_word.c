@@ -97,8 +97,8 @@ mu_grammar_take_id(struct mu_grammar *grammar, const char *what,
     if (!mu_text_is_id(word->text)) {
         return mu_report_error(
             grammar->report, MU_REPORT_REASON_NAME, word,
-            "\"%.80s\" is no valid id: letters, digits, '-', '_' and '.', not "
-            "beginning with a digit",
+            "invalid id \"%.80s\": expected a letter or \"_\", followed by "
+            "letters, digits, \"_\", \"-\" or \".\"",
             word->text);
     }
     *ret_word = word;

@@ -274,9 +274,9 @@ source_append(struct lexer *lexer, struct source *source,
 {
     if (is_glued(source, line)) {
         return lexer_fail(lexer, lexer->line, line->column,
-                          "the line before ends in a backslash without a blank "
-                          "in front of it, which makes one word of its last "
-                          "and of this; put a blank in front of the backslash");
+                          "the previous line ends in a backslash with no space "
+                          "before it, which joins two arguments; add a space "
+                          "before the backslash");
     }
     if (source->is_raw && source->text.length > 0 && line->column > 1) {
         mu_text_buffer_append(&source->text, " ", 1);
@@ -428,14 +428,14 @@ markup_judge(struct lexer *lexer, struct source *source, size_t position,
     if (length > 0) {
         sentence =
             mu_text_make(lexer->arena,
-                         "\"%.*s\" stands for a character in the source of web "
-                         "pages only; type that character",
+                         "\"%.*s\" is an HTML entity; replace it with the "
+                         "character that it represents",
                          (int)length, text);
     } else if (!is_markup(text) || (position > 0 && text[-1] == '<')) {
         return 0; /* Or a here-document. */
     } else {
-        sentence = "this is markup of a web page, or stands for a value of "
-                   "yours; replace it, or put it in quotes if it is meant";
+        sentence = "this is HTML markup or a placeholder; replace it, or quote "
+                   "it if it is intended";
     }
     if (quote && length > 0) {
         doubt_note(lexer, source, position, sentence);
@@ -485,24 +485,25 @@ character_judge(struct lexer *lexer, struct source *source, size_t start,
     if (!quote) {
         (void)mu_text_format(
             sentence, sizeof(sentence),
-            "this is %s (U+%04X), as web pages and word processors write it; "
-            "%s%s%s",
-            found.name, (unsigned)found.code, found.plain ? "type " : "",
-            found.plain ? found.plain : "take it out",
+            "found %s (U+%04X), probably pasted from a web page or word "
+            "processor; %s%s%s",
+            found.name, (unsigned)found.code,
+            found.plain ? "replace it with " : "",
+            found.plain ? found.plain : "remove it",
             found.kind == MU_TYPOGRAPHY_INVISIBLE
                 ? ""
-                : ", or put the value in plain quotes if it is meant");
+                : ", or quote the value if it is intended");
         return word_fail(lexer, source, position, sentence);
     }
     /* A description is for people. */
     if (strncmp(source->text.data + start, "description=", 12) != 0 &&
         mu_typography_is_doubtful(source->text.data + start, text, &found)) {
-        doubt_note(
-            lexer, source, position,
-            mu_text_make(
-                lexer->arena, "the value holds %s (U+%04X)%s%s%s", found.name,
-                (unsigned)found.code, found.plain ? "; is " : "",
-                found.plain ? found.plain : "", found.plain ? " meant?" : ""));
+        doubt_note(lexer, source, position,
+                   mu_text_make(
+                       lexer->arena, "the value contains %s (U+%04X)%s%s%s",
+                       found.name, (unsigned)found.code,
+                       found.plain ? "; did you mean " : "",
+                       found.plain ? found.plain : "", found.plain ? "?" : ""));
     }
     return (int)found.length;
 }
@@ -522,32 +523,32 @@ word_judge(struct lexer *lexer, const struct source *source, size_t start,
     }
     if (start == 0 && last == ';' && strchr(";&|", word->text[0])) {
         return lexer_fail(lexer, word->line, word->column,
-                          "a statement begins with a word, and a comment with "
+                          "expected a statement keyword; comments start with "
                           "\"#\"");
     }
     if (last == ';') {
         return lexer_fail(
             lexer, word->line, word->column,
-            "a statement ends with its line: give what follows a line of its "
-            "own, and put a separator that belongs to a value in quotes");
+            "only one statement is allowed per line; move the rest to a new "
+            "line, or quote the separator if it is part of a value");
     }
     if (word->text[0] == ' ' && source->text.data[start] == '\\') {
         return lexer_fail(
             lexer, word->line, word->column,
-            "a backslash continues a statement only at the end of the line; "
-            "take out what is behind it");
+            "a backslash continues a statement only at the end of a line; "
+            "remove the text after it");
     }
     if (last == ',' && word->text[1]) {
         doubt_add(lexer, word->line, word->column,
-                  "a comma at the end belongs to the word; between words there "
-                  "are blanks only");
+                  "the trailing comma becomes part of the argument; separate "
+                  "arguments with spaces only");
     }
     if (equals && word->text[0] != '$' &&
         strncmp(word->text, "description=", 12) != 0 &&
         is_unfilled(equals + 1)) {
         doubt_add(lexer, word->line, word->column,
-                  "the value seems to stand for another one, and nothing here "
-                  "replaces it");
+                  "the value looks like a variable or placeholder, but it is "
+                  "stored literally");
     }
     return 0;
 }
@@ -585,8 +586,8 @@ word_read(struct lexer *lexer, struct source *source, size_t *position,
                    (!quote || text[i + 1] == '"' || text[i + 1] == '\\')) {
             if (strchr(letters, text[i + 1])) {
                 doubt_note(lexer, source, i,
-                           "without quotes this backslash is taken away; put "
-                           "the value in quotes if it is meant");
+                           "an unquoted backslash is removed; quote the value "
+                           "to keep it");
             }
             *value++ = text[++i];
             last = '\0';
@@ -607,8 +608,7 @@ word_read(struct lexer *lexer, struct source *source, size_t *position,
         i += (size_t)length;
     }
     if (quote) {
-        return word_fail(lexer, source, quote_position,
-                         "this quote is never closed");
+        return word_fail(lexer, source, quote_position, "unterminated quote");
     }
     *value = '\0';
     for (size_t j = start; j < i; j++) {
@@ -670,7 +670,7 @@ mu_lexer_split(struct mu_arena *arena, struct mu_span text,
     int r;
 
     if (text.size > MU_CONFIG_SIZE_MAX) {
-        mu_errbuf_set(err, "the text is longer than %d MiB",
+        mu_errbuf_set(err, "the input is larger than %d MiB",
                       MU_CONFIG_SIZE_MAX >> 20);
         return -E2BIG;
     }

@@ -92,14 +92,14 @@ is_conflict(struct work *work, const struct mu_doc_element *object,
     name = name ? name : mu_doc_name(object);
     if (work->is_forced) {
         mu_report_warning(work->report, NULL, name,
-                          "\"%.80s\" was %s by others meanwhile; the draft "
-                          "replaces it",
+                          "object \"%.80s\" was %s by another user in the "
+                          "meantime; your version replaces it",
                           name, what);
         return false;
     }
     (void)mu_report_error(work->report, MU_REPORT_REASON_USED, NULL,
-                          "\"%.80s\" was %s by others meanwhile, and is "
-                          "changed here, too",
+                          "conflict: object \"%.80s\" was %s by another user "
+                          "while you were changing it",
                           name, what);
     return true;
 }
@@ -171,7 +171,7 @@ mu_merge_config(const struct mu_merge *merge, struct mu_report *report)
 
     if (!sides.current || !sides.before || !sides.after) {
         (void)mu_report_error(report, MU_REPORT_REASON_SYNTAX, NULL,
-                              "there is no <configuration> in it");
+                              "the document has no <configuration> element");
     } else {
         children_merge(&work, &sides);
     }

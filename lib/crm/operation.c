@@ -193,7 +193,8 @@ mu_operation_trace(struct mu_doc *cib, const struct mu_operation_trace *trace,
     }
     if (r == 0 && count == 0) {
         r = mu_report_error(report, MU_REPORT_REASON_MISSING, NULL,
-                            "\"%.80s\" has no operation %.80s%s%s to trace",
+                            "resource \"%.80s\" has no operation %.80s%s%s to "
+                            "trace",
                             trace->id, trace->name ? trace->name : "",
                             trace->interval ? " with interval " : "",
                             trace->interval ? trace->interval : "");

@@ -42,9 +42,9 @@ colocations_check(const struct mu_config *config, struct mu_report *report)
         if ((other->score > 0) != (one->score > 0)) {
             mu_report_warning(
                 report, NULL, one->id,
-                "\"%.80s\" and \"%.80s\" cannot both be kept: one "
-                "wants \"%.80s\" and \"%.80s\" on the same node, "
-                "the other never; take one out",
+                "constraints \"%.80s\" and \"%.80s\" conflict: one keeps "
+                "\"%.80s\" and \"%.80s\" on the same node, the other keeps "
+                "them apart; remove one of them",
                 other->id, one->id, config->resources[one->dependent].id,
                 config->resources[one->primary].id);
         }
@@ -79,9 +79,9 @@ orders_check(const struct mu_config *config, struct mu_report *report)
                                                    one->then, one->first));
         if (other != MU_INDEX_NONE) {
             mu_report_warning(report, NULL, one->id,
-                              "\"%.80s\" and \"%.80s\" cannot both be kept: "
+                              "constraints \"%.80s\" and \"%.80s\" conflict: "
                               "\"%.80s\" and \"%.80s\" would wait for each "
-                              "other; take one out",
+                              "other; remove one of them",
                               config->orders[other].id, one->id,
                               config->resources[one->first].id,
                               config->resources[one->then].id);

@@ -77,8 +77,8 @@ reference_check(struct mu_workspace *workspace,
     if (!word) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING,
                                NULL,
-                               "\"%.80s\" refers to %s \"%.80s\", which would "
-                               "not be there",
+                               "object \"%.80s\" refers to %s \"%.80s\", which "
+                               "would no longer exist",
                                mu_kinds_name_of(object), what, id);
     }
     return mu_workspace_missing(workspace, word, what, id);
@@ -113,8 +113,10 @@ set_reference_check(struct mu_workspace *workspace,
     }
     if (!target || target == element) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING,
-                               word, "\"%.80s\" is no %s and has none", id,
-                               mu_doc_name(element));
+                               word,
+                               "\"%.80s\" is not a set of type %s and "
+                               "does not contain one",
+                               id, mu_doc_name(element));
     }
     if (!mu_doc_get(target, "id")) {
         const char *prefix = mu_doc_parent(target)
@@ -336,8 +338,8 @@ mu_refs_redirect(struct mu_workspace *workspace, const char *from,
 
         if (id && references_replace(constraint, from, to)) {
             mu_report_info(workspace->report, id,
-                           "constraint \"%.80s\" now names \"%.80s\" instead "
-                           "of \"%.80s\"",
+                           "constraint \"%.80s\" now refers to \"%.80s\" "
+                           "instead of \"%.80s\"",
                            id, to, from);
             constraint_tidy(workspace, constraint, to);
         }
@@ -445,7 +447,7 @@ object_forget(struct mu_workspace *workspace, struct mu_doc_element *object,
         const char *tag = mu_doc_get(object, "id");
 
         mu_report_info(workspace->report, tag,
-                       "tag \"%.80s\" is removed: it is empty", tag);
+                       "tag \"%.80s\" is removed because it is empty", tag);
         mu_workspace_drop(workspace, object);
         return tag;
     }

@@ -56,8 +56,8 @@ mu_report_error(struct mu_report *report, enum mu_report_reason reason,
         mu_kinds_by_keyword(word->text) != MU_KIND_NONE) {
         message->text =
             mu_text_make(report->arena,
-                         "%s; the line before ends in a backslash, so that "
-                         "\"%.80s\" begins no statement",
+                         "%s; the previous line ends in a backslash, so "
+                         "\"%.80s\" does not start a new statement",
                          message->text, word->text);
     }
     message->severity = MU_REPORT_ERROR;
@@ -109,6 +109,14 @@ stranger_find(const char *word)
     return code;
 }
 
+const char *
+mu_report_hint(struct mu_report *report, const char *nearest)
+{
+    return nearest
+               ? mu_text_make(report->arena, "; did you mean \"%s\"?", nearest)
+               : "";
+}
+
 void
 mu_report_suggest(struct mu_report *report, const char *word,
                   const char *const *candidates, size_t count)
@@ -124,8 +132,8 @@ mu_report_suggest(struct mu_report *report, const char *word,
         code = code ? code : stranger_find(nearest);
         if (code) {
             message->text = mu_text_make(report->arena,
-                                         "%s; one of the two has a letter of "
-                                         "another alphabet (U+%04X)",
+                                         "%s; one of the two names contains a "
+                                         "non-ASCII letter (U+%04X)",
                                          message->text, (unsigned)code);
         }
     }

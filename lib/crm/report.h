@@ -80,6 +80,9 @@ void mu_report_info(struct mu_report *report, const char *object,
 void mu_report_suggest(struct mu_report *report, const char *word,
                        const char *const *candidates, size_t count);
 
+/* Returns the suffix that suggests 'nearest', or "" if 'nearest' is null. */
+const char *mu_report_hint(struct mu_report *report, const char *nearest);
+
 /* Returns the candidate most like 'word', or null when none is near. */
 const char *mu_report_nearest(const char *word, const char *const *candidates,
                               size_t count);

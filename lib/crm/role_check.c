@@ -8,7 +8,7 @@
 #include "model/names.h"
 #include "model/params.h"
 
-#define REMEDY "leave the role out, or clone it with promotable=true"
+#define REMEDY "remove the role, or clone the resource with promotable=true"
 
 struct check {
     const struct mu_config *config;
@@ -46,8 +46,9 @@ plain_ops_check(const struct check *check, uint32_t index)
         if (role_of(check, index, &resource->ops[i], &role) &&
             role >= MU_ROLE_UNPROMOTED) {
             mu_report_warning(check->report, NULL, resource->id,
-                              "\"%.80s\": its %.80s for the role %s never "
-                              "runs, as it never has that role; " REMEDY,
+                              "resource \"%.80s\": the %.80s operation for "
+                              "role %s never runs, because the resource is not "
+                              "promotable; " REMEDY,
                               resource->id, resource->ops[i].name,
                               mu_names_role(role));
         }
@@ -74,8 +75,10 @@ promotable_ops_check(const struct check *check, uint32_t index)
         }
         if (role == MU_ROLE_STARTED) {
             mu_report_warning(check->report, NULL, resource->id,
-                              "\"%.80s\": its %.80s for the role Started never "
-                              "runs, as it is Unpromoted or Promoted; say that",
+                              "resource \"%.80s\": the %.80s operation for "
+                              "role Started never runs, because the resource "
+                              "is promotable; use role=Unpromoted or "
+                              "role=Promoted",
                               resource->id, op->name);
         }
         if (strcmp(op->name, "monitor") == 0) {
@@ -87,9 +90,9 @@ promotable_ops_check(const struct check *check, uint32_t index)
     }
     if (interval_max_ms > 0 && !has_promoted) {
         mu_report_warning(check->report, NULL, clone,
-                          "\"%.80s\": nothing will notice when %.80s fails "
-                          "where it is promoted; add: configure monitor "
-                          "%.80s:Promoted %" PRId64 "s",
+                          "clone \"%.80s\": failures of the promoted instance "
+                          "of \"%.80s\" will not be detected; run \"muster "
+                          "configure monitor %.80s:Promoted %" PRId64 "s\"",
                           clone, resource->id, resource->id,
                           interval_max_ms / 1000 + 1);
     }
@@ -121,8 +124,8 @@ target_check(const struct check *check, uint32_t index)
         if (wants_promoted(&resource->meta.blocks[i])) {
             mu_report_warning(
                 check->report, NULL, resource->id,
-                "\"%.80s\": its target-role is Promoted, and it is "
-                "never more than started; " REMEDY,
+                "resource \"%.80s\" has target-role=Promoted but is not "
+                "promotable; " REMEDY,
                 resource->id);
         }
     }
@@ -136,8 +139,8 @@ role_check(const struct check *check, const char *constraint, uint32_t resource,
     if (resource != MU_CONFIG_NONE && role >= MU_ROLE_UNPROMOTED &&
         !mu_params_is_promotable(check->config, resource, check->now_ms)) {
         mu_report_warning(check->report, NULL, constraint,
-                          "constraint \"%.80s\" is for the role %s of "
-                          "\"%.80s\", which never has it; " REMEDY,
+                          "constraint \"%.80s\" applies to role %s of resource "
+                          "\"%.80s\", which is not promotable; " REMEDY,
                           constraint, mu_names_role(role),
                           check->config->resources[resource].id);
     }
@@ -153,8 +156,9 @@ action_check(const struct check *check, const char *order, uint32_t resource,
         const char *id = check->config->resources[resource].id;
 
         mu_report_warning(check->report, NULL, order,
-                          "constraint \"%.80s\" is for the %s of \"%.80s\", "
-                          "which never comes; probably %.80s:%s is meant",
+                          "constraint \"%.80s\" orders the %s action of "
+                          "resource \"%.80s\", which is not promotable; did "
+                          "you mean \"%.80s:%s\"?",
                           order, action, id, id,
                           strcmp(action, "promote") == 0 ? "start" : "stop");
     }

@@ -65,8 +65,9 @@ mu_schedule_check(const struct mu_config *config, struct mu_report *report)
 
         if (companion) {
             mu_report_warning(report, NULL, resource->id,
-                              "\"%.80s\": when this schedule fails, %.80s moves with it to "
-                              "another node; add: meta critical=false",
+                              "schedule \"%.80s\": if it fails, resource "
+                              "\"%.80s\" moves to another node with it; add "
+                              "\"meta critical=false\"",
                               resource->id, companion);
         }
     }

@@ -46,9 +46,9 @@ mu_select_read(struct mu_select *select, struct mu_workspace *workspace,
         if (strncmp(word, "type:", 5) == 0 && !is_kind(word + 5)) {
             return mu_report_error(workspace->report, MU_REPORT_REASON_VALUE,
                                    NULL,
-                                   "type: there is no kind of object called "
-                                   "\"%.80s\"; say primitive, constraint or "
-                                   "another word that begins a statement",
+                                   "unknown object type \"%.80s\": expected "
+                                   "\"constraint\" or a statement keyword such "
+                                   "as \"primitive\"",
                                    word + 5);
         }
         if (!strpbrk(word, "*?:") && !mu_workspace_object(workspace, word)) {

@@ -45,8 +45,9 @@ pair_check(struct mu_report *report, const struct mu_option *option,
         return;
     }
     mu_report_warning(report, NULL, owner ? owner : loser.block->id,
-                      "\"%.80s\": %s=%.80s has no effect, as %s=%.80s%s%.80s "
-                      "is the same option and counts; keep one of them",
+                      "\"%.80s\": %s=%.80s has no effect, because "
+                      "%s=%.80s%s%.80s sets the same option and takes "
+                      "precedence; remove one of them",
                       owner ? owner : loser.block->id, loser.pair->name,
                       loser.pair->value, winner.pair->name, winner.pair->value,
                       owner || winner.block == loser.block ? "" : " in ",

@@ -77,17 +77,17 @@ type_text(const struct mu_option *option, struct mu_arena *arena)
     case MU_OPTION_BOOL:
         return "true or false";
     case MU_OPTION_SCORE:
-        return "a number, INFINITY or -INFINITY";
+        return "an integer, INFINITY or -INFINITY";
     case MU_OPTION_COUNT:
-        return mu_text_make(arena, "a number from %lld on, or INFINITY",
+        return mu_text_make(arena, "an integer of at least %lld, or INFINITY",
                             (long long)option->min);
     case MU_OPTION_INTEGER:
         return option->min == option->max
-                   ? "a number"
-                   : mu_text_make(arena, "a number from %lld on",
+                   ? "an integer"
+                   : mu_text_make(arena, "an integer of at least %lld",
                                   (long long)option->min);
     case MU_OPTION_DURATION:
-        return "a time such as 20s, 5min or PT5M";
+        return "a duration such as 20s, 5min or PT5M";
     case MU_OPTION_PERCENT:
         return "a percentage such as 80%";
     case MU_OPTION_WORD:
@@ -100,7 +100,7 @@ type_text(const struct mu_option *option, struct mu_arena *arena)
         }
         return words;
     }
-    return "something else";
+    return "a different value";
 }
 
 static int
@@ -113,8 +113,8 @@ value_check(struct mu_report *report, const struct mu_option *option,
         return 0;
     }
     return mu_report_error(report, MU_REPORT_REASON_VALUE, word,
-                           "%s=%.80s: expected %s", name, value,
-                           type_text(option, report->arena));
+                           "invalid value \"%.80s\" for %s: expected %s", value,
+                           name, type_text(option, report->arena));
 }
 
 int

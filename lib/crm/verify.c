@@ -78,8 +78,8 @@ ended_check(struct verify *verify, const struct mu_config *config)
             if (mu_rule_end_ms(rule) <= verify->options->now_ms &&
                 !is_told(config, location->id)) {
                 mu_report_warning(verify->report, NULL, location->id,
-                                  "location \"%.80s\": the dates of its rule "
-                                  "are over: it never holds again",
+                                  "constraint \"%.80s\" has expired: its rule "
+                                  "will never match again",
                                   location->id);
             }
         }
@@ -102,11 +102,11 @@ coverage_check(struct verify *verify, const struct mu_config *config)
                                                    config->nodes[i].name);
 
             mu_report_warning(verify->report, NULL, NULL,
-                              "no fence device can switch node \"%.80s\": when "
-                              "it is lost, what ran there starts nowhere else; "
-                              "%s",
+                              "no fence device can fence node \"%.80s\": if "
+                              "the node fails, its resources cannot be "
+                              "recovered elsewhere; %s",
                               config->nodes[i].name,
-                              hint ? hint : "see pcmk_host_list");
+                              hint ? hint : "check pcmk_host_list");
         }
     }
 }
@@ -151,8 +151,9 @@ unfencing_check(struct verify *verify, const struct mu_config *config)
         if (agent && agent->is_automatic && !mu_device_unfences(&device) &&
             is_name_wanted(verify, resource->id)) {
             mu_report_warning(verify->report, NULL, resource->id,
-                              "\"%.80s\" cuts nodes off and never lets them in again; "
-                              "add: meta provides=unfencing",
+                              "fence device \"%.80s\" cuts off a node's access "
+                              "but never unfences it; add \"meta "
+                              "provides=unfencing\"",
                               resource->id);
         }
     }
@@ -257,8 +258,9 @@ sets_check(struct verify *verify, const struct mu_doc_element *object)
                 if (value && twin && mu_doc_get(twin, "value") &&
                     strcmp(mu_doc_get(twin, "value"), value) != 0) {
                     mu_report_warning(verify->report, NULL, id,
-                                      "\"%.80s\": %.80s has two values, in two "
-                                      "sets; the last one counts",
+                                      "\"%.80s\": %.80s has different values "
+                                      "in two attribute sets; the last value "
+                                      "is used",
                                       id, name);
                 }
             }
@@ -284,9 +286,8 @@ utilization_check(struct verify *verify, const struct mu_doc_element *object)
             if (value && mu_text_parse_int64(value, &number) < 0) {
                 mu_report_warning(
                     verify->report, NULL, id,
-                    "\"%.80s\": the utilization %.80s=%.80s is no "
-                    "whole number",
-                    id, mu_doc_get(pair, "name"), value);
+                    "\"%.80s\": utilization %.80s=%.80s is not an integer", id,
+                    mu_doc_get(pair, "name"), value);
             }
         }
     }
@@ -308,8 +309,9 @@ clone_options_check(struct verify *verify, const struct mu_doc_element *object)
 
         if (option && option->is_for_clones) {
             mu_report_warning(verify->report, NULL, id,
-                              "\"%.80s\": %.80s has no effect here: it is for "
-                              "clones; say it behind: clone ID %.80s meta",
+                              "resource \"%.80s\": %.80s has no effect, "
+                              "because it applies only to clones; set it with "
+                              "\"clone ID %.80s meta ...\"",
                               id, name, id);
         }
     }
@@ -333,15 +335,16 @@ node_attribute_check(struct verify *verify, const char *node,
             (strcmp(name, "maintenance-mode") == 0 &&
              strcmp(near->name, "maintenance") == 0)) {
             mu_report_warning(verify->report, NULL, node,
-                              "\"%.80s\": the cluster does not know %.80s of "
-                              "nodes; probably %s",
+                              "node \"%.80s\": attribute \"%.80s\" has no "
+                              "special meaning; did you mean \"%s\"?",
                               node, name, near->name);
         }
     }
     if (fault) {
-        mu_report_warning(verify->report, NULL, node,
-                          "\"%.80s\": %s=%.80s has no effect: it %s", node,
-                          name, value, fault);
+        mu_report_warning(
+            verify->report, NULL, node,
+            "node \"%.80s\": %s=%.80s has no effect: the value %s", node, name,
+            value, fault);
     }
 }
 
@@ -388,8 +391,9 @@ pair_effect_check(struct verify *verify, const char *id,
     if (value && scope == MU_SCOPE_OPERATION &&
         mu_names_is_among(name, "name interval enabled")) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": %.80s=%.80s has no effect here: write it "
-                          "behind the name of the operation",
+                          "resource \"%.80s\": %.80s=%.80s has no effect in an "
+                          "attribute set; specify it directly after the "
+                          "operation name",
                           id, name, value);
     }
 }
@@ -420,8 +424,8 @@ queue_check(struct verify *verify, const char *id,
     }
     if (*at || !value || !*value) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": %.80s=\"%.80s\" is not like \"at-once=4 "
-                          "per-node=1\"",
+                          "\"%.80s\": invalid queue limits %.80s=\"%.80s\": "
+                          "expected a value such as \"at-once=4 per-node=1\"",
                           id, name, value ? value : "");
     }
     return true;
@@ -434,8 +438,8 @@ unknown_option(struct verify *verify, const char *id,
     const char *nearest = mu_values_nearest(scope, name);
 
     mu_report_warning(verify->report, NULL, id,
-                      "\"%.80s\": there is no option \"%.80s\"%s%s", id, name,
-                      nearest ? "; probably " : "", nearest ? nearest : "");
+                      "\"%.80s\": unknown option \"%.80s\"%s", id, name,
+                      mu_report_hint(verify->report, nearest));
 }
 
 static void
@@ -611,9 +615,9 @@ unknown_parameter(struct verify *verify, const struct mu_verify_agent *agent,
     nearest = mu_report_nearest(name, names, count);
     verify->is_wrong |=
         mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
-                        "\"%.80s\": its agent has no parameter \"%.80s\"%s%s",
-                        id, name, nearest ? "; probably " : "",
-                        nearest ? nearest : "") < 0;
+                        "resource \"%.80s\": the agent has no parameter "
+                        "\"%.80s\"%s",
+                        id, name, mu_report_hint(verify->report, nearest)) < 0;
 }
 
 /* An action that a fence agent is to be asked for in the place of another one
@@ -636,8 +640,9 @@ asked_action_check(struct verify *verify, const struct mu_verify_agent *agent,
         }
     }
     mu_report_warning(verify->report, NULL, id,
-                      "\"%.80s\": %.80s=%.80s: its agent has no such action", id,
-                      name, value);
+                      "fence device \"%.80s\": %.80s=%.80s: the agent does not "
+                      "support this action",
+                      id, name, value);
 }
 
 static void
@@ -656,8 +661,8 @@ parameters_check(struct verify *verify, const struct mu_doc_element *primitive,
               parameter_get(verify, primitive, parameter->old_name))) {
             verify->is_wrong |=
                 mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
-                                "\"%.80s\" lacks the parameter \"%.80s\", "
-                                "which its agent needs",
+                                "resource \"%.80s\": required parameter "
+                                "\"%.80s\" is missing",
                                 id, parameter->name) < 0;
         }
     }
@@ -692,8 +697,9 @@ unit_params_check(struct verify *verify, const struct mu_doc_element *primitive,
 
     if (pair && mu_doc_get(pair, "name")) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": its parameter %.80s has no effect: units "
-                          "of systemd take none; see: systemctl edit %.80s",
+                          "resource \"%.80s\": parameter \"%.80s\" has no "
+                          "effect, because systemd units take no parameters; "
+                          "use \"systemctl edit %.80s\"",
                           id, mu_doc_get(pair, "name"), type);
     }
 }
@@ -753,18 +759,17 @@ op_check(struct verify *verify, const struct mu_doc_element *primitive,
     if (i == NAMES_COUNT) {
         nearest = mu_report_nearest(name, names, NAMES_COUNT);
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": there is no operation \"%.80s\"%s%s", id,
-                          name, nearest ? "; probably " : "",
-                          nearest ? nearest : "");
+                          "resource \"%.80s\": unknown operation \"%.80s\"%s",
+                          id, name, mu_report_hint(verify->report, nearest));
     } else if (strcmp(name, "monitor") == 0 && interval_of(op) == 0) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": a monitor with interval 0 is a probe and "
-                          "does not watch anything",
+                          "resource \"%.80s\": a monitor with interval 0 is a "
+                          "probe, not a recurring monitor",
                           id);
     } else if (strcmp(name, "monitor") != 0 && interval_of(op) > 0) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": %s is not repeated, its interval should "
-                          "be 0",
+                          "resource \"%.80s\": %s is not a recurring "
+                          "operation; set its interval to 0",
                           id, name);
     }
 }
@@ -789,8 +794,8 @@ op_sets_check(struct verify *verify, const char *id,
             } else if (name && agent && !is_parameter(agent, name)) {
                 mu_report_warning(
                     verify->report, NULL, id,
-                    "\"%.80s\": %.80s: its agent has no parameter "
-                    "\"%.80s\"",
+                    "resource \"%.80s\": operation %.80s: the agent has no "
+                    "parameter \"%.80s\"",
                     id, mu_doc_get(op, "name"), name);
             }
         }
@@ -830,8 +835,9 @@ timeout_check(struct verify *verify, const struct mu_doc_element *primitive,
             mu_text_parse_duration(action->timeout, &advised_ms) == 0 &&
             timeout_ms < advised_ms) {
             mu_report_warning(verify->report, NULL, id,
-                              "\"%.80s\": the timeout %s of %s is shorter than "
-                              "the %s that its agent advises",
+                              "resource \"%.80s\": the timeout %s of operation "
+                              "%s is shorter than the %s that the agent "
+                              "recommends",
                               id, timeout, name, action->timeout);
             return;
         }
@@ -866,8 +872,9 @@ operations_check(struct verify *verify, const struct mu_doc_element *primitive,
     if (!has_monitor && mu_doc_is(primitive, "primitive") &&
         !is_connection(verify, primitive)) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\" has no monitor: nothing will notice when "
-                          "it fails; add one with: configure monitor %.80s 30s",
+                          "resource \"%.80s\" has no monitor operation, so "
+                          "failures will not be detected; run \"muster "
+                          "configure monitor %.80s 30s\"",
                           id, id);
     }
 }
@@ -892,16 +899,18 @@ missing_report(struct verify *verify, const char *id,
 
     if (verify->options->may_lack_agents) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": there is no agent %s:%s%s%s on this node",
+                          "resource \"%.80s\": agent %s:%s%s%s is not "
+                          "installed on this node",
                           id, class, provider ? provider : "",
                           provider ? ":" : "", type);
         return;
     }
     verify->is_wrong |=
         mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
-                        "\"%.80s\": there is no agent %s:%s%s%s here", id,
-                        class, provider ? provider : "", provider ? ":" : "",
-                        type) < 0;
+                        "resource \"%.80s\": agent %s:%s%s%s is not installed "
+                        "on this node",
+                        id, class, provider ? provider : "",
+                        provider ? ":" : "", type) < 0;
 }
 
 static void
@@ -936,15 +945,15 @@ kept_check(const struct verify *verify, const struct mu_doc_element *object)
 
     if (mu_doc_is(object, "bundle")) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\" will not be started: bundles are not run "
-                          "yet; run the container as a clone of "
-                          "ocf:heartbeat:podman or docker",
+                          "bundle \"%.80s\" will not be started: bundles are "
+                          "not supported; use a clone of ocf:heartbeat:podman "
+                          "or ocf:heartbeat:docker",
                           id);
     } else if (mu_doc_is(object, "primitive") && is_connection(verify, object)) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\" will not be started: remote nodes are not "
-                          "run yet; services run on members of the cluster "
-                          "only",
+                          "resource \"%.80s\" will not be started: remote "
+                          "nodes are not supported; resources run only on full "
+                          "cluster nodes",
                           id);
     }
 }
@@ -974,9 +983,9 @@ misplaced_check(struct verify *verify, const struct mu_doc_element *object)
 
             if (name && mu_values_is_known(MU_SCOPE_RESOURCE, name)) {
                 mu_report_warning(verify->report, NULL, id,
-                                  "\"%.80s\": %.80s is an option of the "
-                                  "cluster and has no effect among the "
-                                  "parameters; put it behind meta",
+                                  "resource \"%.80s\": %.80s is a meta "
+                                  "attribute and has no effect as a parameter; "
+                                  "move it after \"meta\"",
                                   id, name);
             }
         }
@@ -995,8 +1004,9 @@ member_check(struct verify *verify, const struct mu_doc_element *constraint,
         mu_kinds_is_container(mu_kinds_of(mu_doc_parent(resource))) &&
         !mu_doc_is(mu_doc_parent(resource), "bundle")) {
         mu_report_warning(verify->report, NULL, name,
-                          "constraint \"%.80s\" names \"%.80s\", which is in "
-                          "%s \"%.80s\": name that instead",
+                          "constraint \"%.80s\" refers to resource \"%.80s\", "
+                          "which is in %s \"%.80s\"; refer to the parent "
+                          "instead",
                           name, id, mu_doc_name(mu_doc_parent(resource)),
                           mu_doc_get(mu_doc_parent(resource), "id"));
     }
@@ -1031,7 +1041,7 @@ node_check(struct verify *verify, const struct mu_doc_element *object,
 {
     if (!is_node(verify, node)) {
         mu_report_warning(verify->report, NULL, mu_kinds_name_of(object),
-                          "\"%.80s\" names node \"%.80s\", which is not "
+                          "\"%.80s\" refers to node \"%.80s\", which is not "
                           "configured",
                           mu_kinds_name_of(object), node);
     }
@@ -1054,8 +1064,9 @@ expressions_check(struct verify *verify, struct mu_doc_element *constraint)
             node_check(verify, constraint, value);
         } else if (value && strcmp(attribute, "uname") == 0) {
             mu_report_warning(verify->report, NULL, id,
-                              "\"%.80s\": a node's name is #uname; uname is an "
-                              "attribute that somebody has to set",
+                              "constraint \"%.80s\": \"uname\" is not a "
+                              "built-in node attribute; did you mean "
+                              "\"#uname\"?",
                               id);
         }
     }
@@ -1077,8 +1088,8 @@ strength_check(struct verify *verify, struct mu_doc_element *constraint)
             (number >= MU_SCORE_INFINITY || number <= -MU_SCORE_INFINITY)) {
             mu_report_warning(
                 verify->report, NULL, id,
-                "\"%.80s\": from 1000000 on a score is no wish but "
-                "a must; %.40s counts as %sINFINITY",
+                "constraint \"%.80s\": score %.40s is treated as %sINFINITY, "
+                "which makes the constraint mandatory",
                 id, score, number < 0 ? "-" : "");
         }
     }
@@ -1135,14 +1146,14 @@ constraint_check(struct verify *verify, struct mu_doc_element *constraint)
     strength_check(verify, constraint);
     if (!has_strength(constraint, kind)) {
         mu_report_warning(verify->report, NULL, id,
-                          "constraint \"%.80s\" has no score and no effect; "
-                          "give it one",
+                          "constraint \"%.80s\" has no effect, because it has "
+                          "no score",
                           id);
     }
     if ((kind == MU_KIND_COLOCATION || kind == MU_KIND_ORDER) && count < 2) {
         mu_report_warning(verify->report, NULL, id,
-                          "constraint \"%.80s\" names one resource only and "
-                          "has no effect",
+                          "constraint \"%.80s\" has no effect, because it "
+                          "refers to only one resource",
                           id);
     }
 }
@@ -1231,8 +1242,8 @@ unique_check(struct verify *verify, const struct mu_doc_element *primitive,
     owner = owners->items[mu_index_find(values, key)];
     if (is_wanted(verify, primitive) || is_wanted(verify, owner)) {
         mu_report_warning(verify->report, NULL, mu_doc_get(primitive, "id"),
-                          "\"%.80s\" and \"%.80s\" have the same %s=%.80s, "
-                          "which should be unique",
+                          "resources \"%.80s\" and \"%.80s\" both have "
+                          "%s=%.80s, but this parameter should be unique",
                           mu_doc_get(owner, "id"), mu_doc_get(primitive, "id"),
                           name, value);
     }
@@ -1310,8 +1321,9 @@ placement_check(const struct verify *verify)
         const char *id = mu_doc_get(resource, "id");
 
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": its utilization has no effect while "
-                          "placement-strategy is default; try balanced",
+                          "\"%.80s\": utilization has no effect while "
+                          "placement-strategy is \"default\"; set "
+                          "placement-strategy=balanced",
                           id);
     }
 }
@@ -1349,19 +1361,20 @@ cluster_check(struct verify *verify)
     }
     if (!is_enabled) {
         mu_report_warning(verify->report, NULL, NULL,
-                          "stonith-enabled is false: a node that is lost may "
-                          "still run what is started elsewhere");
+                          "fencing is disabled (fencing-enabled=false): a lost "
+                          "node might still run resources that are started "
+                          "elsewhere, which can corrupt data");
     } else if (has_primitive && !has_device) {
         bool starts = relies_on_watchdog(verify, "have-watchdog") ||
                       relies_on_watchdog(verify, "fencing-watchdog-timeout");
 
         mu_report_warning(
             verify->report, NULL, NULL,
-            starts ? "there is no fencing device: what runs on a node that is "
-                     "lost starts nowhere else until somebody confirms that "
-                     "the node is off"
-                   : "there is no fencing device: nothing starts until there "
-                     "is one or stonith-enabled is false");
+            starts ? "no fence device is configured: the resources of a lost "
+                     "node are not recovered until an administrator confirms "
+                     "that the node is off"
+                   : "no fence device is configured: no resource starts until "
+                     "you add one or set fencing-enabled=false");
     }
 }
 

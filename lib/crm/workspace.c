@@ -62,7 +62,8 @@ mu_workspace_open(struct mu_workspace *workspace, struct mu_arena *arena,
     *workspace = (struct mu_workspace){.arena = arena, .report = report};
     if (!configuration) {
         mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
-                        "the document is no <cib> with a <configuration>");
+                        "expected a <cib> document with a <configuration> "
+                        "element");
         return -EBADMSG;
     }
     workspace->doc = mu_doc_new("configuration");
@@ -321,10 +322,9 @@ mu_workspace_missing(struct mu_workspace *workspace, const struct mu_word *word,
     const char **names;
     size_t count;
     int r = mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
-                            "there is no %s \"%.80s\"%s", what, name,
+                            "%s \"%.80s\" not found%s", what, name,
                             mu_names_is_among(name, "then with and")
-                                ? ": names stand side by side, without a word "
-                                  "between them"
+                                ? "; separate resource names with spaces only"
                                 : "");
 
     /* Looking at all names for each of thousands would take minutes. */

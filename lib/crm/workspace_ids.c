@@ -84,7 +84,7 @@ given_claim(struct mu_workspace *workspace, struct mu_doc_element *parent)
         if (id && !mu_workspace_claim(workspace, child, id)) {
             return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
                                    mu_doc_origin(child, "id"),
-                                   "the id \"%.80s\" is taken already", id);
+                                   "id \"%.80s\" is already in use", id);
         }
         r = given_claim(workspace, child);
         if (r < 0) {

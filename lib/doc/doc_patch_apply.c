@@ -34,7 +34,8 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct step *step,
         path = mu_arena_strndup(arena, path, (size_t)(last - path));
     }
     if (!path || mu_doc_path_find(doc, path, arena, &found, err) < 0) {
-        mu_errbuf_set(err, "a change has no path that can be read");
+        mu_errbuf_set(err,
+                      "a change in the patch has a missing or invalid path");
         return -EBADMSG;
     }
     if (found.count == 0 &&
@@ -42,7 +43,7 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct step *step,
         return 0; /* What is not there is deleted already. */
     }
     if (found.count == 0) {
-        mu_errbuf_set(err, "there is no element %s", path);
+        mu_errbuf_set(err, "element %s not found", path);
         return -ENOENT;
     }
     step->element = mu_doc_edit(doc, found.items[0]);
@@ -108,7 +109,7 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
     const struct mu_doc_element *content = mu_doc_first_node(step->change);
 
     if (position && mu_text_parse_int64(position, &step->position) < 0) {
-        mu_errbuf_set(err, "%s is no position", position);
+        mu_errbuf_set(err, "invalid position \"%s\"", position);
         return -EBADMSG;
     }
     if (step->is_comment) {
@@ -138,8 +139,8 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
     if (parent && mu_text_equal_or_null(operation, "move")) {
         step->parent = mu_doc_edit(doc, parent);
     } else if (!parent || !mu_text_equal_or_null(operation, "delete")) {
-        mu_errbuf_set(err, "a change neither deletes, modifies, creates nor "
-                           "moves an element");
+        mu_errbuf_set(err, "invalid change in the patch: expected the "
+                           "operation delete, modify, create or move");
         return -EBADMSG;
     }
     mu_doc_remove(step->element);
@@ -182,8 +183,8 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
 
     if (!mu_doc_is(root, "diff") ||
         !mu_text_equal_or_null(mu_doc_get(root, "format"), "2")) {
-        mu_errbuf_set(err, "this is no <diff format=\"2\">; make it with "
-                           "crm_diff");
+        mu_errbuf_set(err, "expected a <diff format=\"2\"> document; create "
+                           "the patch with crm_diff");
         return -EBADMSG;
     }
     for (const struct mu_doc_element *one = mu_doc_first(root); one;

@@ -120,13 +120,13 @@ mu_doc_path_find(const struct mu_doc *doc, const char *path,
         error = 0;
     } else if (object) {
         mu_errbuf_set(err,
-                      "XPath \"%.80s\": character 1: it gives a value, and "
-                      "no elements",
+                      "XPath \"%.80s\": character 1: the expression returns a "
+                      "value instead of elements",
                       path);
     } else {
         mu_errbuf_set(err,
-                      "XPath \"%.80s\": character %d (\"%.20s\") is not "
-                      "understood",
+                      "XPath \"%.80s\": syntax error at character %d "
+                      "(\"%.20s\")",
                       path, at + 1,
                       at >= 0 && (size_t)at < strlen(path) ? path + at : "");
     }

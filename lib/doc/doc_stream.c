@@ -110,8 +110,10 @@ bytes_check(struct mu_span xml, struct mu_errbuf *err)
         return -EBADMSG;
     }
     if (xml.size > MU_DOCUMENT_SIZE_MAX) {
-        mu_errbuf_set(err, "the document has %zu bytes, more than %d", xml.size,
-                      MU_DOCUMENT_SIZE_MAX);
+        mu_errbuf_set(err,
+                      "the document is too large: %zu bytes, the limit is "
+                      "%d",
+                      xml.size, MU_DOCUMENT_SIZE_MAX);
         return -E2BIG;
     }
     if (*at > ' ' && *at < 0x7F && *at != '<' &&
@@ -124,8 +126,8 @@ bytes_check(struct mu_span xml, struct mu_errbuf *err)
         }
         mu_errbuf_set(
             err,
-            "it begins with \"%.*s\", and XML with \"<\"; take out what "
-            "stands in front",
+            "the document starts with \"%.*s\" instead of \"<\"; remove the "
+            "text before the XML",
             (int)length, (const char *)at);
         return -EBADMSG;
     }
@@ -133,7 +135,7 @@ bytes_check(struct mu_span xml, struct mu_errbuf *err)
     if (memcmp(at, "\xef\xbb\xbf", xml.size < 3 ? xml.size : 3) != 0 &&
         (!strchr("< \t\r\n", *at) || *at == '\0' ||
          (xml.size > 1 && at[1] == '\0'))) {
-        mu_errbuf_set(err, "this is not an XML document in UTF-8");
+        mu_errbuf_set(err, "the input is not an XML document in UTF-8");
         return -EBADMSG;
     }
     while (at) {
@@ -356,7 +358,8 @@ element_keep(struct reader *reader, const struct mu_doc_stream_tag *tag)
     }
     if (!reader->open) {
         if (doc->root) {
-            reader_refuse(reader, -EBADMSG, "this element may stand only once");
+            reader_refuse(reader, -EBADMSG,
+                          "this element is allowed only once");
             return;
         }
         doc->root = element;
@@ -477,7 +480,7 @@ on_text(void *context, const xmlChar *text, int length)
         return;
     }
     if (reader->text.count + (size_t)length > MU_VALUE_SIZE_MAX) {
-        reader_refuse(reader, -E2BIG, "a text is too long");
+        reader_refuse(reader, -E2BIG, "the text of an element is too long");
         return;
     }
     if (reader->text.capacity - reader->text.count >= (size_t)length) {
@@ -525,8 +528,8 @@ on_reference(void *context, const xmlChar *name)
 {
     (void)name;
     reader_refuse(context, -EBADMSG,
-                  "an entity is used that is not one of "
-                  "lt, gt, amp, quot and apos");
+                  "unsupported entity: only lt, gt, amp, quot and apos are "
+                  "allowed");
 }
 
 static void
@@ -539,7 +542,7 @@ on_entity_declared(void *context, const xmlChar *name, int type,
     (void)public_id;
     (void)system_id;
     (void)content;
-    reader_refuse(context, -EBADMSG, "declarations of entities are not taken");
+    reader_refuse(context, -EBADMSG, "entity declarations are not supported");
 }
 
 static void
@@ -555,7 +558,7 @@ on_attribute_declared(void *context, const xmlChar *element,
     /* The parser leaves the list of allowed values to the handler. */
     xmlFreeEnumeration(tree);
     reader_refuse(context, -EBADMSG,
-                  "declarations of attributes are not taken");
+                  "attribute declarations are not supported");
 }
 
 /* Looks whether the parser has stopped at a character that only looks like one
@@ -593,11 +596,11 @@ on_error(void *context, XML_ERROR_POINTER error)
         reader->err->text[--length] = '\0';
     }
     if (is_found) {
-        (void)mu_text_format(reader->err->text + length,
-                             sizeof(reader->err->text) - length,
-                             "; there is %s (U+%04X); %s%s", found.name,
-                             (unsigned)found.code, found.plain ? "type " : "",
-                             found.plain ? found.plain : "take it out");
+        (void)mu_text_format(
+            reader->err->text + length, sizeof(reader->err->text) - length,
+            "; found %s (U+%04X); %s%s", found.name, (unsigned)found.code,
+            found.plain ? "replace it with " : "",
+            found.plain ? found.plain : "remove it");
     }
     reader->err->line = error->line > 0 ? (unsigned)error->line : 0;
     reader->err->column = error->int2 > 0 ? (unsigned)error->int2 : 0;

@@ -67,7 +67,7 @@ mu_ability_read(struct mu_span metadata, struct mu_ability *ret_ability,
     }
     mu_doc_free(doc);
     if (ability.actions == 0) {
-        mu_errbuf_set(err, "its metadata names no action of a fence agent");
+        mu_errbuf_set(err, "the agent's metadata lists no fencing action");
         return -EBADMSG;
     }
     *ret_ability = ability;
@@ -173,8 +173,8 @@ check_add(const struct mu_ability *ability, const struct mu_call_wish *wish,
     if ((is_list && !can(ability, MU_ABILITY_LIST)) ||
         (is_status && !can(ability, MU_ABILITY_STATUS))) {
         mu_errbuf_set(err,
-                      "%s has no action for pcmk_host_check=%s: name the nodes "
-                      "in pcmk_host_list",
+                      "fence agent %s does not support pcmk_host_check=%s; "
+                      "list the nodes in pcmk_host_list",
                       wish->type, check);
         return -ENOTSUP;
     }
@@ -213,16 +213,16 @@ power_add(const struct mu_ability *ability, const struct mu_call_wish *wish,
     }
     if (mu_ability_is_harmless(calls[0].action)) {
         mu_errbuf_set(err,
-                      "pcmk_%s_action=%s would end no node: remove it from the "
-                      "device, or name an action of %s that does",
+                      "pcmk_%s_action=%s would not fence the node; remove this "
+                      "parameter, or specify an action of %s that does",
                       calls[0].name, calls[0].action, wish->type);
         return -ENOTSUP;
     }
     if (calls[0].action == calls[0].name && strcmp(calls[0].name, "off") == 0 &&
         !can(ability, MU_ABILITY_OFF)) {
         mu_errbuf_set(err,
-                      "%s cannot switch off, only reboot: set "
-                      "stonith-action=reboot, or use another agent",
+                      "fence agent %s supports \"reboot\" but not \"off\"; set "
+                      "fencing-action=reboot, or use another agent",
                       wish->type);
         return -ENOTSUP;
     }
@@ -243,8 +243,8 @@ on_add(const struct mu_ability *ability, const struct mu_call_wish *wish,
     }
     if (!can(ability, MU_ABILITY_ON)) {
         mu_errbuf_set(err,
-                      "%s has no action that lets a node in: remove "
-                      "provides=unfencing from the device",
+                      "fence agent %s does not support unfencing (action "
+                      "\"on\"); remove provides=unfencing from the device",
                       wish->type);
         return -ENOTSUP;
     }

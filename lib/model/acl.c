@@ -140,7 +140,7 @@ permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
     const char *xpath = mu_doc_get(permission, "xpath");
     const char *id = mu_doc_get(permission, "id");
     enum mark mark = mark_of(permission);
-    const char *rule = mu_text_make(acl->arena, "%s in the role %s",
+    const char *rule = mu_text_make(acl->arena, "%s in role \"%s\"",
                                     id ? id : "a permission", role);
     struct mu_errbuf err = {.text = ""};
     struct mu_doc_path found = {0};
@@ -436,8 +436,8 @@ element_text(struct mu_arena *arena, const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
 
-    return mu_text_make(arena, "%.64s%s%.80s", mu_doc_name(element), id ? " " : "",
-                        id ? id : "");
+    return mu_text_make(arena, "%.64s%s%.80s%s", mu_doc_name(element), id ? " \"" : "",
+                        id ? id : "", id ? "\"" : "");
 }
 
 int
@@ -449,10 +449,13 @@ mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *elemen
     if (mu_acl_get(acl, element, &rule) == MU_ACL_WRITE) {
         return 0;
     }
-    mu_errbuf_set(err, "%s may not %s %s: %s%s; root can change that: muster "
-                       "configure edit type:role type:acl_target",
+    mu_errbuf_set(err,
+                  "permission denied: user \"%s\" may not %s %s: %s%s; "
+                  "root can grant access with \"muster configure edit "
+                  "type:role type:acl_target\"",
                   acl->user->name, what, element_text(acl->arena, element),
-                  rule ? "so says " : "no role permits it", rule ? rule : "");
+                  rule ? "restricted by " : "no role permits it",
+                  rule ? rule : "");
     return -EACCES;
 }
 
@@ -569,7 +572,7 @@ changes_check(const struct change *change, const bool *is_there,
         if (change->was[i] != MU_INDEX_NONE) {
             rc = kept_check(change, i, newest);
         } else if (!is_scaffold(element)) {
-            rc = mu_acl_check_write(change->to, element, "make", change->err);
+            rc = mu_acl_check_write(change->to, element, "create", change->err);
         }
     }
     return rc;

@@ -45,15 +45,15 @@ names_get(struct mu_arena *arena, const struct names *names)
                : names->text.data;
 }
 
-/* "all", "all but x", "x, y" or "nothing". */
+/* "everything", "everything except x", "x, y" or "nothing". */
 static const char *
 extent(struct mu_arena *arena, bool is_all, const struct names *in,
        const struct names *out)
 {
     if (is_all) {
-        return out->count > 0
-                   ? mu_text_make(arena, "all but %s", names_get(arena, out))
-                   : "all";
+        return out->count > 0 ? mu_text_make(arena, "everything except %s",
+                                             names_get(arena, out))
+                              : "everything";
     }
     return in->count > 0 ? names_get(arena, in) : "nothing";
 }
@@ -89,13 +89,15 @@ user_tell(struct mu_arena *arena, const struct mu_doc *cib,
     }
     *ret_can_write = unmatched || whole == MU_ACL_WRITE || changed.count > 0;
     if (unmatched && whole != MU_ACL_WRITE && changed.count == 0) {
-        return mu_text_make(arena, "sees %s; may create and change %s",
-                            extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen), unmatched);
+        return mu_text_make(
+            arena, "may read %s; may create and change %s",
+            extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen), unmatched);
     }
-    return mu_text_make(arena, "sees %s; changes %s%s%s",
-                        extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
-                        extent(arena, whole == MU_ACL_WRITE, &changed, &unchanged),
-                        unmatched ? "; may create " : "", unmatched ? unmatched : "");
+    return mu_text_make(
+        arena, "may read %s; may change %s%s%s",
+        extent(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
+        extent(arena, whole == MU_ACL_WRITE, &changed, &unchanged),
+        unmatched ? "; may create " : "", unmatched ? unmatched : "");
 }
 
 /* The status is there as soon as the cluster runs, and permissions speak of it. */
@@ -152,13 +154,14 @@ account_line_make(struct mu_arena *arena, const struct mu_doc *cib,
     }
     line = line_make(arena, cib, account ? &account->user : user);
     if (strcmp(user->name, "root") == 0 || strcmp(user->name, "hacluster") == 0) {
-        limit = "may do everything, because ACLs do not apply; the roles say";
+        limit = "has full access, because ACLs do not apply to this user; the "
+                "roles alone would give";
     } else if (!account) {
-        limit = "is no user on this node; otherwise";
+        limit = "user not found on this node; if the user existed";
     } else if (!account->may_read) {
-        limit = "is refused; as a member of muster or haclient";
+        limit = "has no access; if added to group muster or haclient";
     } else if (!account->may_change && line.can_write) {
-        limit = "may only read; as a member of muster or haclient";
+        limit = "has read-only access; if added to group muster or haclient";
     }
     line.text = limit ? mu_text_make(arena, "%s: %s", limit, line.text) : line.text;
     return line;
@@ -184,13 +187,19 @@ others_tell(struct mu_arena *arena, bool is_asked, const char *without_role)
 {
     if (!is_asked) {
         return mu_text_make(arena,
-                            "enable-acl is false, so these roles have no effect: the "
-                            "groups muster and haclient are effectively root%s%s",
-                            without_role ? "; with ACLs these would see nothing: " : "",
+                            "enable-acl is false, so these roles have no "
+                            "effect: members of the groups muster and haclient "
+                            "are effectively root%s%s",
+                            without_role ? "; with ACLs enabled, these users "
+                                           "would have no access: "
+                                         : "",
                             without_role ? without_role : "");
     }
-    return mu_text_make(arena, "see nothing%s%s; root and hacluster may do everything",
-                        without_role ? ", including " : "", without_role ? without_role : "");
+    return mu_text_make(arena,
+                        "no access%s%s; root and hacluster have full "
+                        "access",
+                        without_role ? ", including " : "",
+                        without_role ? without_role : "");
 }
 
 struct mu_acl_lines

@@ -333,7 +333,7 @@ uses_check(const struct check *check, struct mu_errbuf *err)
         const struct use *use = &check->uses.items[i];
 
         if (!use->is_reference && !mu_index_add(&ids, use->id, 0)) {
-            return refuse(use->element, "the id is used twice", err);
+            return refuse(use->element, "duplicate id", err);
         }
     }
     for (size_t i = 0; i < check->uses.count; i++) {
@@ -361,13 +361,13 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
         return 0;
     }
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
-        return refuse(root, "validate-with names no known schema", err);
+        return refuse(root, "validate-with specifies an unknown schema", err);
     }
     if (!mu_doc_is(root, "cib") || !has_form(&check, root) ||
         !mu_doc_is(top, "configuration")) {
         return refuse(root,
-                      "a CIB is a <cib> with admin_epoch, epoch and "
-                      "num_updates that holds <configuration> and <status>",
+                      "expected a <cib> element with admin_epoch, epoch and "
+                      "num_updates that contains <configuration> and <status>",
                       err);
     }
     for (const struct mu_doc_element *one = top; one;

@@ -108,7 +108,7 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
 };
 
 static_assert((int)WORDS_OWN_COUNT == (int)MU_CIB_STATUS_OP_WORDS,
-              "the words of operations follow our own");
+              "the names of operations follow our own");
 
 struct reader {
     struct mu_arena *arena;  /* Of the snapshot. */
@@ -676,8 +676,8 @@ check_nodes_count(const struct reader *reader, struct mu_errbuf *err)
 {
     if (reader->nodes.count > MU_NODES_COUNT_MAX) {
         mu_errbuf_set(err,
-                      "too many nodes: the configuration and the status name %zu, and a "
-                      "cluster can have at most %d",
+                      "too many nodes: the configuration and the status list "
+                      "%zu, but a cluster can have at most %d",
                       reader->nodes.count, MU_NODES_COUNT_MAX);
         return -E2BIG;
     }
@@ -792,7 +792,7 @@ mu_cib_status_read_cib(struct mu_arena *arena, struct mu_span xml,
     mu_intern_init(&reader.intern, &reader.scratch, arena);
     r = mu_doc_stream_read(xml, &stream, &doc, err);
     if (r == 0 && !doc) {
-        mu_errbuf_set(err, "this is no cib");
+        mu_errbuf_set(err, "the document is not a CIB");
         r = -EBADMSG;
     }
     if (r == 0) {

@@ -44,14 +44,15 @@ runtime_read(struct mu_config_reader *reader,
     bundle->options = mu_config_reader_text(reader, element, "options");
     if (bundle->replicas < 1 || bundle->replicas > MU_RESOURCES_COUNT_MAX) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "replicas \"%d\" is not a number of replicas",
+                                "invalid value \"%d\" for replicas: out of "
+                                "range",
                                 (int)bundle->replicas);
         bundle->replicas = 1;
     }
     if (bundle->replicas_per_host < 1) {
         mu_config_reader_reject(
             reader, element, -EBADMSG,
-            "replicas-per-host \"%d\" is not a number of replicas",
+            "invalid value \"%d\" for replicas-per-host: out of range",
             (int)bundle->replicas_per_host);
         bundle->replicas_per_host = 1;
     }
@@ -86,7 +87,8 @@ network_read(struct mu_config_reader *reader,
         port->range = mu_config_reader_text(reader, mapping, "range");
         if (!port->port == !port->range) {
             mu_config_reader_reject(reader, mapping, -EBADMSG,
-                                    "it needs either port or range");
+                                    "exactly one of the attributes \"port\" "
+                                    "and \"range\" is required");
         }
     }
     bundle->ports = ports.items;

@@ -163,8 +163,7 @@ attributes_check(struct mu_config_reader *reader,
         if (!mu_names_is_among(name, shape->required) &&
             !mu_names_is_among(name, shape->attributes)) {
             mu_config_reader_reject(
-                reader, element, -EBADMSG,
-                "attribute \"%s\" is not known here%s", name,
+                reader, element, -EBADMSG, "unknown attribute \"%s\"%s", name,
                 hint(reader, name, shape->required, shape->attributes));
         }
     }
@@ -180,12 +179,12 @@ text_check(struct mu_config_reader *reader,
     text = text ? text + strspn(text, " \t\r\n") : "";
     if (*text && mu_doc_is(element, "nvpair")) {
         mu_config_reader_warn(reader, element, /* It may be a password. */
-                              "what stands between its tags has no effect; "
-                              "write value=\"...\" into the tag");
+                              "text between the tags is ignored; use the "
+                              "attribute value=\"...\"");
     } else if (*text) {
-        mu_config_reader_warn(
-            reader, element, "the text \"%.*s\" between its tags has no effect",
-            (int)strcspn(text, "\r\n"), text);
+        mu_config_reader_warn(reader, element,
+                              "the text \"%.*s\" between the tags is ignored",
+                              (int)strcspn(text, "\r\n"), text);
     }
 }
 
@@ -230,13 +229,13 @@ children_check(struct mu_config_reader *reader,
                 shape->name, "configuration resources constraints");
 
             mu_config_reader_reject(
-                reader, child, -EBADMSG, "this element is not known %s%s%s",
+                reader, child, -EBADMSG, "this element is not allowed %s%s%s",
                 has_owner ? "here" : "in ", has_owner ? "" : shape->name, near);
         } else if (is_single && mu_doc_first_named(element, name) != child) {
             mu_config_reader_reject(
                 reader, child, -EBADMSG,
-                "there is another <%s> in line %u, and only one counts: put "
-                "both into one",
+                "duplicate <%s>, first defined on line %u; merge the two "
+                "elements",
                 name, mu_doc_line(mu_doc_first_named(element, name)));
         }
     }
@@ -262,17 +261,17 @@ id_check(struct mu_config_reader *reader, const struct mu_doc_element *element,
     for (const char *at = id; *at; at++) {
         if ((unsigned char)*at >= 0x80 && mu_typography_look(at, strlen(at), &found)) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "the id \"%s\" holds %s (U+%04X): write it "
-                                    "without",
+                                    "the id \"%s\" contains %s (U+%04X); "
+                                    "remove it",
                                     id, found.name, (unsigned)found.code);
             return;
         }
     }
     if (!mu_text_is_id(id)) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "\"%s\" is not an id: a letter or \"_\" comes "
-                                "first, then letters, digits, \"_\", \"-\" and "
-                                "\".\"",
+                                "invalid id \"%s\": expected a letter or "
+                                "\"_\", followed by letters, digits, \"_\", "
+                                "\"-\" or \".\"",
                                 id);
     }
 }
@@ -309,7 +308,7 @@ element_check(struct mu_config_reader *reader,
     }
     if (id && strlen(id) >= MU_NAME_SIZE_MAX) {
         mu_config_reader_reject(reader, element, -E2BIG,
-                                "the id has more than %d characters",
+                                "the id is longer than %d characters",
                                 MU_NAME_SIZE_MAX - 1);
     }
 }
@@ -327,8 +326,7 @@ id_note(struct mu_config_reader *reader, const struct mu_doc_element *element)
         uint32_t first = mu_index_find(&reader->elements_index, id);
 
         mu_config_reader_reject(reader, element, -EEXIST,
-                                "the id \"%s\" is used twice, first in "
-                                "line %u",
+                                "duplicate id \"%s\", first used on line %u",
                                 id, mu_doc_line(reader->elements.items[first]));
         return;
     }
@@ -364,13 +362,13 @@ mu_config_check_resolve(struct mu_config_reader *reader,
     real = index == MU_INDEX_NONE ? NULL : reader->elements.items[index];
     if (!real || !mu_doc_is(real, mu_doc_name(element))) {
         mu_config_reader_reject(reader, element, -ENOENT,
-                                "id-ref: there is no %s with the id \"%s\"",
+                                "id-ref: %s \"%s\" not found",
                                 mu_doc_name(element), reference);
         return NULL;
     }
     if (mu_doc_get(real, "id-ref")) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "id-ref: \"%s\" is a reference itself",
+                                "id-ref: \"%s\" is itself a reference",
                                 reference);
         return NULL;
     }

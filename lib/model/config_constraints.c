@@ -79,7 +79,7 @@ named_read(struct mu_config_reader *reader,
     index = mu_index_find(&reader->named_index, id);
     if (index == MU_INDEX_NONE) {
         mu_config_reader_reject(reader, element, -ENOENT,
-                                "there is no resource \"%s\"%s", id,
+                                "resource \"%s\" not found%s", id,
                                 mu_config_reader_hint(reader, id));
         return false;
     }
@@ -127,7 +127,7 @@ set_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     }
     if (resources.count == 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "there is no resource in it");
+                                "the set contains no resources");
         return false;
     }
     set->resources = resources.items;
@@ -186,8 +186,8 @@ pattern_match(struct mu_config_reader *reader,
     if (!mu_config_pattern_is_bounded(pattern) ||
         regcomp(&regex, pattern + is_inverted, REG_EXTENDED) != 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "rsc-pattern \"%.64s\" is not a regular "
-                                "expression, or too large a one",
+                                "rsc-pattern \"%.64s\" is not a valid regular "
+                                "expression, or is too large",
                                 pattern);
         return false;
     }
@@ -306,7 +306,7 @@ location_read(struct mu_config_reader *reader,
     location_rules_read(reader, element, location);
     if (!location->node && location->rules_count == 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "it needs a node or a rule");
+                                "a node or a rule is required");
         return false;
     }
     return true;
@@ -343,8 +343,8 @@ colocation_read(struct mu_config_reader *reader,
         return false;
     } else if (dependent.several && primary.several) {
         mu_config_reader_warn(reader, element,
-                              "only one side can be a template or tag; it has "
-                              "no effect");
+                              "the constraint has no effect, because both "
+                              "sides are templates or tags");
         return false;
     } else if (dependent.several || primary.several) {
         set_of(reader, &dependent, &sets)->role = colocation->dependent_role;
@@ -354,7 +354,8 @@ colocation_read(struct mu_config_reader *reader,
         colocation->primary = primary.resource;
         if (dependent.resource == primary.resource) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "it names the same resource twice");
+                                    "the constraint refers to the same "
+                                    "resource twice");
             return false;
         }
     }
@@ -430,7 +431,8 @@ order_read(struct mu_config_reader *reader,
         order->then = then.resource;
         if (first.resource == then.resource && actions_are_equal(order)) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "it names the same resource twice");
+                                    "the constraint refers to the same "
+                                    "resource twice");
             return false;
         }
     }

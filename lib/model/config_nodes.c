@@ -22,7 +22,7 @@ node_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     }
     if (strlen(node->name) >= MU_NAME_SIZE_MAX) {
         mu_config_reader_refuse(reader, element, -E2BIG,
-                                "the name has more than %d characters",
+                                "the name is longer than %d characters",
                                 MU_NAME_SIZE_MAX - 1);
         return false;
     }
@@ -70,7 +70,7 @@ mu_config_nodes_read(struct mu_config_reader *reader)
         if (!mu_index_add(&reader->nodes_index, node.name,
                           (uint32_t)nodes.count)) {
             mu_config_reader_reject(reader, element, -EEXIST,
-                                    "there are two nodes of this name");
+                                    "a node with this name already exists");
             continue;
         }
         if (nodes.count == MU_NODES_COUNT_MAX) {
@@ -98,13 +98,13 @@ device_check(struct mu_config_reader *reader,
     }
     if (index == MU_CONFIG_NONE) {
         mu_config_reader_warn(reader, element,
-                              "there is no fence device \"%s\"%s", device,
+                              "fence device \"%s\" not found%s", device,
                               mu_config_reader_hint(reader, device));
     } else if (config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
                config->resources[index].agent_class != MU_AGENT_FENCE) {
         mu_config_reader_warn(reader, element,
-                              "\"%s\" is not a fence device: its class is not "
-                              "stonith",
+                              "resource \"%s\" is not a fence device: its "
+                              "class is not stonith",
                               device);
     }
 }
@@ -130,7 +130,7 @@ devices_read(struct mu_config_reader *reader,
     }
     if (devices.count == 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "it names no device");
+                                "at least one fence device is required");
     }
     level->devices = devices.items;
     level->devices_count = (uint32_t)devices.count;
@@ -153,7 +153,7 @@ level_read(struct mu_config_reader *reader,
     if (index < 1 || index > MU_FENCING_LEVEL_MAX) {
         mu_config_reader_reject(
             reader, element, -EBADMSG,
-            "index \"%s\" is not a level from 1 to %d",
+            "invalid value \"%s\" for index: expected a level from 1 to %d",
             mu_doc_get(element, "index") ? mu_doc_get(element, "index") : "",
             MU_FENCING_LEVEL_MAX);
         return false;
@@ -162,8 +162,9 @@ level_read(struct mu_config_reader *reader,
     if (!level->target && !level->target_pattern &&
         !(level->target_attribute && level->target_value)) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "it needs target, target-pattern, or "
-                                "target-attribute and target-value");
+                                "a target is required: use target, "
+                                "target-pattern, or target-attribute with "
+                                "target-value");
         return false;
     }
     devices_read(reader, element, level);

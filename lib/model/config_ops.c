@@ -170,12 +170,11 @@ op_add(struct mu_config_reader *reader, const struct mu_doc_element *element,
     if (twin) {
         twin->is_doubled = true;
         op.is_doubled = true;
-        mu_config_reader_warn(reader, element,
-                              "there are two of this name with the interval "
-                              "\"%s\"; %s",
-                              interval ? interval : "0",
-                              op.interval_ms > 0 ? "neither will run"
-                                                 : "the first one counts");
+        mu_config_reader_warn(
+            reader, element, "duplicate operation with interval \"%s\"; %s",
+            interval ? interval : "0",
+            op.interval_ms > 0 ? "neither will run"
+                               : "the first definition is used");
     }
     *mu_vec_add(reader->arena, &ops->items) = op;
 }

@@ -28,7 +28,7 @@ versions_read(struct mu_config_reader *reader, const struct mu_doc_element *cib)
                       *rows[i].number < 0)) {
             *rows[i].number = 0;
             mu_config_reader_reject(reader, cib, -EBADMSG,
-                                    "%s \"%s\" is not a revision number",
+                                    "%s \"%s\" is not a valid revision number",
                                     rows[i].name, value);
         }
     }
@@ -47,7 +47,7 @@ configuration_find(struct mu_config_reader *reader, const struct mu_doc *doc)
     }
     if (!configuration || !mu_doc_is(configuration, "configuration")) {
         mu_config_reader_refuse(reader, root, -EBADMSG,
-                                "there is no configuration in it");
+                                "element \"configuration\" is missing");
         return -EBADMSG;
     }
     reader->root = configuration;

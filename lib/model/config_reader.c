@@ -229,7 +229,7 @@ mu_config_reader_may_go_on(struct mu_config_reader *reader)
 {
     if (reader->result == 0 && reader->arena->used > reader->used_max) {
         mu_config_reader_refuse(reader, reader->root, -E2BIG,
-                                "it is too large");
+                                "the configuration is too large");
     }
     return reader->result == 0;
 }

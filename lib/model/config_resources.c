@@ -79,7 +79,7 @@ template_of(struct mu_config_reader *reader,
     if (!template || !mu_doc_is(template, "template") ||
         mu_index_find(&reader->named_index, id) == MU_INDEX_NONE) {
         mu_config_reader_reject(reader, element, -ENOENT,
-                                "there is no template \"%s\"%s", id,
+                                "template \"%s\" not found%s", id,
                                 mu_config_reader_hint(reader, id));
         return NULL;
     }
@@ -117,8 +117,8 @@ agent_read(struct mu_config_reader *reader,
         resource->provider = provider;
         if (!provider) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "attribute \"provider\" is missing, such "
-                                    "as heartbeat");
+                                    "attribute \"provider\" is missing (for "
+                                    "example, provider=\"heartbeat\")");
         }
     }
     return true;
@@ -194,7 +194,7 @@ resource_read(struct tree *tree, const struct mu_doc_element *element,
     }
     if (index >= MU_RESOURCES_COUNT_MAX) {
         mu_config_reader_refuse(reader, element, -E2BIG,
-                                "there are more than %d resources",
+                                "too many resources: the limit is %d",
                                 MU_RESOURCES_COUNT_MAX);
         return false;
     }
@@ -259,21 +259,21 @@ children_judge(struct mu_config_reader *reader,
     case MU_RESOURCE_GROUP:
         if (count == 0) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "there is no primitive in it");
+                                    "at least one primitive is required");
         }
         break;
     case MU_RESOURCE_CLONE:
         if (count != 1) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "it needs one primitive or group, and has "
-                                    "%u",
+                                    "expected exactly one primitive or group, "
+                                    "found %u",
                                     count);
         }
         break;
     case MU_RESOURCE_BUNDLE:
         if (count > 1) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "it may hold one primitive, and has %u",
+                                    "expected at most one primitive, found %u",
                                     count);
         }
         break;
@@ -303,7 +303,9 @@ children_read(struct tree *tree, const struct mu_doc_element *element,
         }
         if (!may_hold(tree->resources.items[self].kind, kind)) {
             mu_config_reader_reject(
-                tree->reader, child, -EBADMSG, "it cannot be in a %s",
+                tree->reader, child, -EBADMSG,
+                "this kind of resource is not "
+                "allowed in a %s",
                 mu_names_resource_kind(tree->resources.items[self].kind));
             continue;
         }
@@ -357,8 +359,7 @@ tag_read(struct mu_config_reader *reader, const struct mu_doc_element *element)
             named_use(reader, named, resource);
         } else if (target && mu_index_find(&reader->elements_index, target) ==
                                  MU_INDEX_NONE) {
-            mu_config_reader_warn(reader, reference,
-                                  "there is nothing with this id%s",
+            mu_config_reader_warn(reader, reference, "no object has this id%s",
                                   mu_config_reader_hint(reader, target));
         }
     }

@@ -146,14 +146,16 @@ map_judge(struct mu_arena *arena, const char *map,
     struct mu_pair pair;
 
     while (pair_take(arena, &map, &pair)) {
-        const char *fault = !*pair.value ? "is not a pair such as node1:4"
+        const char *fault = !*pair.value ? "is not a NODE:VALUE pair such as "
+                                           "node1:4"
                             : option
                                 ? mu_option_judge(option, pair.value, arena)
                                 : NULL;
 
         if (fault) {
-            return mu_text_make(arena, "is wrong for %s: \"%s\" %s", pair.name,
-                                *pair.value ? pair.value : pair.name, fault);
+            return mu_text_make(arena, "is invalid for node %s: \"%s\" %s",
+                                pair.name, *pair.value ? pair.value : pair.name,
+                                fault);
         }
     }
     return NULL;
@@ -167,12 +169,13 @@ mu_device_judge(struct mu_arena *arena, const char *name, const char *value)
     if ((strcmp(name, "pcmk_reboot_action") == 0 ||
          strcmp(name, "pcmk_off_action") == 0 || strcmp(name, "action") == 0) &&
         mu_ability_is_harmless(value)) {
-        return "would end no node; leave it out, or name an action that does";
+        return "would not fence the node; remove this parameter, or specify an "
+               "action that does";
     }
     if (!option) {
         return strncmp(name, "pcmk_", strlen("pcmk_")) == 0
-                   ? "has no effect: there is no such parameter; "
-                     "muster-agents(7) lists those that there are"
+                   ? "has no effect: unknown parameter; see "
+                     "muster-properties(7)"
                    : NULL;
     }
     if (strcmp(name, "pcmk_host_map") == 0) {
@@ -249,9 +252,10 @@ mu_device_near_miss(struct mu_arena *arena,
                     : NULL;
         if (entry) {
             return mu_text_make(arena,
-                                "device \"%s\" has %s, but the node's name is "
-                                "\"%s\": use that name",
-                                context->config->resources[i].id, entry, target);
+                                "fence device \"%s\" has %s, but the node's "
+                                "name is \"%s\"; use that name",
+                                context->config->resources[i].id, entry,
+                                target);
         }
     }
     return NULL;

@@ -100,8 +100,8 @@ static const struct name op_statuses[] = {
     {"timed out", MU_OP_STATUS_TIMEOUT},
     {"not supported", MU_OP_STATUS_NOT_SUPPORTED},
     {"failed", MU_OP_STATUS_ERROR},
-    {"failed for good on this node", MU_OP_STATUS_ERROR_HARD},
-    {"failed for good everywhere", MU_OP_STATUS_ERROR_FATAL},
+    {"hard error", MU_OP_STATUS_ERROR_HARD},
+    {"fatal error", MU_OP_STATUS_ERROR_FATAL},
     {"not installed", MU_OP_STATUS_NOT_INSTALLED},
     {"not connected", MU_OP_STATUS_NOT_CONNECTED},
     {"invalid", MU_OP_STATUS_INVALID},
@@ -424,6 +424,8 @@ mu_names_is_hidden(const char *value)
            (length > 0 && strspn(value, "*") == length);
 }
 
+/* Frozen: this text, with the names of mu_names_rc(), becomes the reason of a
+ * fencing, which is replicated. */
 const char *
 mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
 {

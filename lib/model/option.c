@@ -181,12 +181,12 @@ range_judge(const struct mu_option *option, int64_t number,
     int64_t unit = is_duration ? 1000 : 1;
 
     if (number < option->min) {
-        return mu_text_make(arena, "is less than %lld%s",
+        return mu_text_make(arena, "is below the minimum of %lld%s",
                             (long long)(option->min / unit),
                             is_duration ? "s" : "");
     }
     if (number > option->max) {
-        return mu_text_make(arena, "is more than %lld%s",
+        return mu_text_make(arena, "is above the maximum of %lld%s",
                             (long long)(option->max / unit),
                             is_duration ? "s" : "");
     }

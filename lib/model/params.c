@@ -530,9 +530,9 @@ mu_params_check_unit_stop(struct mu_arena *arena,
     }
     return mu_text_make(
         arena,
-        "resource \"%s\": its stop timeout of %lld s is below %s "
-        "TimeoutStopSec (%s): a slow stop counts as failed, which by default "
-        "fences the node",
+        "resource \"%s\": the stop timeout of %lld s is below %s "
+        "TimeoutStopSec (%s); a slow stop counts as a failure, which by "
+        "default fences the node",
         resource->id, (long long)(params.timeout_ms / 1000),
         unit_ms > 0 ? "the unit's" : "systemd's default", limit);
 }

@@ -272,22 +272,24 @@ int
 mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
 {
     if (!node->name || !is_word(node->name) || strchr(node->name, ':')) {
-        mu_errbuf_set(err, "%s: is no name of a node: letters, digits, dots "
-                           "and dashes are",
+        mu_errbuf_set(err,
+                      "invalid node name \"%s\": expected letters, "
+                      "digits, dots and dashes",
                       node->name ? node->name : "");
         return -EINVAL;
     }
     if (node->id == 0 || !node->addresses[0]) {
-        mu_errbuf_set(err, "%s: lacks its number or its address", node->name);
+        mu_errbuf_set(err, "node \"%s\" has no node ID or no address",
+                      node->name);
         return -EINVAL;
     }
     if (node->votes && !is_word(node->votes)) {
-        mu_errbuf_set(err, "invalid quorum_votes of node \"%s\"", node->name);
+        mu_errbuf_set(err, "invalid quorum_votes for node \"%s\"", node->name);
         return -EINVAL;
     }
     for (uint32_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
         if (node->addresses[i] && !is_word(node->addresses[i])) {
-            mu_errbuf_set(err, "%s: is no address", node->addresses[i]);
+            mu_errbuf_set(err, "invalid address \"%s\"", node->addresses[i]);
             return -EINVAL;
         }
     }
@@ -659,8 +661,8 @@ quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text,
     uint32_t total;
 
     if (after.of_nodes == 0) {
-        mu_errbuf_set(err, "no remaining node has a vote; set quorum_votes of "
-                           "one in corosync.conf first");
+        mu_errbuf_set(err, "no remaining node would have a vote; first set "
+                           "quorum_votes for one of them in corosync.conf");
         return -ENOTSUP;
     }
     if (tie_breaker_fit(arena, &lines, &after, &edit, err)) {
@@ -760,25 +762,25 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
     if (votes.has_device && !votes.is_lms && votes.nodes_count % 2 == 1) {
         return mu_text_make(
             arena,
-            "the quorum device uses ffsplit, which is for an even number of "
-            "nodes, and the cluster now has %u: while the device is down, it "
-            "tolerates one node failure less; add or remove a node, or see "
-            "\"lms\" in corosync-qdevice(8)",
+            "the quorum device uses ffsplit, which is designed for an even "
+            "number of nodes, but the cluster now has %u: while the device is "
+            "down, the cluster tolerates one node failure fewer; add or remove "
+            "a node, or see \"lms\" in corosync-qdevice(8)",
             votes.nodes_count);
     }
     if (is_on(&lines, "two_node") && is_off(&lines, "wait_for_all")) {
         return "with two_node and \"wait_for_all: 0\", a node that boots "
-               "without a link fences the healthy one; remove that line from "
-               "corosync.conf on both nodes";
+               "without a network link fences the healthy node; remove "
+               "\"wait_for_all: 0\" from corosync.conf on both nodes";
     }
     if (is_on(&lines, "auto_tie_breaker")) {
         return "Corosync reads auto_tie_breaker_node and wait_for_all only at "
-               "its start; if they have changed, restart Corosync on all nodes";
+               "startup; if they have changed, restart Corosync on all nodes";
     }
     if (is_on(&lines, "expected_votes_tracking") ||
         is_on(&lines, "allow_downscale")) {
-        return "Corosync tracks the highest expected votes; after a removal "
-               "lower them with \"corosync-quorumtool -e VOTES\"";
+        return "Corosync keeps the highest number of expected votes; after you "
+               "remove a node, lower it with \"corosync-quorumtool -e VOTES\"";
     }
     return NULL;
 }
@@ -805,13 +807,17 @@ taken_check(const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
         const struct mu_ringconf_node *other = &conf->nodes[i];
 
         if (strcmp(other->name, node->name) == 0 || other->id == node->id) {
-            mu_errbuf_set(err, "%s: there is a node of that name or number",
+            mu_errbuf_set(err,
+                          "cannot add node \"%s\": a node with this name "
+                          "or ID already exists",
                           node->name);
             return -EEXIST;
         }
         if (has_same_address(other, node)) {
-            mu_errbuf_set(err, "%s: has an address of %s", node->name,
-                          other->name);
+            mu_errbuf_set(err,
+                          "cannot add node \"%s\": its address is already "
+                          "used by node \"%s\"",
+                          node->name, other->name);
             return -EEXIST;
         }
     }
@@ -851,7 +857,7 @@ mu_ringconf_add(struct mu_arena *arena, const char *text,
         return error;
     }
     if (!end || !indent) {
-        mu_errbuf_set(err, "there is no nodelist");
+        mu_errbuf_set(err, "corosync.conf has no nodelist section");
         return -ENOENT;
     }
     step = *indent ? indent : step;
@@ -875,7 +881,8 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
 
     mu_ringconf_read(arena, text, &conf);
     if (conf.nodes_count == 1) {
-        mu_errbuf_set(err, "%s: is the only node", conf.nodes[0].name);
+        mu_errbuf_set(err, "cannot remove node \"%s\": it is the only node",
+                      conf.nodes[0].name);
         return -EINVAL;
     }
     for (size_t i = 0; i < lines.count; i++) {
@@ -895,7 +902,7 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
                               ret_text, err);
         }
     }
-    mu_errbuf_set(err, "%s: there is no such node", name);
+    mu_errbuf_set(err, "node \"%s\" not found", name);
     return -ENOENT;
 }
 

@@ -59,7 +59,7 @@ spec_doubt(struct mu_arena *arena, const struct mu_rule *rule)
         if (range->is_set &&
             (is_beyond(range->low, field) || is_beyond(range->high, field))) {
             return mu_text_make(
-                arena, "%s go from %lld to %lld%s; %lld never comes",
+                arena, "%s range from %lld to %lld%s; %lld never matches",
                 field->name, (long long)field->first, (long long)field->last,
                 field->help,
                 (long long)(is_beyond(range->low, field) ? range->low
@@ -67,8 +67,9 @@ spec_doubt(struct mu_arena *arena, const struct mu_rule *rule)
         }
         if (range->is_set && range->low > range->high) {
             return mu_text_make(arena,
-                                "%s=%lld-%lld ends before it begins and never "
-                                "holds; join two ranges by \"or\" instead",
+                                "%s=%lld-%lld never matches, because the range "
+                                "ends before it starts; use two ranges joined "
+                                "by \"or\"",
                                 field->name, (long long)range->low,
                                 (long long)range->high);
         }
@@ -77,7 +78,9 @@ spec_doubt(struct mu_arena *arena, const struct mu_rule *rule)
         is_day = month >= months->low && month <= months->high &&
                  lengths[month - 1] >= days->low;
     }
-    return is_day ? NULL : "no such day is in these months: it never holds";
+    return is_day ? NULL
+                  : "the rule never matches: the specified months have "
+                    "no such day";
 }
 
 /* The zone of dates may not be known yet, and is at most a day. */
@@ -209,7 +212,7 @@ parts_doubt(struct mu_arena *arena, const struct mu_rule *rule)
         return NULL;
     }
     if (!rule->is_or && is_apart(rule)) {
-        return "its dates exclude each other: it never holds";
+        return "the rule never matches: its dates are mutually exclusive";
     }
     for (uint32_t i = 0; i < rule->parts_count; i++) {
         const struct mu_rule *part = rule->parts[i];
@@ -219,10 +222,12 @@ parts_doubt(struct mu_arena *arena, const struct mu_rule *rule)
             is_settled(rule, part->attribute)) {
             return mu_text_make(
                 arena,
-                rule->is_or ? "one of its conditions on \"%.80s\" always holds,"
-                              " and so it does; is \"and\" meant?"
-                            : "its conditions on \"%.80s\" exclude each other: "
-                              "it never holds; is \"or\" meant?",
+                rule->is_or ? "the rule always matches: one of its conditions "
+                              "on \"%.80s\" is always true; did you mean "
+                              "\"and\"?"
+                            : "the rule never matches: its conditions on "
+                              "\"%.80s\" are mutually exclusive; did you mean "
+                              "\"or\"?",
                 part->attribute);
         }
     }
@@ -245,7 +250,8 @@ attribute_doubt(struct mu_arena *arena, const struct mu_rule *rule)
     return *value >= '0' && *value <= '9'
                ? NULL
                : mu_text_make(arena,
-                              "\"%.80s\" is no number and is compared as text",
+                              "\"%.80s\" is not a number, so it is compared as "
+                              "a string",
                               rule->value);
 }
 
@@ -259,7 +265,8 @@ mu_rule_doubt(struct mu_arena *arena, const struct mu_rule *rule)
         return attribute_doubt(arena, rule);
     case MU_RULE_DATE_RANGE:
         return is_after(rule, &rule->start, rule, &rule->stop)
-                   ? "it ends before it begins and never holds"
+                   ? "the date range never matches, because it ends before it "
+                     "starts"
                    : NULL;
     case MU_RULE_DATE_SPEC:
         return spec_doubt(arena, rule);

@@ -33,8 +33,8 @@ spec_explain(const struct mu_rule *rule, int64_t now_s, bool is_true,
         mu_text_buffer_add(text, " UTC%c%02d:%02d", offset_s < 0 ? '-' : '+',
                            (int)minutes / 60, (int)minutes % 60);
     }
-    mu_text_buffer_add(text, ", %s its date_spec",
-                       is_true ? "fits" : "does not fit");
+    mu_text_buffer_add(text, ", %s the date_spec",
+                       is_true ? "matches" : "does not match");
 }
 
 static void part_explain(const struct mu_rule *rule,
@@ -52,7 +52,7 @@ parts_explain(const struct mu_rule *rule, const struct mu_rule_input *input,
     const char *between = "";
 
     if (rule->parts_count == 0) {
-        mu_text_buffer_add(text, "it has no conditions");
+        mu_text_buffer_add(text, "the rule has no conditions");
     }
     for (uint32_t i = 0; i < rule->parts_count; i++) {
         if (is_some &&
@@ -71,8 +71,8 @@ operation_word(enum mu_rule_operation operation, bool is_true)
 {
     static const char *const words[][2] = {
         [MU_RULE_LT] = {"not less than", "less than"},
-        [MU_RULE_LTE] = {"more than", "not more than"},
-        [MU_RULE_GT] = {"not more than", "more than"},
+        [MU_RULE_LTE] = {"greater than", "not greater than"},
+        [MU_RULE_GT] = {"not greater than", "greater than"},
         [MU_RULE_GTE] = {"less than", "not less than"},
         [MU_RULE_EQ] = {"not", NULL},
         [MU_RULE_NE] = {NULL, "not"},
@@ -126,13 +126,13 @@ range_explain(const struct mu_rule *rule, int64_t now_s,
     int64_t stop_s = mu_rule_point_s(rule, &rule->stop);
 
     if (start_s != INT64_MIN && now_s < start_s) {
-        time_add(text, "it begins", start_s);
+        time_add(text, "the date range starts at", start_s);
     } else if (stop_s != INT64_MAX && now_s >= stop_s) {
-        time_add(text, "it ended", stop_s);
+        time_add(text, "the date range ended at", stop_s);
     } else if (stop_s != INT64_MAX) {
-        time_add(text, "it ends", stop_s);
+        time_add(text, "the date range ends at", stop_s);
     } else {
-        time_add(text, "it began", start_s);
+        time_add(text, "the date range started at", start_s);
     }
 }
 
@@ -146,7 +146,7 @@ part_explain(const struct mu_rule *rule, const struct mu_rule_input *input,
     mu_assert(depth <= MU_RULES_DEPTH_MAX);
     switch (rule->type) {
     case MU_RULE_NEVER:
-        mu_text_buffer_add(text, "it is invalid");
+        mu_text_buffer_add(text, "the rule is invalid");
         return;
     case MU_RULE_RULE:
         parts_explain(rule, input, depth, text);
@@ -162,11 +162,11 @@ part_explain(const struct mu_rule *rule, const struct mu_rule_input *input,
         return;
     case MU_RULE_RESOURCE:
         mu_text_buffer_add(text, "the agent %s",
-                           is_true ? "fits" : "does not fit");
+                           is_true ? "matches" : "does not match");
         return;
     case MU_RULE_OP:
         mu_text_buffer_add(text, "the operation %s",
-                           is_true ? "fits" : "does not fit");
+                           is_true ? "matches" : "does not match");
         return;
     }
     mu_unreachable();

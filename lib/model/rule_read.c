@@ -45,7 +45,7 @@ parts_read(struct mu_config_reader *reader,
     }
     if (parts.count == 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "there is no condition in it");
+                                "the rule has no conditions");
     }
     rule->parts = parts.items;
     rule->parts_count = (uint32_t)parts.count;
@@ -76,7 +76,7 @@ word_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
         words += *words == ' ';
         position++;
     }
-    mu_config_reader_reject(reader, element, -EBADMSG, "%s \"%s\" is not known",
+    mu_config_reader_reject(reader, element, -EBADMSG, "unknown %s \"%s\"",
                             name, value);
     return -1;
 }
@@ -89,8 +89,8 @@ attribute_read(struct mu_config_reader *reader,
                               "lt lte gt gte eq ne defined not_defined");
     int type =
         word_read(reader, element, "type", "string integer number version");
-    int source =
-        word_read(reader, element, "value-source", "literal param meta");
+    int source = word_read(reader, element, "value-source",
+                           "literal param meta");
     const char *attribute = mu_config_reader_text(reader, element, "attribute");
 
     if (!attribute || operation < 0) {
@@ -209,7 +209,7 @@ range_read(struct mu_config_reader *reader,
 
     if (!has_start && !has_end) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "a range needs start or end");
+                                "a date range requires \"start\" or \"end\"");
         return;
     }
     rule->type = MU_RULE_DATE_RANGE;
@@ -305,7 +305,7 @@ rule_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     }
     if (++reader->rules_count > MU_CONFIG_RULES_MAX) {
         mu_config_reader_refuse(reader, element, -E2BIG,
-                                "there are more than %d conditions",
+                                "too many rule conditions: the limit is %d",
                                 MU_CONFIG_RULES_MAX);
         return rule;
     }

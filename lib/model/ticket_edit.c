@@ -41,8 +41,10 @@ attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket,
 
     if (!is_free_name(wanted->name) ||
         (wanted->value && strlen(wanted->value) >= VALUE_SIZE_MAX)) {
-        mu_errbuf_set(err, "ticket \"%s\": it cannot keep \"%.40s\": the name "
-                           "is taken or none, or the value is too long",
+        mu_errbuf_set(err,
+                      "ticket \"%s\": cannot set attribute \"%.40s\": the "
+                      "name is reserved or invalid, or the value is too "
+                      "long",
                       ticket->id, wanted->name);
         return -EBADMSG;
     }
@@ -61,7 +63,8 @@ attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket,
         pairs[count++] = ticket->attributes[at++];
     }
     if (count > ATTRIBUTES_COUNT_MAX) {
-        mu_errbuf_set(err, "ticket \"%s\": it keeps %d attributes, no more",
+        mu_errbuf_set(err,
+                      "ticket \"%s\": too many attributes: the limit is %d",
                       ticket->id, ATTRIBUTES_COUNT_MAX);
         return -EBADMSG;
     }
@@ -87,8 +90,9 @@ line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line,
     if (mu_status_treat_ticket(ticket, line, now_ms)) {
         return 0;
     }
-    mu_errbuf_set(err, "ticket \"%s\": \"%.40s\" is none of grant, revoke, "
-                       "standby, activate",
+    mu_errbuf_set(err,
+                  "ticket \"%s\": unknown action \"%.40s\": expected "
+                  "grant, revoke, standby or activate",
                   ticket->id, line);
     return -EBADMSG;
 }
