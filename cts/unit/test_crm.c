@@ -879,6 +879,33 @@ START_TEST(verify_names_options_with_two_values)
 }
 END_TEST
 
+START_TEST(options_get_the_names_that_pacemaker_2_1_reads)
+{
+    static const char *const expected[][2] = {{"stonith-enabled", "false"},
+                                              {"stop-orphan-resources", "false"},
+                                              {"no-quorum-policy", "suicide"},
+                                              {"stonith-timeout", "90s"},
+                                              {"transition-delay", "1s"}};
+    struct mu_doc_element *configuration;
+    const struct mu_doc_element *set;
+
+    ck_assert_int_eq(apply(MU_CRM_TYPED,
+                           "property fencing-enabled=false stop-removed-resources=false "
+                           "no-quorum-policy=fence stonith-timeout=90s transition-delay=1s"),
+                     0);
+    configuration = mu_doc_edit(cib, mu_doc_first_named(mu_doc_root(cib), "configuration"));
+    ck_assert_uint_eq(mu_values_downgrade(configuration), 3);
+    set = mu_doc_find(configuration, "cib-bootstrap-options");
+    for (size_t i = 0; i < COUNT(expected); i++) {
+        const struct mu_doc_element *pair =
+            mu_doc_first_with(set, "nvpair", "name", expected[i][0]);
+
+        ck_assert_msg(pair != NULL, "%s", expected[i][0]);
+        ck_assert_str_eq(mu_doc_get(pair, "value"), expected[i][1]);
+    }
+}
+END_TEST
+
 START_TEST(patterns_match_names)
 {
     ck_assert(mu_print_glob("pass*", "Password"));
@@ -959,6 +986,7 @@ main(void)
     tcase_add_test(language, verify_names_settings_of_agents_that_cost_data);
     tcase_add_test(language, verify_says_what_an_ignored_stop_or_demote_means);
     tcase_add_test(language, verify_names_options_with_two_values);
+    tcase_add_test(language, options_get_the_names_that_pacemaker_2_1_reads);
     tcase_add_test(language, sec_a_huge_text_is_refused);
     suite_add_tcase(suite, words_case());
     suite_add_tcase(suite, language);

@@ -465,3 +465,42 @@ mu_values_convert_all(struct mu_arena *arena, struct mu_doc_element *object)
     }
     return count;
 }
+
+static bool
+property_downgrade(struct mu_doc_element *pair)
+{
+    const char *name = mu_doc_get(pair, "name");
+    const struct mu_option *option =
+        name ? mu_option_find(MU_SCOPE_CLUSTER, name) : NULL;
+
+    if (!option || strcmp(name, option->name) != 0) {
+        return false;
+    }
+    if (option->type == MU_OPTION_QUORUM &&
+        mu_text_equal_or_null(mu_doc_get(pair, "value"), "fence")) {
+        mu_doc_set(pair, "value", "suicide");
+        return true;
+    }
+    /* The names with "crmd-" are older than Pacemaker 2.1. */
+    if (!option->old_name || strncmp(option->old_name, "crmd-", 5) == 0) {
+        return false;
+    }
+    mu_doc_set(pair, "name", option->old_name);
+    return true;
+}
+
+size_t
+mu_values_downgrade(struct mu_doc_element *configuration)
+{
+    struct mu_doc_element *section =
+        mu_doc_first_named(configuration, "crm_config");
+    size_t count = 0;
+
+    for (struct mu_doc_element *element = section; element;
+         element = mu_doc_walk(element, section)) {
+        if (mu_doc_is(element, "nvpair") && property_downgrade(element)) {
+            count++;
+        }
+    }
+    return count;
+}

@@ -52,4 +52,9 @@ const char *mu_values_convert(struct mu_arena *arena, const char *tag,
 size_t mu_values_convert_all(struct mu_arena *arena,
                              struct mu_doc_element *object);
 
+/* Rewrites the cluster options in 'configuration' that Pacemaker 2.1 would
+ * ignore because it has another name for the option or its value, such as
+ * fencing-enabled. Returns how many have changed. */
+size_t mu_values_downgrade(struct mu_doc_element *configuration);
+
 #endif /* MU_CRM_VALUES_H */

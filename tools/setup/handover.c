@@ -147,10 +147,11 @@ mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to,
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
 
-    return to->is_ours || !configuration
-               ? 0
-               : mu_values_convert_all(&tool->arena,
-                                       mu_doc_edit(cib, configuration));
+    if (to->is_ours || !configuration) {
+        return 0;
+    }
+    return mu_values_downgrade(mu_doc_edit(cib, configuration)) +
+           mu_values_convert_all(&tool->arena, mu_doc_edit(cib, configuration));
 }
 
 /* Runs a program of 'manager'; 'purpose' completes "cannot ...". */
@@ -290,8 +291,9 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
     int code;
 
     if (count > 0) {
-        mu_output_format("%s would misread %zu duration%s; the handover "
-                         "converts such values, for example PT2M to 2min.\n",
+        mu_output_format("%s would misread %zu setting%s; the handover "
+                         "converts such settings, for example PT2M to 2min and "
+                         "fencing-enabled to stonith-enabled.\n",
                          to->name, count, count == 1 ? "" : "s");
     }
     matches_remove(expected, is_lost_status);

@@ -60,7 +60,8 @@ void mu_handover_wait_probes(struct mu_tool *tool,
 MU_NODISCARD int mu_handover_end(struct mu_tool *tool,
                                  const struct mu_setup_manager *to);
 
-/* Rewrites the durations in 'cib' that 'to' would misread. Returns how many. */
+/* Rewrites the durations and option names in 'cib' that 'to' would misread.
+ * Returns how many. */
 size_t mu_handover_convert(struct mu_tool *tool,
                            const struct mu_setup_manager *to,
                            struct mu_doc *cib);
