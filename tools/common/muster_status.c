@@ -302,14 +302,11 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
         write_steps(page, mu_field_text(problem, "next"), 12, 12);
     }
     when = age_of(page, time_of(problem, "since"));
-    if (when || mu_field_text(problem, "clear")) {
-        mu_text_buffer_add(
-            text, "      %s%s%s%s%s%s\n", when ? "since: " : "",
-            when ? when : "", when && !page->view->is_utc ? " ago" : "",
-            when && mu_field_text(problem, "clear") ? "   " : "",
-            mu_field_text(problem, "clear") ? "clear with: " : "",
-            mu_field_text(problem, "clear") ? mu_field_text(problem, "clear")
-                                            : "");
+    if (when) {
+        mu_text_buffer_add(text, "      since: %s%s\n", when, page->view->is_utc ? "" : " ago");
+    }
+    if (mu_field_text(problem, "clear")) {
+        mu_text_buffer_add(text, "      clear with: %s\n", mu_field_text(problem, "clear"));
     }
 }
 
