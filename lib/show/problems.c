@@ -797,11 +797,11 @@ add_unplaced(struct report *report)
                 .severity = ERROR,
                 .what = one->name,
                 .text = mu_text_make(
-                    report->arena, "%s: %s",
-                    one->is_unknown         ? "unknown"
-                    : one->is_blocked       ? "blocked"
-                    : one->nodes_count == 0 ? "stopped"
-                                            : "not in its target state",
+                    report->arena, "%s %s",
+                    one->is_unknown         ? "unknown: its node is unclean;"
+                    : one->is_blocked       ? "blocked:"
+                    : one->nodes_count == 0 ? "stopped:"
+                                            : "not in its target state:",
                     one->reason ? one->reason
                                 : "the cluster takes no further "
                                   "action on it"),
