@@ -459,7 +459,7 @@ class NarrowRole(Views):
         for request in ("job-wait", "jobs", "job-output"):
             hidden, missing = (self.as_user("eve", "api", request, f"id={number}")
                                for number in (2, 99))
-            self.assertIn("no such job", hidden.stdout + hidden.stderr, request)
+            self.assertIn("job not found", hidden.stdout + hidden.stderr, request)
             self.assertEqual((hidden.stdout, hidden.stderr), (missing.stdout, missing.stderr))
 
 
@@ -469,11 +469,11 @@ class HiddenJob(Views):
                   "acl_target eve most\nacl_target carl look\n")
         for resource in ("web", "vault"):
             self.good("job", "submit", "--with", resource, "--hold", "--", "true")
-        self.assertIn("belongs to root", self.as_user("eve", "job", "cancel", "1").stderr)
+        self.assertIn('belongs to user "root"', self.as_user("eve", "job", "cancel", "1").stderr)
         for line in ("job cancel {}", "job submit --after {} -- true"):
             hidden, missing = (self.as_user("eve", *line.format(number).split())
                                for number in (2, 99))
-            self.assertIn("no such job", hidden.stderr, line)
+            self.assertIn("job not found", hidden.stderr, line)
             self.assertEqual((hidden.stdout, hidden.stderr), (missing.stdout, missing.stderr))
         self.check_waiting_clients_are_authorized_again()
 
@@ -484,7 +484,7 @@ class HiddenJob(Views):
             self.assertFalse(concurrent.futures.wait(waits.values(), timeout=2).done)
             self.load("acl_target carl most\n")
             self.good("configure", "delete", "eve")
-            for name, refusal in (("carl", "no such job"), ("eve", "has no role that grants read access")):
+            for name, refusal in (("carl", "job not found"), ("eve", "has no role that grants read access")):
                 done = waits[name].result()
                 self.assertIn(refusal, done.stdout + done.stderr, name)
             self.assertFalse(waits["anna"].done())

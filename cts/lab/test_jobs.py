@@ -87,12 +87,12 @@ class BadInput(JobTest):
         tried = [end["node"] for end in self.jobs("show", nowhere)["ends"]
                  if not end["final"]]
         self.assertEqual(sorted(tried), self.lab.nodes)
-        self.assertRegex(self.good("events"), f"job {nowhere} .* could not begin on node.*"
+        self.assertRegex(self.good("events"), f"job {nowhere} .* could not start on node.*"
                          "/no/such/folder")
 
     def test_what_no_node_can_meet_waits_with_its_reason(self):
         number = self.submit("--need", "cpu=64", "--", "true")
-        self.assertRegex(self.reason(number), "needs cpu=64, at most 16 .* on node1")
+        self.assertRegex(self.reason(number), r"needs cpu=64, but at most 16 is free \(on node1\)")
         self.good("job", "cancel", number)
         self.assertEqual(self.tool("job", "wait", number).returncode, 125)
 
@@ -181,7 +181,7 @@ class Options(JobTest):
         told, = preview(*asked)
         self.assertEqual(self.jobs("list", "--all"), before)
         self.assertEqual(len(told["runs"]), 16 // 3 + 8 // 3 + 4 // 3)
-        self.assertRegex(told["reason"], "needs cpu=3, at most")
+        self.assertRegex(told["reason"], "needs cpu=3, but at most")
         number = self.submit(*asked[1:])
         self.assertEqual(int(number), told["id"])
         self.lab.wait(lambda: places(self.jobs("show", number)) == places(told),
