@@ -36,6 +36,19 @@ class Script(InShell):
         self.assertIn("primitive a", done.stdout)
         self.assertIn('id="a"', self.content())
 
+    def test_dry_run_previews_all_statements_together(self):
+        before = self.content()
+        done = self.run_script(f"primitive a {DUMMY}\ngroup g a\n", "--dry-run", "configure")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual((done.stdout.count("+ primitive a"), done.stdout.count("+ group g a")),
+                         (1, 1))
+        self.assertEqual(self.content(), before)
+
+    def test_standby_until_reboot_refuses_a_duration(self):
+        done = self.run_script("", "node", "standby", "alpha", "reboot", "--for", "2h")
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertIn("cannot combine", done.stderr)
+
     def test_a_line_that_fails_is_named_and_nothing_is_committed(self):
         done = self.run_script(f"primitive a {DUMMY}\ngroup g nosuch\n"
                                "commit\n", "configure")

@@ -621,7 +621,8 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     if (code) {
         return code;
     }
-    if (tool->is_dry_run) {
+    /* Later statements build on this one, so only their commit is previewed. */
+    if (tool->is_dry_run && !(tool->draft && tool->is_dry_script)) {
         return mu_preview_show(edit);
     }
     if (tool->draft) {

@@ -50,6 +50,7 @@ struct mu_tool {
     bool is_forced;      /* -F, --force: do it although it looks wrong. */
     bool is_yes;         /* --yes: do not ask. */
     bool is_dry_run;     /* Show what would be done. */
+    bool is_dry_script;  /* --dry-run applies to the whole script or shell. */
     bool is_waiting;     /* -w, --wait: return when the cluster is idle. */
     bool is_full;        /* -v, --full: fold nothing. */
     bool is_watching;    /* --watch */

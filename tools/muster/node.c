@@ -314,6 +314,10 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    if (is_transient && span) {
+        return mu_tool_usage(tool, "cannot combine \"reboot\" with --for; "
+                                   "specify only one of them");
+    }
     if (is_transient && !tool->file) {
         code = set_transient(tool, names, count, "standby", value);
         return code ? code : mu_client_settle(tool);

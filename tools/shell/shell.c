@@ -66,6 +66,7 @@ run_child(struct shell *shell, struct words *words, bool in_draft)
 
     (void)fflush(stderr);
     start.draft = in_draft ? mu_session_draft(shell->tool) : NULL;
+    start.is_dry_script = start.is_dry_run;
     start.script = NULL;
     start.file = NULL; /* 'live' and the session tell. */
     start.shadow = NULL;
