@@ -168,6 +168,9 @@ class TwoNodes(PacemakerTest):
                   " cmdline_options=54321 op monitor interval=10s"
                   " && crm configure location job-here job 100: beta && crm_resource --wait")
         alpha.run("muster cluster adopt --yes")
+        for command in ("status", "cluster force-start --yes"):
+            self.assertIn("migration from Pacemaker is not finished",
+                          alpha.run(f"! muster {command} 2>&1"))
         beta.run(f"kill $({runs})")
         self.assertIn("Pacemaker manages this cluster as before",
                       beta.run("! muster cluster adopt --yes 2>&1", timeout=400))

@@ -2,6 +2,7 @@
 /* muster cluster force-start: run the cluster without the nodes that are
  * missing. */
 
+#include "tools/common/adoption.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
@@ -95,6 +96,9 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
 
     (void)argc;
     (void)argv;
+    if (!code && !tool->is_forced && mu_adoption_is_unfinished(status)) {
+        code = mu_tool_fail(tool, MU_ADOPTION_UNFINISHED);
+    }
     if (!code) {
         code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"),
                              &counts);

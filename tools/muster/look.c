@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/time.h"
+#include "tools/common/adoption.h"
 #include "tools/common/classic_run.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
@@ -165,6 +166,9 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
         return no_status(tool, code);
     }
     code = show_status(tool, status);
+    if (mu_adoption_is_unfinished(status)) {
+        mu_tool_warn(tool, MU_ADOPTION_UNFINISHED);
+    }
     json_decref(status);
     return code;
 }

@@ -788,7 +788,7 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
     bool is_back = mu_arguments_has(tool, "--back");
     const struct side muster = {mu_setup_manager_get(tool, true),
                                 "muster cluster adopt",
-                                MU_HANDOVER_DIRECTORY "/cib.xml"};
+                                MU_ADOPTION_CIB};
     const struct side pacemaker = {mu_setup_manager_get(tool, false),
                                    "muster cluster adopt --back",
                                    MU_HANDOVER_DIRECTORY "/cib-back.xml"};

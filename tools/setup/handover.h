@@ -15,10 +15,9 @@
 
 #include "base/attr.h"
 #include "doc/doc.h"
+#include "tools/common/adoption.h"
 #include "tools/common/tool.h"
 #include "tools/setup/manager.h"
-
-#define MU_HANDOVER_DIRECTORY "/var/lib/muster-adopt"
 
 /* Returns whether a handover has begun in 'cib'. */
 bool mu_handover_is_marked(const struct mu_doc *cib);
