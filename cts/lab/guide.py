@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Reads a guide in doc/ as a list of steps for a test.
+"""Reads a guide in doc/ as a list of steps, and runs them as a test.
 
 Every command in a "console" block is a step. The prompt names the machine:
 
@@ -18,15 +18,27 @@ and a number that stands alone for any number. Comments, which readers do not se
     <!-- test: root@node1# CMD -->  a command that only the test needs, repeated until it passes
 """
 
+import concurrent.futures
 import dataclasses
+import glob
+import os
 import re
+import time
+import unittest
 from typing import Iterator
 
+DOC = os.path.abspath(f"{os.path.dirname(__file__)}/../../doc")
+FOR_DEVELOPERS = ("architecture.md", "contributing.md")
 PROMPT = re.compile(r"(?:root@([\w-]+))?# ")
 PART = re.compile(r"^ *<!-- test: (.*?) -->$|^( *)```(\w*)\n(.*?)^\2```$", re.M | re.S)
 # A block of another language cannot hide commands from the test.
 DATA_LANGUAGES = ("text", "yaml", "ini", "nginx", "json", "xml")
 NUMBER = r"(?<![a-z\d])\d+(?:\.\d+)*"
+JOIN = re.compile(r"muster cluster join [\d.]+ [\w-]+")
+FENCING = "".join(
+    f"primitive fence-node{number} stonith:fence_ipmilan params ip=192.0.2.10{number} lanplus=1"
+    f" cipher=3 username=fence password=secret power_wait=0 pcmk_host_list=node{number}"
+    " op monitor interval=60s\n" for number in (1, 2, 3))
 
 
 @dataclasses.dataclass
@@ -99,3 +111,66 @@ def steps(page: str) -> Iterator[Step]:
         elif language not in DATA_LANGUAGES:
             raise ValueError(f"line {line}: put commands into a console block, or name one of "
                              f"{', '.join(DATA_LANGUAGES)}")
+
+
+class Runner(unittest.TestCase):
+    """A subclass provides the machines: execute(), and a method event_NAME for each event."""
+
+    wait_s: float  # how long a command is repeated
+    nodes: list[str]  # set by event_setup()
+    steps: list[Step]  # of the page under test
+    join = ""  # the last join command that was printed
+
+    def execute(self, host: str, command: str) -> tuple[int, str]:
+        """Returns the exit status and the output."""
+        raise NotImplementedError
+
+    def cluster_create(self, settings: str = "") -> None:
+        self.step_run(Step(0, "muster cluster init --name web --yes", "node1"))
+        for name in self.nodes[1:]:
+            self.step_run(Step(0, self.join, name))
+        devices = "".join(FENCING.splitlines(True)[:len(self.nodes)])
+        self.step_run(Step(0, f"muster --wait configure <<END\n{settings}{devices}END", "node1",
+                           is_repeated=True))
+
+    def command_run(self, step: Step, host: str) -> None:
+        command = JOIN.sub(self.join, step.command)
+        end = time.monotonic() + (self.wait_s if step.is_repeated else 0)
+        while True:
+            status, output = self.execute(host, command)
+            is_accepted = step.accepts(status, output)
+            if is_accepted or time.monotonic() >= end:
+                break
+            time.sleep(0.3)
+        report = f"line {step.line}: root@{host}# {command}\n{output}exit {status}"
+        if os.environ.get("GUIDE_VERBOSE"):
+            print(report, flush=True)
+        self.assertTrue(is_accepted, report)
+        self.join = (JOIN.findall(output) or [self.join])[-1]
+
+    def step_run(self, step: Step) -> None:
+        if step.event:
+            getattr(self, f"event_{step.event[0]}")(*step.event[1:])
+        elif step.host:
+            self.command_run(step, step.host)
+        else:
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                list(pool.map(lambda host: self.command_run(step, host), self.nodes))
+
+    @classmethod
+    def tests_add(cls, is_vm: bool) -> None:
+        """Adds one test for each page with commands, such as test_recipes_nginx: either for the
+        pages that start with "setup vm", or for the others."""
+        for path in sorted(glob.glob(f"{DOC}/**/*.md", recursive=True)):
+            name = os.path.relpath(path, DOC)
+            with open(path, encoding="utf-8") as page:
+                found = [] if name in FOR_DEVELOPERS else list(steps(page.read()))
+
+            def test(self: Runner, found: list[Step] = found) -> None:
+                self.assertEqual(found[0].event[:1], ["setup"], "the page names its machines first")
+                self.steps = found
+                for step in found:
+                    self.step_run(step)
+
+            if found and (found[0].event == ["setup", "vm"]) == is_vm:
+                setattr(cls, "test_" + re.sub(r"\W", "_", name[:-3]), test)

@@ -5,16 +5,11 @@
 The machines are node1 to node3 (192.0.2.1 to .3), with management controllers at .101 to .103.
 The others in NUMBERS boot when a guide first names them. GUIDE_VERBOSE=1 prints all output."""
 
-import concurrent.futures
-import glob
 import os
-import re
 import shutil
 import signal
 import subprocess
 import sys
-import time
-import unittest
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -27,17 +22,12 @@ from bmc import Bmc  # noqa: E402
 from browser import Browser  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 
-DOC = os.path.abspath(f"{HERE}/../../doc")
-FOR_DEVELOPERS = ("architecture.md", "contributing.md")
 NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "client": 99}
-JOIN = re.compile(r"muster cluster join [\d.]+ [\w-]+")
-FENCING = "".join(
-    f"primitive fence-node{number} stonith:fence_ipmilan params ip=192.0.2.10{number} lanplus=1"
-    f" cipher=3 username=fence password=secret power_wait=0 pcmk_host_list=node{number}"
-    " op monitor interval=60s\n" for number in (1, 2, 3))
 
 
-class Guides(unittest.TestCase):
+class Guides(guide.Runner):
+    wait_s = test_systemd.WAIT_S
+
     @classmethod
     def setUpClass(cls):
         cls.packages = test_package.packages_get(cls)
@@ -47,8 +37,6 @@ class Guides(unittest.TestCase):
         self.addCleanup(self.network.end)
         self.machines = {}
         self.controllers = {}
-        self.nodes = []
-        self.join = None
 
     def machine(self, name, is_installed=True):
         if name in self.machines:
@@ -82,11 +70,7 @@ class Guides(unittest.TestCase):
         for name in self.nodes:
             self.machine(name, is_installed=kind == "cluster")
         if kind == "cluster":
-            self.step_run(guide.Step(0, "muster cluster init --name web --yes", "node1"))
-            for name in self.nodes[1:]:
-                self.step_run(guide.Step(0, self.join, name))
-            devices = "".join(FENCING.splitlines(True)[:len(self.nodes)])
-            self.machines["node1"].wait(f"muster --wait configure <<END\n{devices}END", "fencing")
+            self.cluster_create()
 
     def event_copy(self, path, source):
         for name in set(self.nodes) - {source}:
@@ -102,7 +86,7 @@ class Guides(unittest.TestCase):
             browser.log_in("anna", "change-me")
             browser.wait_text("body", "fence-node3")
             if os.environ.get("GUIDE_SCREENSHOTS"):
-                browser.picture(f"{DOC}/images/{name}.png")
+                browser.picture(f"{guide.DOC}/images/{name}.png")
 
     def event_crash(self, name):
         self.controllers[name].connect(None)
@@ -120,56 +104,19 @@ class Guides(unittest.TestCase):
         machine.run("ls /etc/systemd/system/multi-user.target.wants | xargs -r systemctl start",
                     check=False)
 
-    def command_run(self, step, host):
-        command = JOIN.sub(self.join or "", step.command)
-        end = time.monotonic() + (test_systemd.WAIT_S if step.is_repeated else 0)
-        while True:
-            done = subprocess.run(
-                ["nsenter", "-t", str(self.machine(host).init), "-m", "-u", "-i", "-n", "-p", "--",
-                 "env", "-i", "HOME=/root", "LANG=C.UTF-8",
-                 "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-c", f"cd\n{command}"],
-                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                text=True, check=False, timeout=test_systemd.WAIT_S * 2)
-            is_accepted = step.accepts(done.returncode, done.stdout)
-            if is_accepted or time.monotonic() >= end:
-                break
-            time.sleep(0.3)
-        report = f"line {step.line}: root@{host}# {command}\n{done.stdout}exit {done.returncode}"
-        if os.environ.get("GUIDE_VERBOSE"):
-            print(report, flush=True)
-        self.assertTrue(is_accepted, report)
-        self.join = (JOIN.findall(done.stdout) or [self.join])[-1]
-
-    def step_run(self, step):
-        if step.event:
-            getattr(self, f"event_{step.event[0]}")(*step.event[1:])
-        elif step.host:
-            self.command_run(step, step.host)
-        else:
-            with concurrent.futures.ThreadPoolExecutor() as pool:
-                list(pool.map(lambda host: self.command_run(step, host), self.nodes))
-
-
-def tests_add():
-    """One test for each page with commands, such as test_recipes_nginx."""
-    for path in sorted(glob.glob(f"{DOC}/**/*.md", recursive=True)):
-        name = os.path.relpath(path, DOC)
-        with open(path, encoding="utf-8") as page:
-            steps = [] if name in FOR_DEVELOPERS else list(guide.steps(page.read()))
-
-        def test(self, steps=steps):
-            self.assertEqual(steps[0].event[:1], ["setup"], "the page names its machines first")
-            for step in steps:
-                self.step_run(step)
-
-        # These pages need kernel modules; vm_guides.py runs them.
-        if steps and steps[0].event != ["setup", "vm"]:
-            setattr(Guides, "test_" + re.sub(r"\W", "_", name[:-3]), test)
+    def execute(self, host, command):
+        done = subprocess.run(
+            ["nsenter", "-t", str(self.machine(host).init), "-m", "-u", "-i", "-n", "-p", "--",
+             "env", "-i", "HOME=/root", "LANG=C.UTF-8",
+             "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-c", f"cd\n{command}"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            text=True, check=False, timeout=test_systemd.WAIT_S * 2)
+        return done.returncode, done.stdout
 
 
 if __name__ == "__main__":
     if not shutil.which("ipmi_sim") or not shutil.which("systemd-nspawn"):
         print("ipmi_sim or systemd-nspawn is not installed")
         sys.exit(SKIPPED)
-    tests_add()
+    Guides.tests_add(is_vm=False)
     run_tests()
