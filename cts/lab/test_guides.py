@@ -10,6 +10,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -23,6 +24,10 @@ from browser import Browser  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 
 NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "client": 99}
+# A disk that boots and halts the processor: cli, hlt, jmp to hlt.
+HALT_DISK = (b"\xfa\xf4\xeb\xfd".ljust(510, b"\0") + b"\x55\xaa").ljust(1 << 20, b"\0")
+# A container cannot give libvirt its own devices, cgroups and namespaces.
+QEMU_CONF = "namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n"
 
 
 class Guides(guide.Runner):
@@ -35,6 +40,9 @@ class Guides(guide.Runner):
     def setUp(self):
         self.network = test_setup.Network()
         self.addCleanup(self.network.end)
+        self.shared = tempfile.mkdtemp(prefix="muster-shared.", dir="/var/tmp")
+        self.addCleanup(shutil.rmtree, self.shared)
+        os.chmod(self.shared, 0o755)
         self.machines = {}
         self.controllers = {}
 
@@ -44,6 +52,8 @@ class Guides(guide.Runner):
         machine = self.machines[name] = test_systemd.Machine()
         self.addCleanup(machine.end)
         machine.make()
+        subprocess.run(["mount", "--mkdir", "--bind", self.shared, machine.path("srv/images")],
+                       check=True)
         for package in self.packages:
             shutil.copy(package, machine.path("root"))
         machine.write(test_setup.CONF[1:], test_setup.EXAMPLE)
@@ -71,6 +81,16 @@ class Guides(guide.Runner):
             self.machine(name, is_installed=kind == "cluster")
         if kind == "cluster":
             self.cluster_create()
+
+    def event_hypervisors(self):
+        """Puts two guest disks into /srv/images, which all machines share."""
+        if not shutil.which("virt-install"):
+            self.skipTest("virt-install is not installed")
+        for name in self.nodes:
+            self.machines[name].write("etc/libvirt/qemu.conf", QEMU_CONF)
+        for name in ("vm1", "vm2"):
+            with open(f"{self.shared}/{name}.img", "wb") as disk:
+                disk.write(HALT_DISK)
 
     def event_copy(self, path, source):
         for name in set(self.nodes) - {source}:
