@@ -70,8 +70,8 @@ class Manual(unittest.TestCase):
         pages = glob.glob(f"{self.site}/**/*.html", recursive=True)
         self.assertGreater(len(pages), len(glob.glob(f"{TOP}/man/*.[1-9]")))
         for page in pages:
-            for target in re.findall(r'<(?:a|img|link|script)\b[^>]* (?:href|src)="([^"#?]+)',
-                                     read(page)):
+            for target in re.findall(r'<(?:a(?![^>]*"https:)|img|link|script)\b[^>]*'
+                                     r' (?:href|src)="([^"#?]+)', read(page)):
                 self.assertTrue(os.path.exists(os.path.join(os.path.dirname(page), target)),
                                 f"{page}: {target}")
 
