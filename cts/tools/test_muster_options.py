@@ -238,6 +238,20 @@ class Options(OnFile):
         self.assertEqual((job["command"], job["name"], job["needs"]),
                          (line, "a", {"cpu": 1, "gpu": 2}))
 
+    def test_a_job_takes_its_directory_under_both_names(self) -> None:
+        recorder = Recorder(self.environment["MUSTER_SOCKET"])
+        self.addCleanup(recorder.socket.close)
+        for option, path in (("--directory", "/srv"), ("--folder", "/opt")):
+            self.run_tool("job", "submit", option, path, "--", "true", CIB_file=None)
+            self.assertEqual(json.loads(recorder.requests[-1])["job"]["folder"], path)
+
+    def test_a_job_query_on_a_file_prints_one_error(self) -> None:
+        for query, valid in (("list", []), ("queues", []), ("show", ["1"]), ("wait", ["1"]),
+                             ("output", ["1"])):
+            for words, code, holds in ((["x"], 2, '"x"'), (valid, 1, "running cluster")):
+                done = self.refused("job", query, *words, code=code, holds=holds)
+                self.assertEqual(len(done.stderr.splitlines()), 1, done.stderr)
+
     def test_version_and_a_missing_command_answer_in_json(self) -> None:
         version = self.good("--version").split()[1]
         for words in (["--format", "json", "--version"], ["--version", "--format=json"]):

@@ -294,6 +294,7 @@ take_all(struct form *form)
     take_text(form, "--node", "node");
     take_text(form, "--with", "resource");
     take_text(form, "--folder", "folder");
+    take_text(form, "--directory", "folder");
     take_text(form, "--output", "output");
     take_number(form, "--priority", "priority");
     take_number(form, "--retries", "retries");

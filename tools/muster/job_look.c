@@ -67,12 +67,6 @@ ask(struct mu_tool *tool, uint64_t id, bool is_all, json_t **ret_answer)
     return mu_client_ask(tool, request, ret_answer);
 }
 
-static int
-refuse_file(const struct mu_tool *tool)
-{
-    return tool->file ? mu_error_needs_cluster(tool) : MU_TOOL_OK;
-}
-
 json_t *
 mu_job_look_running(struct mu_tool *tool)
 {
@@ -242,7 +236,7 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
     bool is_all = mu_arguments_has(tool, "--all");
     json_t *answer = NULL;
     const json_t *jobs;
-    int code = refuse_file(tool);
+    int code;
 
     if (argc > 0) {
         return mu_tool_usage(tool,
@@ -250,7 +244,7 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
                              "job, run \"muster job show JOB\"",
                              argv[0]);
     }
-    code = code ? code : ask(tool, 0, is_all, &answer);
+    code = tool->file ? mu_error_needs_cluster(tool) : ask(tool, 0, is_all, &answer);
     if (code) {
         return code;
     }
@@ -280,12 +274,12 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
     json_t *answer = NULL;
     const json_t *queue;
     size_t i;
-    int code = refuse_file(tool);
+    int code;
 
     if (argc > 0) {
         return mu_error_unexpected(tool, argv[0]);
     }
-    code = code ? code : ask(tool, 0, false, &answer);
+    code = tool->file ? mu_error_needs_cluster(tool) : ask(tool, 0, false, &answer);
     if (code) {
         return code;
     }
@@ -471,7 +465,7 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
     json_t *answer = NULL;
     json_t *job;
     uint64_t id;
-    int code = refuse_file(tool);
+    int code;
 
     if (argc != 1 || !mu_job_look_id(argv[0], &id, NULL)) {
         return argc == 0 ? mu_error_missing(tool, "JOB")
@@ -479,7 +473,7 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
                    ? mu_error_unexpected(tool, argv[1])
                    : mu_error_invalid(tool, argv[0], "JOB", "a job ID");
     }
-    code = code ? code : ask(tool, id, true, &answer);
+    code = tool->file ? mu_error_needs_cluster(tool) : ask(tool, id, true, &answer);
     if (code) {
         return code;
     }
@@ -657,7 +651,6 @@ int
 mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
 {
     uint64_t *ids = mu_arena_new(&tool->arena, uint64_t, (size_t)argc + 1);
-    int code = refuse_file(tool);
 
     if (argc == 0) {
         return mu_error_missing(tool, "JOB");
@@ -667,7 +660,8 @@ mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
             return mu_error_invalid(tool, argv[i], "JOB", "a job ID");
         }
     }
-    return code ? code : mu_job_look_wait(tool, ids, (size_t)argc);
+    return tool->file ? mu_error_needs_cluster(tool)
+                      : mu_job_look_wait(tool, ids, (size_t)argc);
 }
 
 /* ---- What it prints -------------------------------------------------------------------- */
@@ -734,7 +728,7 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     uint64_t offset = 0;
     uint64_t id;
     uint32_t part;
-    int code = refuse_file(tool);
+    int code = MU_TOOL_OK;
 
     if (argc != 1 || !mu_job_look_id(argv[0], &id, &part)) {
         return argc == 0 ? mu_error_missing(tool, "JOB")
@@ -742,6 +736,9 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
                    ? mu_error_unexpected(tool, argv[1])
                    : mu_error_invalid(tool, argv[0], "JOB",
                                       "a job or task, such as 4711 or 4711.17");
+    }
+    if (tool->file) {
+        return mu_error_needs_cluster(tool);
     }
     mu_text_buffer_init(&all, &tool->arena);
     while (!code) {
