@@ -22,6 +22,9 @@
 #include "tools/muster/commands.h"
 #include "whatif/finding.h"
 
+/* The remedy of a finding that validation reports. */
+static const char edit_remedy[] = "muster configure edit";
+
 struct check {
     struct mu_tool *tool;
     const struct mu_snapshot *snapshot;
@@ -207,7 +210,7 @@ judge_language(struct check *check, const struct mu_doc *doc)
                        report.items[i].severity == MU_REPORT_ERROR
                            ? MU_RISK_HIGH
                            : MU_RISK_MEDIUM,
-                       "configuration", "muster configure edit", "%s",
+                       "configuration", edit_remedy, "%s",
                        report.items[i].text);
     }
 }
@@ -287,7 +290,11 @@ write_findings(const struct check *check)
         for (size_t k = 1; k < one->nodes.count; k++) {
             mu_output_format(", %s", one->nodes.items[k]);
         }
-        mu_output_format(": %s\n        %s\n", one->text, one->remedy);
+        mu_output_format(": %s\n", one->text);
+        /* A validation message can end with a more specific remedy. */
+        if (one->remedy != edit_remedy || !strstr(one->text, "; ")) {
+            mu_output_format("        %s\n", one->remedy);
+        }
     }
     if (check->access.count > 0) {
         mu_output_format("\n"
