@@ -1051,7 +1051,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
                "it with its name and run \"corosync-cfgtool -R\"; %s",
                node_id,
                driver->is_booted ? "continuing with the previous nodelist"
-                                 : "musterd waits until then");
+                                 : "musterd is waiting for that change");
         return;
     }
     if (!driver->is_booted) {

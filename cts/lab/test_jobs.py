@@ -71,7 +71,7 @@ class BadInput(JobTest):
     def test_what_cannot_run_says_so(self):
         command = self.submit("--", "nosuchcommand")
         self.assertEqual(self.tool("job", "wait", command).returncode, 127)
-        self.assertIn("there is no such command", self.good("job", "output", command))
+        self.assertIn("command not found", self.good("job", "output", command))
         self.refused("not found", "job", "submit", "--user", "nobodyatall", "--", "true")
         # One that only this node knows must not run elsewhere as somebody else.
         self.lab.run("node1", "useradd", "--home-dir", "/tmp", "-u", "4711", "ann")

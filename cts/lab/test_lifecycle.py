@@ -131,7 +131,7 @@ class Lifecycle(LabTest):
         self.lab.run("node1", "corosync-cfgtool", "-R")
         before = self.lab.shell("node1", f"cat {CONF}")
         self.lab.shell("node2", "mkdir /etc/corosync/real.conf.new")
-        self.refused("cannot be written", "cluster", "remove", "node3", "--move")
+        self.refused("cannot write", "cluster", "remove", "node3", "--move")
         self.assertEqual(self.lab.shell("node1", f"cat {CONF}"), before)
         self.assertEqual(self.lab.online("node1"), list(self.lab.nodes))
         self.lab.shell("node2", "rmdir /etc/corosync/real.conf.new")

@@ -334,7 +334,7 @@ START_TEST(refuses_what_cannot_be_run_as_it_was_meant)
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(end.rc, 127);
-    ck_assert_str_eq(printed(15), "does-not-exist: there is no such command on node1\n");
+    ck_assert_str_eq(printed(15), "does-not-exist: command not found on node1\n");
 }
 END_TEST
 

@@ -43,7 +43,7 @@ conf_read(struct mu_arena *arena, char **ret_text, struct mu_errbuf *err)
         (void)fclose(file);
     }
     if (!is_read || strlen(text) != size) {
-        mu_errbuf_set(err, "%s cannot be read", conf_path);
+        mu_errbuf_set(err, "cannot read \"%s\"", conf_path);
         return -EIO;
     }
     *ret_text = text;
@@ -89,7 +89,8 @@ conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
                                        (struct mu_span){(const unsigned char *)text, strlen(text)});
     }
     if (error) {
-        mu_errbuf_set(err, "%s cannot be written: %s", conf_path, strerror(-error));
+        mu_errbuf_set(err, "cannot write \"%s\": %s", conf_path,
+                      strerror(-error));
         return -EIO;
     }
     return 0;
@@ -149,7 +150,8 @@ destroy_spawn(bool is_with_all, struct mu_errbuf *err)
     pid_t child = mu_spawn_start(&spawn, NULL);
 
     if (child < 0) {
-        mu_errbuf_set(err, "cannot run %s: %s", spawn.argv[0], strerror(-child));
+        mu_errbuf_set(err, "cannot run \"%s\": %s", spawn.argv[0],
+                      strerror(-child));
         return child;
     }
     return 0;
@@ -221,7 +223,8 @@ mu_nodelist_change(const char *json, const char *name)
 {
     json_t *change = json_loads(json, 0, NULL);
     const char *leaver = json_string_value(json_object_get(change, "leave"));
-    struct mu_errbuf err = {.text = "this version does not know the change"};
+    struct mu_errbuf err = {.text = "this version of musterd does not support "
+                                    "the requested nodelist change"};
     struct mu_arena arena;
     json_t *answer;
     char *text;

@@ -828,7 +828,7 @@ mu_ring_evict(struct mu_ring *ring, uint32_t node_id)
     (void)ring;
     if (error == CS_OK) {
         error = corosync_cfg_kill_node(handle, node_id,
-                                       "fenced by muster, but still here");
+                                       "fenced by Muster, but still a member");
         (void)corosync_cfg_finalize(handle);
     }
     if (error == CS_OK) {

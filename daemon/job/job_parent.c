@@ -133,7 +133,8 @@ print_finish(struct print *print)
 
     if (rest > tail) {
         (void)mu_text_format(text, sizeof(text),
-                             "\n[muster: %" PRIu64 " bytes are left out here]\n",
+                             "\n"
+                             "[muster: %" PRIu64 " bytes omitted]\n",
                              rest - tail);
         file_write(print->fd, text, strlen(text));
     }
@@ -313,7 +314,7 @@ command_become(struct run *run, int print_fd, int refuse_fd)
     }
     (void)execvp(words[0], words);
     (void)dprintf(2, "%s: %s on %s\n", words[0],
-                  errno == ENOENT ? "there is no such command" : strerror(errno),
+                  errno == ENOENT ? "command not found" : strerror(errno),
                   run->order.node);
     _exit(errno == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
 }

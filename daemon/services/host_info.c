@@ -44,7 +44,8 @@ agent_is_missing(struct mu_arena *arena,
     int rc;
 
     if (primitive->agent_class == MU_AGENT_SYSTEMD) {
-        mu_errbuf_set(err, "there is no unit %s.service", primitive->type);
+        mu_errbuf_set(err, "systemd unit \"%s.service\" not found",
+                      primitive->type);
         return !strchr(primitive->type, '.') &&
                access("/run/systemd/system", F_OK) == 0 &&
                !mu_agent_unit_exists(primitive->type);

@@ -166,7 +166,7 @@ mu_identity_bind(const char *directory, struct mu_identity *identity,
 
     if (mu_retire_is_interrupted(directory)) {
         mu_errbuf_set(err,
-                      "the stored state is left over from a former cluster");
+                      "the stored state is left over from a previous cluster");
         return -ESTALE;
     }
     key_read(identity);

@@ -28,7 +28,7 @@ const struct mu_tool_option mu_arguments_common[] = {
     VALUE("--run", "-f", TEXT, "FILE", script, "run the commands in FILE"),
     VALUE("--shadow", "-c", TEXT, "NAME", shadow, "use a shadow copy (CIB_shadow)"),
     VALUE("--display", "-D", KEYWORD, "plain|color|color-always", display,
-          "when to use color (default: color)"),
+          "color mode (default: color, on terminals only)"),
     FLAG("--version", NULL, has_version, "print the version"),
     FLAG("--help", "-h", has_help, "show help for a command or level"),
     FLAG("--watch", NULL, is_watching, NULL),

@@ -48,7 +48,7 @@ void
 mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffer *text)
 {
     static const char *const fates[][2] = {
-        {"lost", "lost, because of --once"},
+        {"lost", "lost, not restarted (submitted with --once)"},
         {"waits", "restarted when the node rejoins"},
         {"with", "restarted where their resource runs next"},
         {"again", "restarted on another node"},

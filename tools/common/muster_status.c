@@ -170,7 +170,7 @@ write_header(const struct page *page)
     const char *device = mu_muster_status_device(page->status, arena);
     unsigned column;
 
-    mu_text_buffer_add(page->text, "cluster %s  ", name ? name : "(no name)");
+    mu_text_buffer_add(page->text, "cluster %s  ", name ? name : "(unnamed)");
     mu_table_paint(page->view->is_color, words[health].color,
                    mu_text_make(arena, "%s %s", symbol(page, "●", "*"),
                                 words[health].word),

@@ -22,7 +22,7 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
         mu_text_buffer_add(text, ", at risk");
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
-        mu_text_buffer_add(text, ", fencing is off");
+        mu_text_buffer_add(text, ", fencing disabled");
     }
     if (first) {
         mu_text_buffer_add(

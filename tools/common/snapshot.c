@@ -27,7 +27,7 @@ mu_snapshot_warn_hidden(const struct mu_tool *tool)
     if (tool->is_status_hidden) {
         mu_tool_warn(tool, "your roles hide all or part of /cib/status, so "
                            "this command cannot show the state of nodes and "
-                           "resources; run \"muster resource status\"");
+                           "resources; run \"muster resource status\" instead");
     }
 }
 

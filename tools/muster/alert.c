@@ -4,6 +4,7 @@
 #include <jansson.h>
 
 #include "tools/common/client.h"
+#include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -43,8 +44,7 @@ mu_muster_alert_test(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[1]);
     }
     if (tool->file) {
-        return mu_tool_fail(tool, "testing alerts requires a running cluster; "
-                                  "omit --file");
+        return mu_error_needs_cluster(tool);
     }
     if (tool->is_dry_run) {
         return mu_tool_fail(tool, "option \"--dry-run\" is not supported: an "

@@ -430,8 +430,8 @@ apply_cluster(struct apply *apply)
         return apply->is_waiting ? follow(apply, &report)
                                  : tell(apply, &report);
     }
-    return mu_tool_fail(tool, "cannot apply the change: the configuration "
-                              "keeps being changed concurrently; try again");
+    return mu_tool_fail(tool, "cannot apply the change: the configuration was "
+                              "changed concurrently; try again");
 }
 
 int

@@ -23,8 +23,9 @@ need_session(struct mu_tool *tool)
     return tool->session
                ? MU_TOOL_OK
                : mu_tool_fail(tool,
-                              "this command requires the interactive shell; "
-                              "outside the shell, use \"%s simulate EVENT...\"",
+                              "this command works only in the interactive "
+                              "shell; outside the shell, use \"%s simulate "
+                              "EVENT...\"",
                               tool->program);
 }
 

@@ -84,8 +84,8 @@ MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 
 /* The refusal of a command that cannot act on a file. */
 #define MU_MUSTER_LIVE_ONLY \
-    "this command acts on the live cluster; leave out --file, --shadow, " \
-    "CIB_file and CIB_shadow"
+    "this command acts on the live cluster; omit --file and --shadow, " \
+    "and unset CIB_file and CIB_shadow"
 
 /* Runs muster-setup with the command in 'tool->datum'. */
 mu_tool_function mu_muster_setup_program;

@@ -199,8 +199,9 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
     }
     if (code == MU_TOOL_NO_DAEMON) {
         (void)mu_tool_fail(tool,
-                           "the result is unknown: resource \"%s\" might be stopped or %s; "
-                           "run \"muster status\" on another node",
+                           "the result is unknown: resource \"%s\" might have "
+                           "been stopped or %s; run \"muster status\" on "
+                           "another node",
                            running.ids[0], is_rename ? "renamed" : "deleted");
         return code;
     }

@@ -174,9 +174,9 @@ static const char *
 promoted_note(struct mu_tool *tool, const struct place *place)
 {
     return mu_text_make(&tool->arena,
-                        "a constraint keeps the promoted role on %s until it "
-                        "is no longer needed; to remove it earlier, run "
-                        "\"muster resource clear %s\"",
+                        "a temporary constraint keeps the promoted role on %s "
+                        "and is removed when no longer needed; to remove it "
+                        "earlier, run \"muster resource clear %s\"",
                         place->node, place->resource);
 }
 
@@ -205,8 +205,8 @@ judge(struct mu_cib_edit *edit, struct place *place)
                 place->is_promoted ? "on" : "to", place->node, why ? ": " : "",
                 why ? why : "", place->resource, place->node);
         }
-        place->note = "the resource would not reach that node, and the move "
-                      "would be cancelled";
+        place->note = "the resource would not run on the target node, and the "
+                      "move would be cancelled";
         return MU_TOOL_OK;
     }
     if (!place->is_once) {

@@ -192,8 +192,8 @@ mu_muster_simulate_assume(struct mu_simulation *simulation, const char *word)
     if (strcmp(words[0], "node-down") != 0 &&
         strcmp(words[0], "node-up") != 0) {
         return mu_tool_usage(tool,
-                             "\"%s\" is not supported as an assumption; "
-                             "use the event \"%s %s\"",
+                             "\"%s\" cannot set the initial state; use the "
+                             "event \"%s %s\"",
                              word, words[0], kind->usage);
     }
     if (node_find(simulation, words[1], &node)) {

@@ -294,12 +294,12 @@ write_shift(struct answer *answer, const struct mu_shifts *shifts,
         if (strcmp(shift->instance, id) != 0) {
             continue;
         }
-        text = mu_text_make(
-            &answer->tool->arena,
-            "%s moves it off healthy node %s: %s; set "
-            "resource-stickiness=%d to keep it there",
-            event, node_name(answer, shift->from), shift->cost,
-            (int)shift->stickiness);
+        text =
+            mu_text_make(&answer->tool->arena,
+                         "%s moves the resource off healthy node %s: %s; set "
+                         "resource-stickiness=%d to prevent this",
+                         event, node_name(answer, shift->from), shift->cost,
+                         (int)shift->stickiness);
         mu_text_buffer_add(&answer->text, "  ");
         mu_table_wrap(text, 2, 4, answer->tool->width, &answer->text);
         mu_text_buffer_add(&answer->text, "\n");
@@ -373,7 +373,7 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
         }
         wait = mu_why_wait(&answer->waits, i, false);
         cause = mu_why_is_for_move(&answer->why, instance, one)
-                    ? "it moves" /* The sentence above tells why. */
+                    ? "the resource moves" /* The sentence above tells why. */
                     : one->cause;
         root = mu_why_first_line(&answer->tool->arena, &cause);
         mu_text_buffer_add(

@@ -112,7 +112,7 @@ help(void)
         "  -n, --group-by-node         Group resources by node\n"
         "  -f, --failcounts            Show fail counts\n"
         "  -o, --operations            Show the operation history\n"
-        "  -t, --timing-details        Show it with timing details\n"
+        "  -t, --timing-details        Also show operation timings\n"
         "  -c, --tickets               Show tickets\n"
         "  -m, --fence-history=LEVEL   0 none, 1 failed and pending, 2 all\n"
         "  -L, --neg-locations         Show negative location constraints\n"

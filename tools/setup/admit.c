@@ -429,7 +429,7 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
     admit.end_ms = mu_clock_now().ms + open_ms;
     if (code_draw(&admit)) {
         return mu_tool_fail(tool,
-                            "cannot get random numbers for the join code");
+                            "cannot generate random numbers for the join code");
     }
     code = background_begin(&admit);
     if (!code) {

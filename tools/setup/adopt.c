@@ -224,11 +224,12 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
     if (mu_handover_is_marked(cib)) {
         return MU_TOOL_OK;
     }
-    return *absent ? mu_tool_fail(tool,
-                                  "%s is not running on %s; start it there, or "
-                                  "remove these nodes from the cluster first",
-                                  adopt->from.manager.name, absent)
-                   : mu_handover_check(tool, &adopt->to.manager, cib);
+    return *absent
+               ? mu_tool_fail(tool,
+                              "%s is not running on %s; start it on those "
+                              "nodes, or remove them from the cluster first",
+                              adopt->from.manager.name, absent)
+               : mu_handover_check(tool, &adopt->to.manager, cib);
 }
 
 /* ---- Units --------------------------------------------------------------- */
@@ -405,7 +406,7 @@ timeout_fail(const struct adopt *adopt, const char *absent)
 {
     return mu_tool_fail(adopt->tool,
                         "timed out waiting for %s on %s; run \"journalctl -u "
-                        "%s\" there",
+                        "%s\" on each of those nodes",
                         adopt->to.manager.name,
                         *absent ? absent : adopt->machine.name,
                         adopt->to.manager.service);
@@ -740,7 +741,7 @@ resume(struct adopt *adopt)
                             adopt->from.manager.service);
     }
     if (!is_saved && !is_marked) {
-        mu_output_format("%s manages this node already.\n", to->name);
+        mu_output_format("%s already manages this node.\n", to->name);
         return MU_TOOL_OK;
     }
     if (adopt->tool->is_dry_run) {

@@ -53,8 +53,8 @@ leftovers_report(struct mu_tool *tool, const json_t *status)
             (!is_quorate && !mu_field_is_true(node, "online"))) {
             mu_tool_warn(tool,
                          "node \"%s\" is not reachable and might still run "
-                         "resources; run \"muster cluster stop\" there, or "
-                         "power it off",
+                         "resources; run \"muster cluster stop\" on that node, "
+                         "or power it off",
                          mu_field_text(node, "name"));
             is_known = false;
         }
@@ -99,14 +99,16 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
     return mu_tool_fail(
         tool,
         "the cluster has not stopped: musterd is %s on %s%s; %s; to undo the "
-        "stop, run \"muster cluster start --all\" once it has finished",
+        "stop, run \"muster cluster start --all\" after the shutdown has "
+        "finished",
         is_accepted ? "still stopping resources" : "running", running,
         others.length ? others.data : "",
         is_accepted ? "the shutdown continues in the background and cannot be "
-                      "cancelled; run \"muster status\" there to see what it "
-                      "is waiting for"
-                    : "unless \"muster status\" there shows a stop in "
-                      "progress, run \"muster cluster stop --all\" there");
+                      "cancelled; run \"muster status\" on those nodes to see "
+                      "what is pending"
+                    : "unless \"muster status\" on those nodes shows a stop in "
+                      "progress, run \"muster cluster stop --all\" on one of "
+                      "them");
 }
 
 /* One message asks all daemons to stop, so either all receive it or none. */
@@ -193,7 +195,7 @@ others_run(struct mu_tool *tool, const struct mu_ringconf *conf,
         if (cause) {
             (void)mu_tool_fail(tool,
                                "cannot start node \"%s\" by ssh: %s; run "
-                               "\"muster cluster start\" there",
+                               "\"muster cluster start\" on that node",
                                node->name, cause);
             has_failed[i] = true;
         }

@@ -100,7 +100,8 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
         mu_errbuf_set(err,
                       "cannot connect to %s: %s; the node is not accepting "
                       "join requests, or a firewall blocks TCP port %d; run "
-                      "\"muster cluster add\" there to get a new join code",
+                      "\"muster cluster add\" on that node to get a new join "
+                      "code",
                       address, strerror(-fd), MU_SETUP_CHANNEL_PORT);
         return fd;
     }
@@ -109,7 +110,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
         mu_errbuf_set(err,
                       "the node at %s rejected the join code; a code is valid "
                       "only once and for a limited time; run \"muster cluster "
-                      "add\" there to get a new one",
+                      "add\" on that node to get a new one",
                       address);
     }
     return error;

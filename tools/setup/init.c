@@ -155,7 +155,8 @@ identity_make(struct mu_tool *tool, struct init *init)
     unsigned long long random[2];
 
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
-        return mu_tool_fail(tool, "cannot get random numbers for the UUID");
+        return mu_tool_fail(tool,
+                            "cannot generate random numbers for the UUID");
     }
     conf->cluster_uuid =
         mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
@@ -267,7 +268,7 @@ set_up(struct mu_tool *tool, struct init *init)
 
     if (!init->is_again) {
         if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
-            return mu_tool_fail(tool, "cannot get random numbers for the "
+            return mu_tool_fail(tool, "cannot generate random numbers for the "
                                       "Corosync key");
         }
         code = mu_setup_machine_write(

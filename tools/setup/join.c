@@ -95,8 +95,8 @@ package_get(struct mu_tool *tool, struct join *join)
     if (error) {
         json_decref(message);
         return mu_tool_fail(tool, "lost the connection to the cluster node; "
-                                  "run \"muster cluster add\" there to get a "
-                                  "new join code");
+                                  "run \"muster cluster add\" on that node to "
+                                  "get a new join code");
     }
     if (mu_field_text(message, "refused")) {
         int code =

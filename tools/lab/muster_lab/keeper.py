@@ -230,7 +230,7 @@ class Keeper:
                 self.reply_when_stopped(node, reply, STOP_LOOKS_COUNT)
                 return
         else:
-            raise LabError(f"unknown request '{op}'")
+            raise LabError(f'unknown request "{op}"')
         reply(ok=True, node=self.describe(node))
 
     def reply_when_stopped(self, node, reply, looks_count):
@@ -251,7 +251,7 @@ class Keeper:
             elif node.is_to_boot and node.has_mains:  # A fencing came between.
                 node.ready_waiters.append(answer)
             else:
-                reply(ok=False, error=f"{node.name} did not boot; see"
+                reply(ok=False, error=f'node "{node.name}" did not boot; see'
                       f" {self.places.keeper_log}")
         if node.is_ready:
             answer()

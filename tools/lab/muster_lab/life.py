@@ -67,7 +67,7 @@ def check_can_up(arguments, places):
     device = ("corosync-qdevice", "corosync-qnetd") if arguments.quorum_device else ()
     for program in ("corosync", "ip", "nsenter", *device):
         if not shutil.which(program, path=PATH):
-            raise LabError(f"'{program}' is not installed; install it, or run"
+            raise LabError(f'program "{program}" is not installed; install it, or run'
                            " cts/packages in the source tree")
     has_daemon = (arguments.no_daemon or arguments.build or arguments.tree
                   or arguments.musterd or shutil.which("musterd", path=PATH))

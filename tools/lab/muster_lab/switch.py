@@ -27,7 +27,7 @@ class PowerSwitch:
 
     def set_mode(self, mode, delay_ms, name=None):
         if mode not in MODES:
-            raise LabError(f"unknown mode '{mode}': use one of "
+            raise LabError(f'unknown mode "{mode}": expected one of '
                            + ", ".join(MODES))
         names = [self.machines.find(name).name] if name else self.modes
         for each in names:
@@ -49,7 +49,7 @@ class PowerSwitch:
         elif action == "monitor":
             reply(ok=True)
         elif action not in ACTIONS:
-            raise LabError(f"unknown action '{action}'")
+            raise LabError(f'unknown action "{action}"')
         else:
             self.switch(action, self.machines.find(plug), reply, by)
 
