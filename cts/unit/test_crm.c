@@ -885,13 +885,15 @@ START_TEST(options_get_the_names_that_pacemaker_2_1_reads)
                                               {"stop-orphan-resources", "false"},
                                               {"no-quorum-policy", "suicide"},
                                               {"stonith-timeout", "90s"},
+                                              {"fencing-watchdog-timeout", "10s"},
                                               {"transition-delay", "1s"}};
     struct mu_doc_element *configuration;
     const struct mu_doc_element *set;
 
     ck_assert_int_eq(apply(MU_CRM_TYPED,
                            "property fencing-enabled=false stop-removed-resources=false "
-                           "no-quorum-policy=fence stonith-timeout=90s transition-delay=1s"),
+                           "no-quorum-policy=fence stonith-timeout=90s transition-delay=1s "
+                           "fencing-watchdog-timeout=10s"),
                      0);
     configuration = mu_doc_edit(cib, mu_doc_first_named(mu_doc_root(cib), "configuration"));
     ck_assert_uint_eq(mu_values_downgrade(configuration), 3);

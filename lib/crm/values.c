@@ -481,8 +481,9 @@ property_downgrade(struct mu_doc_element *pair)
         mu_doc_set(pair, "value", "suicide");
         return true;
     }
-    /* The names with "crmd-" are older than Pacemaker 2.1. */
-    if (!option->old_name || strncmp(option->old_name, "crmd-", 5) == 0) {
+    /* An option without effect must not gain one: Pacemaker exits if
+     * stonith-watchdog-timeout is set and sbd is not running. */
+    if (!option->old_name || !mu_option_is_obeyed(option)) {
         return false;
     }
     mu_doc_set(pair, "name", option->old_name);
