@@ -89,6 +89,19 @@ is_maintenance_off(const struct mu_doc_element *element)
 }
 
 static bool
+is_mark_property(const struct mu_doc_element *element)
+{
+    return has_value(element, "name", "maintenance-mode") &&
+           is_mark(mu_doc_parent(element));
+}
+
+static bool
+is_rival_property(const struct mu_doc_element *element)
+{
+    return is_maintenance_off(element) && !is_mark_property(element);
+}
+
+static bool
 is_user_property(const struct mu_doc_element *element)
 {
     return mu_doc_is(element, "nvpair") &&
@@ -104,6 +117,15 @@ mu_handover_is_marked(const struct mu_doc *cib)
     const struct mu_doc_element *properties = section_find(cib, "crm_config");
 
     return match_find(properties, properties, is_mark);
+}
+
+bool
+mu_handover_is_in_maintenance(const struct mu_doc *cib)
+{
+    const struct mu_doc_element *top = section_find(cib, "crm_config");
+
+    return match_find(top, top, is_mark_property) &&
+           !match_find(top, top, is_maintenance_off);
 }
 
 bool
@@ -412,15 +434,18 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
                   const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = section_find(cib, "crm_config");
-    const struct mu_doc_element *off = match_find(top, top, is_maintenance_off);
+    const struct mu_doc_element *off = match_find(top, top, is_rival_property);
+    const struct mu_doc_element *own = match_find(top, top, is_mark_property);
     const char *mark = mu_text_make(
         &tool->arena,
         "<cluster_property_set id=\"" MARK_ID "\"><nvpair id=\"%s\" "
         "name=\"maintenance-mode\" value=\"true\"/></cluster_property_set>",
-        off ? REPLACING_ID : MARK_ID "-on");
+        own   ? mu_doc_get(own, "id")
+        : off ? REPLACING_ID
+              : MARK_ID "-on");
     int code = MU_TOOL_OK;
 
-    if (!mu_handover_is_marked(cib)) {
+    if (!own || is_maintenance_off(own)) {
         code =
             step_run(tool, from, "enable maintenance mode",
                      (const char *[]){"cibadmin", "--modify", "--allow-create",
@@ -428,7 +453,7 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
     }
     /* These could take precedence over the mark. */
     for (; off && !code;
-         off = match_find(mu_doc_walk(off, top), top, is_maintenance_off)) {
+         off = match_find(mu_doc_walk(off, top), top, is_rival_property)) {
         code = property_delete(tool, from, "nvpair", mu_doc_get(off, "id"));
     }
     top = section_find(cib, "nodes");

@@ -22,6 +22,10 @@
 /* Returns whether a handover has begun in 'cib'. */
 bool mu_handover_is_marked(const struct mu_doc *cib);
 
+/* Returns whether the mark in 'cib' still enables maintenance mode, which a user
+ * can turn off without removing the mark. */
+bool mu_handover_is_in_maintenance(const struct mu_doc *cib);
+
 /* Returns whether 'cib' has only what a manager writes by itself. */
 bool mu_handover_is_blank(const struct mu_doc *cib);
 
