@@ -558,21 +558,34 @@ failure_handle(const struct adopt *adopt, bool is_last)
                : undo(adopt, false);
 }
 
+/* Stopping a manager that is out of maintenance would stop services, so one that
+ * has a configuration and does not respond is left running. */
+static bool
+can_stop(const struct adopt *adopt)
+{
+    const struct mu_setup_manager *to = &adopt->to.manager;
+    struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
+    bool is_safe =
+        cib ? mu_handover_is_blank(cib) || mu_handover_is_in_maintenance(cib)
+            : !mu_setup_manager_is_active(to) ||
+                  !mu_setup_manager_has_config(adopt->tool, to);
+
+    mu_doc_free(cib);
+    return is_safe;
+}
+
 /* Runs on a node that has changed, until the handover is over. */
 static int
 follow(const struct adopt *adopt)
 {
     enum mu_followers_order order =
         mu_followers_receive(&adopt->to.manager, FOLLOW_MS);
-    const char *absent = "";
 
     if (order == MU_FOLLOWERS_EXIT) {
         (void)unlink(adopt->to.saved_cib);
     }
-    /* Stopping a manager that is out of maintenance would stop services. */
     if (order != MU_FOLLOWERS_RETURN ||
-        access(adopt->to.saved_cib, F_OK) != 0 ||
-        progress_get(adopt, &absent) == PROGRESS_DONE) {
+        access(adopt->to.saved_cib, F_OK) != 0 || !can_stop(adopt)) {
         return MU_TOOL_OK;
     }
     mu_setup_machine_ignore_signals();
