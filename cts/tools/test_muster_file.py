@@ -426,6 +426,18 @@ class Metrics(OnFile):
         self.assertIn('name="api_token",value="[removed]"', text)
         self.assertIn('name="rack",value="7"', text)
 
+    def test_a_failure_is_reported_while_its_node_is_unclean(self):
+        count = '<nvpair id="f" name="fail-count-web#stop_0" value="INFINITY"/><nvpair id="p"'
+        stop_failed = self.start.replace('<nvpair id="p"', count).replace(
+            'operation="start" call-id="5" rc-code="0"', 'operation="stop" call-id="5" rc-code="1"')
+        for cib, failed, fail_count in (stop_failed, "1", "+Inf"), (self.start, "0", "0"):
+            os.replace(self.write("unclean.xml", cib.replace('crmd="online"', 'crmd="offline"')),
+                       self.path)
+            text = self.good("metrics")
+            self.assertIn('nodes{node="a",type="member",status="unclean"} 1\n', text)
+            self.assertIn(f'fail_count{{node="a",resource="web"}} {fail_count}\n', text)
+            self.assertRegex(text, f'node="a",resource="web",.*status="failed".* {failed}\n')
+
     def test_names_are_those_of_the_exporter(self):
         lines = self.good("metrics").splitlines()
         self.assertEqual(lines[-1], "# EOF")

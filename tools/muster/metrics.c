@@ -3,7 +3,7 @@
  * OpenMetrics, restricted to what Prometheus' older text format has too, under the names that dashboards for ha_cluster_exporter ask for.
  *
  * They are made of the tree that crm_mon shows: what it calls a failed or a blocked
- * resource is so here, too. */
+ * resource is so here, too. So is one whose failure waits for the fencing of its node. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -193,6 +193,42 @@ is_told(const struct mu_tree *tree, size_t row)
     return false;
 }
 
+static bool
+has_last_op_failed(const struct mu_status_resource *history)
+{
+    const struct mu_status_op *last = NULL;
+
+    for (uint32_t i = 0; i < history->ops_count; i++) {
+        if (!last || history->ops[i].call_id > last->call_id) {
+            last = &history->ops[i];
+        }
+    }
+    /* An unexpected result of a probe is no failure. */
+    return last && last->call_id >= 0 && last->expected_rc >= 0 &&
+           last->rc != last->expected_rc &&
+           (last->task != MU_OP_TASK_MONITOR || last->key.interval_ms > 0);
+}
+
+/* The scheduler ignores failures on an unclean node, because fencing recovers from them. */
+static bool
+has_failed_on_unclean_node(const struct mu_classic *classic, const struct mu_tree_item *item)
+{
+    for (uint32_t i = 0; i < item->nodes_count; i++) {
+        const struct mu_status_node *node = &classic->snapshot->status->nodes[item->nodes[i]];
+
+        if (!classic->plan->nodes_before[item->nodes[i]].is_unclean) {
+            continue;
+        }
+        for (uint32_t k = 0; k < node->resources_count; k++) {
+            if (strcmp(node->resources[k].id, item->resource) == 0 &&
+                has_last_op_failed(&node->resources[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* One sample for each node where it is, and one without a node when there is none. */
 static void
 add_resource(struct metrics *metrics, const struct mu_classic *classic,
@@ -207,7 +243,7 @@ add_resource(struct metrics *metrics, const struct mu_classic *classic,
     } states[] = {{"active", item->nodes_count > 0},
                   {"orphaned", item->is_removed},
                   {"blocked", item->is_blocked},
-                  {"failed", item->is_failed},
+                  {"failed", item->is_failed || has_failed_on_unclean_node(classic, item)},
                   {"failure_ignored", mu_classic_is_failure_ignored(classic, item)}};
     char role[32];
 
@@ -321,9 +357,11 @@ add_state(struct metrics *metrics, const struct mu_classic *classic)
             add_attributes(metrics, classic, i);
         }
     }
-    for (uint32_t i = 0; i < classic->online_count; i++) {
-        if (mu_classic_has_node(classic, classic->online[i])) {
-            add_history(metrics, classic, classic->online[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_plan_node *node = &classic->plan->nodes_before[i];
+
+        if (mu_classic_has_node(classic, i) && (node->is_online || node->is_unclean)) {
+            add_history(metrics, classic, i);
         }
     }
 }
