@@ -70,6 +70,7 @@ class Cluster:
         self.asked: list[Any] = []  # What was to be done.
         self.may_change = True
         self.hello_lock = threading.Lock()  # Held by a test to delay the permissions.
+        self.daemon_lock = threading.Lock()  # Held by a test to make musterd hang.
         self.followers: list[socket.socket] = []
         self.folder = tempfile.mkdtemp(prefix="muster-web.")
         self.serve("musterd", self.play_daemon)
@@ -124,13 +125,18 @@ class Cluster:
             with self.hello_lock:
                 return {"may_change": self.may_change}
         return {
-            "status": self.status, "history": self.history, "events": {},
+            "status": self.status, "history": self.history, "events": {}, "version": {},
             "nodes": {"local": self.status["nodes"][0]["name"]},
         }[name]
 
     def play_daemon(self, connection: socket.socket) -> None:
         while (question := read_frame(connection)) is not None:
-            write_frame(connection, RESPONSE, {"result": self.answer(question)})
+            with self.daemon_lock:
+                answer = self.answer(question)
+            try:
+                write_frame(connection, RESPONSE, {"result": answer})
+            except BrokenPipeError:  # The client has timed out.
+                return
             if question["request"] == "events":
                 self.followers.append(connection)
 

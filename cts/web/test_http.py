@@ -7,6 +7,8 @@ import json
 import os
 import socket
 import sys
+import tempfile
+import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -96,6 +98,34 @@ class Http(unittest.TestCase):
 
     def test_long_request_is_refused(self):
         self.assertEqual(request(self.page, "/api/login", {"user": "a" * 5000}).status, 413)
+
+
+class Metrics(unittest.TestCase):
+    """A script stands in for "muster metrics"."""
+
+    def start(self, script):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        with open(f"{folder}/muster", "w", encoding="ascii") as file:
+            file.write(f"#!/bin/sh\ncd {folder}\n{script}\necho muster_health 0\n")
+        os.chmod(f"{folder}/muster", 0o755)
+        self.open = free_address()
+        return self.enterContext(Cluster(example("healthy"), "--metrics", self.open,
+                                         program=PROGRAM, path=f"{folder}:{os.environ['PATH']}"))
+
+    def test_no_cached_metrics_while_musterd_hangs(self):
+        cluster = self.start("")
+        self.assertEqual(request(self.open, "/metrics").text, "muster_health 0\n")
+        with cluster.daemon_lock:
+            response = request(self.open, "/metrics")
+        self.assertEqual(response.status, 503)
+        self.assertIn("musterd", response.text)
+        time.sleep(0.5)  # The failure is cached for 250 ms.
+        self.assertEqual(request(self.open, "/metrics").status, 200)
+
+    def test_a_run_that_timed_out_is_repeated_for_the_next_scrape(self):
+        self.start("[ -e failed ] || { touch failed; sleep 3; exit 1; }")
+        self.assertEqual(request(self.open, "/metrics").status, 503)
+        self.assertEqual(request(self.open, "/metrics").status, 200)
 
 
 if __name__ == "__main__":

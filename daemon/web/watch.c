@@ -23,7 +23,7 @@ enum {
     METRICS_WANTED_MS = 5 * 60 * 1000, /* After that nobody scrapes any more. */
     METRICS_AGE_MS = 15 * 1000,        /* Some numbers change with time alone. */
     METRICS_PAUSE_MS = 1000,
-    METRICS_SHARE = 10, /* Making them takes at most one part in ten of a processor. */
+    METRICS_SHARE = 10, /* The pause after a run, as a multiple of its duration. */
     METRICS_WAITERS_MAX = 16, /* More would take connections from health checks. */
     STACK_SIZE = 256 * 1024,
 };
@@ -205,14 +205,19 @@ request(struct mu_web_watch *watch, const char *question)
     return result;
 }
 
+static bool
+is_status_fresh(const struct mu_web_watch *watch)
+{
+    return watch->status_ms != 0 && mu_clock_now().ms - watch->status_ms < STATUS_FRESH_MS;
+}
+
 static void
 status_refresh(struct mu_web_watch *watch)
 {
-    int64_t now_ms = mu_clock_now().ms;
     json_t *nodes;
     const char *name;
 
-    if (watch->status_ms != 0 && now_ms - watch->status_ms < STATUS_FRESH_MS) {
+    if (is_status_fresh(watch)) {
         return;
     }
     json_decref(watch->status);
@@ -252,6 +257,46 @@ mu_web_watch_ready(struct mu_web_watch *watch,
 }
 
 /* ---- Metrics ------------------------------------------------------------------- */
+
+/* A musterd that hangs sends no event, so only a request reveals it. A failure counts as a
+ * failed status request, so that scrapes and health checks share one timeout. */
+static bool
+is_responding(struct mu_web_watch *watch, char text[MU_WEB_READY_TEXT_SIZE])
+{
+    json_t *version = NULL;
+    bool has_response;
+
+    (void)pthread_mutex_lock(&watch->status_lock);
+    if (is_status_fresh(watch)) {
+        has_response = watch->status != NULL;
+    } else {
+        version = request(watch, "{\"request\":\"version\"}");
+        has_response = version != NULL;
+        if (!has_response) {
+            json_decref(watch->status);
+            watch->status = NULL;
+            watch->status_ms = mu_clock_now().ms;
+        }
+    }
+    if (!has_response) {
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s", watch->trouble);
+    }
+    (void)pthread_mutex_unlock(&watch->status_lock);
+    json_decref(version);
+    return has_response;
+}
+
+/* A run that waited for musterd is long but costs nothing, and must not delay the next. */
+static int64_t
+pause_after(int code, int64_t took_ms)
+{
+    int64_t share_ms = took_ms * METRICS_SHARE;
+
+    if (code != 0 || share_ms < METRICS_PAUSE_MS) {
+        return METRICS_PAUSE_MS;
+    }
+    return share_ms < METRICS_AGE_MS ? share_ms : METRICS_AGE_MS;
+}
 
 /* Whether it is time to make them again; the caller has the lock. */
 static bool
@@ -309,8 +354,7 @@ metrics_run(void *user)
         (void)!mu_web_run(words, METRICS_MS, &answer); /* Its code tells. */
         took_ms = steady_ms() - began_ms;
         metrics_take(watch, &answer, changes);
-        pause_ms(took_ms * METRICS_SHARE > METRICS_PAUSE_MS ? took_ms * METRICS_SHARE
-                                                            : METRICS_PAUSE_MS);
+        pause_ms(pause_after(answer.code, took_ms));
     }
     return NULL;
 }
@@ -325,6 +369,9 @@ mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
     uint64_t runs;
     char *copy = NULL;
 
+    if (!is_responding(watch, text)) {
+        return NULL;
+    }
     (void)pthread_mutex_lock(&watch->lock);
     /* Nobody has asked for long: what is there is of that time. */
     is_old = !watch->metrics || now_ms - watch->wanted_ms >= METRICS_WANTED_MS;

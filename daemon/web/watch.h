@@ -6,8 +6,8 @@
  *
  * Keeps the answer to "status" and the text of "muster metrics" as fresh as they are
  * asked for, and notices that something has changed. Monitors and load balancers are
- * many and impatient: they never wait for the cluster while an answer of a moment ago
- * is there. Functions may be called from any thread. */
+ * many and impatient: they get an answer of a moment ago, but only while musterd
+ * responds. Functions may be called from any thread. */
 
 #include <stddef.h>
 #include <stdint.h>
@@ -32,8 +32,8 @@ MU_NODISCARD int mu_web_watch_ready(struct mu_web_watch *watch,
                                      enum mu_web_ready_word *ret_word,
                                      char text[MU_WEB_READY_TEXT_SIZE]);
 
-/* Returns the newest metrics, on the heap; null when there are none, with a sentence in
- * 'text'. */
+/* Returns the newest metrics, on the heap; null when there are none or musterd does not
+ * respond, with a sentence in 'text'. */
 char *mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
                            char text[MU_WEB_READY_TEXT_SIZE]);
 
