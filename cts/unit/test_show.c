@@ -39,6 +39,7 @@ static const char configuration[] =
     "<clone id='db-clone'><meta_attributes id='m'>"
     "<nvpair id='m1' name='promotable' value='true'/></meta_attributes>"
     "<primitive id='db' class='ocf' provider='heartbeat' type='pgsql'/></clone>"
+    "<primitive id='power' class='stonith' type='fence_apc'/>"
     "</resources><constraints/></configuration>";
 
 static void
@@ -480,6 +481,40 @@ START_TEST(what_is_down_and_unmanaged_is_unresolved)
 }
 END_TEST
 
+START_TEST(a_stopped_fence_device_is_a_hazard_and_no_outage)
+{
+    struct mu_alert_stand stand;
+    json_t *answer;
+
+    place("web", NULL, 0, 0, NULL);
+    place("power", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    stand = mu_show_stand(&sight, &arena);
+    ck_assert_uint_eq(stand.down_count + stand.retried_count, 0);
+    ck_assert_uint_eq(stand.hazards_count, 1);
+    ck_assert_str_eq(stand.hazards[0].text,
+                     "fence device power is not running: no node may run it");
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(answer, "health"), "degraded");
+    ck_assert_uint_eq(json_array_size(json_object_get(answer, "down")), 0);
+    json_decref(answer);
+}
+END_TEST
+
+/* The administrator might have stopped it. */
+START_TEST(an_unmanaged_resource_is_not_listed_as_down)
+{
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    for (int is_managed = 0; is_managed < 2; is_managed++) {
+        json_t *answer;
+
+        before[0].is_managed = after[0].is_managed = is_managed;
+        answer = mu_show_status(&sight, &arena);
+        ck_assert_int_eq((int)json_array_size(json_object_get(answer, "down")), is_managed);
+        json_decref(answer);
+    }
+}
+END_TEST
+
 START_TEST(no_fence_device_is_a_hazard_once_there_are_resources)
 {
     plan.lacks_fence_device = true;
@@ -912,6 +947,8 @@ main(void)
     tcase_add_test(tcase, a_node_that_hears_nothing_says_so);
     tcase_add_test(tcase, copies_of_which_none_is_promoted_are_a_problem);
     tcase_add_test(tcase, what_is_down_and_unmanaged_is_unresolved);
+    tcase_add_test(tcase, a_stopped_fence_device_is_a_hazard_and_no_outage);
+    tcase_add_test(tcase, an_unmanaged_resource_is_not_listed_as_down);
     tcase_add_test(tcase, no_fence_device_is_a_hazard_once_there_are_resources);
     tcase_add_test(tcase, what_is_no_longer_configured_is_shown);
     tcase_add_test(tcase, stopped_by_will_is_no_problem);

@@ -1111,12 +1111,14 @@ stand_unresolved(const struct report *report, struct mu_alert_stand *stand)
     stand->unresolved_count = (uint32_t)ids.count;
 }
 
+/* A fence device that is down interrupts no service, so it is a hazard. */
 static void
-stand_hazards(const struct report *report, struct mu_alert_stand *stand)
+stand_hazards(const struct report *report, const struct mu_alert_down *devices,
+              size_t devices_count, struct mu_alert_stand *stand)
 {
     struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
     struct mu_alert_hazard *hazards =
-        mu_arena_new(report->arena, struct mu_alert_hazard, (size_t)list.count + 1);
+        mu_arena_new(report->arena, struct mu_alert_hazard, list.count + devices_count + 1);
 
     for (uint32_t i = 0; i < list.count; i++) {
         const struct mu_hazard *one = &list.items[i];
@@ -1127,6 +1129,12 @@ stand_hazards(const struct report *report, struct mu_alert_stand *stand)
     }
     stand->hazards = hazards;
     stand->hazards_count = list.count;
+    for (size_t i = 0; i < devices_count; i++) {
+        hazards[stand->hazards_count++] = (struct mu_alert_hazard){
+            mu_text_make(report->arena, "fence device %s", devices[i].resource),
+            mu_text_make(report->arena, "fence device %s is not running: %s",
+                         devices[i].resource, devices[i].text)};
+    }
     stand->lacks_fence_device = report->sight->plan->lacks_fence_device;
     /* A new cluster has no device yet, and nothing to lose. */
     if (stand->lacks_fence_device && report->tree->instances_count > 0) {
@@ -1142,7 +1150,7 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     struct mu_alert_stand stand = {0};
     struct mu_tree tree;
     struct report report = {.sight = sight, .tree = &tree, .arena = arena};
-    MU_VEC(struct mu_alert_down) down = {0}, retried = {0}, *list;
+    MU_VEC(struct mu_alert_down) down = {0}, retried = {0}, devices = {0}, *list;
 
     if (outlook) {
         stand.survives = outlook->text;
@@ -1163,7 +1171,11 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
                            is_excused(&report, one)))) {
             continue;
         }
-        list = has_way_back(sight, one) ? &retried : &down;
+        if (sight->state->config->resources[one->index].agent_class == MU_AGENT_FENCE) {
+            list = &devices;
+        } else {
+            list = has_way_back(sight, one) ? &retried : &down;
+        }
         /* One for all copies of a clone. */
         if (list->count == 0 ||
             strcmp(list->items[list->count - 1].resource,
@@ -1179,6 +1191,6 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     stand.retried_count = (uint32_t)retried.count;
     stand_vacant(&report, &stand);
     stand_unresolved(&report, &stand);
-    stand_hazards(&report, &stand);
+    stand_hazards(&report, devices.items, devices.count, &stand);
     return stand;
 }
