@@ -16,7 +16,7 @@ wanted. What must hold:
   needless    no service stops on a node that no fault has touched
   forgot      the state of a cluster that runs outlives all faults
   settle      the cluster rests again within --bound seconds
-  daemon      no assertion of a daemon fails, and none grows
+  daemon      no daemon crashes, diverges from the coordinator or grows
 
 With --nodes 2 Corosync runs with two_node, or with --quorum-device beside a
 corosync-qnetd, which then has faults too.
@@ -41,8 +41,11 @@ import faults  # noqa: E402
 from cluster import GROUP, SINGLES, Cluster, LabError, configuration, kernel  # noqa: E402
 from writer import Writer  # noqa: E402
 
-BAD_LINES = re.compile(r"assertion failed|segfault|AddressSanitizer|panic|runtime error"
-                       r"|differs from the others", re.I)
+# cts/tidy/chaos_messages.py checks that the product still has these messages.
+BAD_MESSAGES = ("assertion failed", "state differs from the coordinator's",
+                "fence-reaction=panic", "musterd crashed")
+COLD_START_MESSAGES = ("starting the cluster from its stored state",)
+BAD_LINES = BAD_MESSAGES + ("AddressSanitizer", "runtime error")
 ALONE = {"nodelist", "blackout", "half-stored"}
 ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored"}
 # One of two nodes is alive and out of touch: either node can win the fencing or the
@@ -291,9 +294,9 @@ class Chaos:
         for name in self.cluster.nodes:
             log = self.cluster.log(name, "musterd.log")
             for line in log[self.read_logs.get(name, 0):].splitlines():
-                if BAD_LINES.search(line):
+                if any(text in line for text in BAD_LINES):
                     self.find("daemon", f"{name}: {line}")
-                if "starting the cluster from its stored state" in line and not may_forget:
+                if any(text in line for text in COLD_START_MESSAGES) and not may_forget:
                     self.find("forgot", f"{name}: the state of a running cluster was thrown"
                               f" away: {line}")
             self.read_logs[name] = len(log)

@@ -11,9 +11,10 @@ import time
 
 from cluster import AGENT, OPS, Cluster, LabError
 
-REFUSED = re.compile(r"not changed|nothing (has|was) changed|has no quorum"
-                     r"|too few nodes have stored|has not stored the new membership"
-                     r"|is not running on this node|run the command on another node|^off$")
+# cts/tidy/chaos_messages.py checks that the product still has these messages.
+REFUSAL_MESSAGES = ("configuration not changed", "nothing was changed",
+                    "this partition has no quorum", "has not stored the new membership",
+                    "musterd is not running on this node", "run the command on another node")
 PROPERTIES = {"a": "pe-input-series-max", "b": "pe-warn-series-max"}
 
 
@@ -101,8 +102,8 @@ class Writer(threading.Thread):
 
     def outcome(self, node: str, what: str, done: subprocess.CompletedProcess[str]) -> str:
         """'done', 'refused' (it says that nothing has changed) or 'open'."""
-        outcome = "done" if done.returncode == 0 else \
-            "refused" if REFUSED.search(done.stderr) else "open"
+        is_refused = done.stderr == "off" or any(text in done.stderr for text in REFUSAL_MESSAGES)
+        outcome = "done" if done.returncode == 0 else "refused" if is_refused else "open"
         self.counts[outcome] += 1
         self.log.append(f"{time.monotonic():.2f} {self.letter} {outcome} {what} at {node}"
                         f" {done.stderr.strip() if done.returncode else ''}")

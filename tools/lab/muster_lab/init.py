@@ -23,6 +23,7 @@ LAYERS = ("etc", "usr", "var/lib", "var/cache", "var/spool", "opt", "srv")
 OWN_CLUSTER = {"var/lib": ("corosync", "muster", "pacemaker")}
 # systemd's default pause before it starts a failed service again.
 RESTART_S = 0.1
+CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGABRT)
 # A real one runs in real time: other work never keeps its token waiting.
 CLOSE_TO_REAL_TIME = -20
 # corosync-qdevice exits if Corosync does not answer yet.
@@ -278,6 +279,10 @@ class NodeInit:
     def on_exit(self, pid, status):
         if pid == self.musterd_pid:
             self.musterd_pid = None
+            if os.WIFSIGNALED(status) and os.WTERMSIG(status) in CRASH_SIGNALS:
+                with open("/var/log/musterd.log", "a", encoding="ascii") as log:
+                    log.write("muster-lab: musterd crashed: "
+                              f"{signal.strsignal(os.WTERMSIG(status))}\n")
             # As Restart=on-failure; a start during a stop waits for the exit.
             if self.wants_musterd and (status != 0 or self.is_stopping):
                 self.restart_at = time.monotonic() + RESTART_S
