@@ -623,6 +623,20 @@ START_TEST(recovered_failure_is_a_notice_and_the_cluster_healthy)
 }
 END_TEST
 
+START_TEST(a_translated_exit_reason_is_not_repeated)
+{
+    json_t *answer;
+
+    fail_web();
+    histories[0].exit_reason = "not done within 20s";
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "it failed: timed out after 20s");
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
+                     "stays stopped until you fix the cause and clean up the failure");
+    json_decref(answer);
+}
+END_TEST
+
 START_TEST(a_clone_instance_that_stays_stopped_is_not_recovered)
 {
     json_t *answer;
@@ -961,6 +975,7 @@ main(void)
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
+    tcase_add_test(tcase, a_translated_exit_reason_is_not_repeated);
     tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);
     tcase_add_test(tcase, an_outdated_verdict_is_not_shown);
     tcase_add_test(tcase, votes_and_disks_reach_the_problems_and_an_audit);

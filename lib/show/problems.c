@@ -586,7 +586,7 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
         if (strcmp(one->resource, resource) == 0 && one->after &&
             one->after->role <= MU_ROLE_STOPPED && one->reason) {
             if (*failure->exit_reason &&
-                strstr(one->reason, failure->exit_reason)) {
+                strstr(one->reason, mu_phrase_translate(report->arena, failure->exit_reason))) {
                 return "stays stopped until you fix the cause and clean up the "
                        "failure";
             }
