@@ -86,7 +86,7 @@ alert log {PROGRAM}
 
     def test_a_full_disk_on_the_other_node(self):
         self.lab.shell("node2", f"mount -t tmpfs -o size=4k full {STATE}")
-        self.expect(0, "node2 cannot write its state")
+        self.expect(0, "node2 cannot write to its state directory")
         self.expect_problem(f"the disk of {STATE} is full")
         self.lab.run("node2", "umount", STATE)
         self.expect(1, "tolerates 1 node failure")

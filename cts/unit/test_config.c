@@ -188,8 +188,8 @@ static const struct {
          "<date_expression id='e' operation='gt' start='tomorrow'/></rule>"
          "</rsc_location>"),
      -EBADMSG, 1,
-     "location \"l\": rule \"r\": date_expression \"e\": start \"tomorrow\" is "
-     "not a date such as 2026-11-21 19:38:16Z"},
+     "location \"l\": rule \"r\": date_expression \"e\": invalid value \"tomorrow\" "
+     "for start: expected a date such as 2026-11-21 19:38:16Z"},
     {RESOURCES(DUMMY("a"))
          CONSTRAINTS("<rsc_location id='l' rsc='a'><rule id='r' score='1'/>"
                      "</rsc_location>"),
@@ -262,7 +262,7 @@ static const struct {
     {RESOURCES(
          DUMMY("a")) "<tags><tag id='t'><obj_ref id='b'/></tag></tags>" END,
      1,
-     "tag \"t\": reference \"b\": no object has this id; did you mean \"a\"?"},
+     "tag \"t\": reference \"b\": the referenced object was not found; did you mean \"a\"?"},
 };
 
 /* The sentence is the product: place, name, reason and hint, word by word. */

@@ -141,7 +141,7 @@ START_TEST(fencing_and_disks_must_work)
     fault.fencing = "login failed";
     assert_refused("n1 cannot be fenced (login failed)");
     fault = (struct mu_audit_fault){.node = "n1", .disk = "disk full"};
-    assert_refused("n1 cannot write its state (disk full)");
+    assert_refused("n1 cannot write to its state directory (disk full)");
     cluster(2, POWER WEB, BAN("power", "n1"));
     assert_refused(
         "n2 cannot be fenced (no other node can run its fence device)");

@@ -32,7 +32,14 @@ static const struct {
     {"its daemon is no longer there", "its musterd is no longer running"},
     {" is thought to be active there", " might be active on the node"},
     {"it is not known how far it has joined", "its join state is unknown"},
+    {"its daemon is unexpectedly down", "its musterd stopped unexpectedly"},
+    /* Exit codes of agents, in Pacemaker's terms. */
+    {" returned 2, wrong arguments", " returned 2, invalid parameter"},
+    {" returned 3, not supported", " returned 3, unimplemented feature"},
+    {" returned 4, no permission", " returned 4, insufficient privileges"},
     /* Exit reasons. */
+    {"presumed active: removed without a probe",
+     "assumed to be active: the resource was deleted before it was probed"},
     {"not done within ", "timed out after "},
     {"could not be killed: a process hangs in the kernel",
      "could not be killed: a process is in uninterruptible sleep"},

@@ -303,11 +303,11 @@ name_check(struct mu_apply *apply, enum mu_kind kind,
         return 0;
     }
     what = mu_kinds_of(old) == MU_KIND_NONE
-               ? "part of another object"
+               ? "object's child element"
                : mu_kinds_info(mu_kinds_of(old))->keyword;
     return mu_report_error(apply->workspace->report, MU_REPORT_REASON_NAME,
-                           word, "id \"%.80s\" is already in use by a %s", id,
-                           what);
+                           word, "id \"%.80s\" is already in use by an existing %s",
+                           id, what);
 }
 
 static int

@@ -65,9 +65,9 @@ mu_schedule_check(const struct mu_config *config, struct mu_report *report)
 
         if (companion) {
             mu_report_warning(report, NULL, resource->id,
-                              "schedule \"%.80s\": if it fails, resource "
-                              "\"%.80s\" moves to another node with it; add "
-                              "\"meta critical=false\"",
+                              "schedule \"%.80s\": a failure of the schedule "
+                              "also moves resource \"%.80s\" to another node; "
+                              "add \"meta critical=false\"",
                               resource->id, companion);
         }
     }

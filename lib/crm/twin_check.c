@@ -29,6 +29,14 @@ is_rival(const struct mu_option *option, const char *owner,
            (!owner || strcmp(pair->name, first->name) != 0);
 }
 
+static const char *
+set_noun(enum mu_option_scope scope)
+{
+    return scope == MU_SCOPE_CLUSTER     ? "property set"
+           : scope == MU_SCOPE_OPERATION ? "op_defaults set"
+                                         : "rsc_defaults set";
+}
+
 /* Tells of two values of an option; 'first' comes before 'second' in the order
  * of precedence. */
 static void
@@ -45,9 +53,10 @@ pair_check(struct mu_report *report, const struct mu_option *option,
         return;
     }
     mu_report_warning(report, NULL, owner ? owner : loser.block->id,
-                      "\"%.80s\": %s=%.80s has no effect, because "
+                      "%s \"%.80s\": %s=%.80s has no effect, because "
                       "%s=%.80s%s%.80s sets the same option and takes "
                       "precedence; remove one of them",
+                      owner ? "resource" : set_noun(option->scope),
                       owner ? owner : loser.block->id, loser.pair->name,
                       loser.pair->value, winner.pair->name, winner.pair->value,
                       owner || winner.block == loser.block ? "" : " in ",

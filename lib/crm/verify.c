@@ -30,6 +30,7 @@ struct verify {
     struct mu_workspace workspace;
     const struct mu_verify_options *options;
     struct mu_report *report;
+    const char *subject; /* Kind and name of the object that is being checked. */
     bool is_wrong; /* Something is an error. */
 };
 
@@ -258,10 +259,10 @@ sets_check(struct verify *verify, const struct mu_doc_element *object)
                 if (value && twin && mu_doc_get(twin, "value") &&
                     strcmp(mu_doc_get(twin, "value"), value) != 0) {
                     mu_report_warning(verify->report, NULL, id,
-                                      "\"%.80s\": %.80s has different values "
+                                      "%s: %.80s has different values "
                                       "in two attribute sets; the last value "
                                       "is used",
-                                      id, name);
+                                      verify->subject, name);
                 }
             }
         }
@@ -286,8 +287,8 @@ utilization_check(struct verify *verify, const struct mu_doc_element *object)
             if (value && mu_text_parse_int64(value, &number) < 0) {
                 mu_report_warning(
                     verify->report, NULL, id,
-                    "\"%.80s\": utilization %.80s=%.80s is not an integer", id,
-                    mu_doc_get(pair, "name"), value);
+                    "%s: utilization %.80s=%.80s is not an integer",
+                    verify->subject, mu_doc_get(pair, "name"), value);
             }
         }
     }
@@ -372,7 +373,7 @@ effect_check(struct verify *verify, const char *id,
     if (option && value &&
         mu_option_effect(option, value) != MU_OPTION_IS_OBEYED) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": %.80s=%.80s has no effect: %s", id,
+                          "%s: %.80s=%.80s has no effect: %s", verify->subject,
                           option->old_name ? option->old_name : option->name,
                           value, option->help);
     }
@@ -424,9 +425,9 @@ queue_check(struct verify *verify, const char *id,
     }
     if (*at || !value || !*value) {
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": invalid queue limits %.80s=\"%.80s\": "
+                          "%s: invalid queue limits %.80s=\"%.80s\": "
                           "expected a value such as \"at-once=4 per-node=1\"",
-                          id, name, value ? value : "");
+                          verify->subject, name, value ? value : "");
     }
     return true;
 }
@@ -438,7 +439,7 @@ unknown_option(struct verify *verify, const char *id,
     const char *nearest = mu_values_nearest(scope, name);
 
     mu_report_warning(verify->report, NULL, id,
-                      "\"%.80s\": unknown option \"%.80s\"%s", id, name,
+                      "%s: unknown option \"%.80s\"%s", verify->subject, name,
                       mu_report_hint(verify->report, nearest));
 }
 
@@ -925,8 +926,8 @@ agent_check(struct verify *verify, const struct mu_doc_element *primitive)
     if (agent) {
         parameters_check(verify, primitive, agent);
         if (agent->lack) {
-            mu_report_warning(verify->report, NULL, id, "\"%.80s\": %s", id,
-                              agent->lack);
+            mu_report_warning(verify->report, NULL, id, "%s: %s",
+                              verify->subject, agent->lack);
         }
     } else if (class && type && is_missing(verify, source)) {
         missing_report(verify, id, source);
@@ -1041,9 +1042,8 @@ node_check(struct verify *verify, const struct mu_doc_element *object,
 {
     if (!is_node(verify, node)) {
         mu_report_warning(verify->report, NULL, mu_kinds_name_of(object),
-                          "\"%.80s\" refers to node \"%.80s\", which is not "
-                          "configured",
-                          mu_kinds_name_of(object), node);
+                          "%s refers to node \"%.80s\", which is not configured",
+                          verify->subject, node);
     }
 }
 
@@ -1183,8 +1183,26 @@ values_check(struct verify *verify, enum mu_kind kind, struct mu_doc_element *ob
     for (size_t i = first; id && i < report->count; i++) {
         report->items[i].object = mu_arena_strdup(report->arena, id);
         report->items[i].text =
-            mu_text_make(report->arena, "\"%.80s\": %s", id, report->items[i].text);
+            mu_text_make(report->arena, "%s: %s", verify->subject, report->items[i].text);
     }
+}
+
+/* Returns how a message refers to 'object': resource "web". */
+static const char *
+subject_make(struct mu_arena *arena, enum mu_kind kind, const struct mu_doc_element *object)
+{
+    const char *name = mu_kinds_name_of(object);
+    const char *noun = mu_kinds_is_resource(kind)     ? "resource"
+                       : mu_kinds_is_constraint(kind) ? "constraint"
+                       : kind == MU_KIND_TEMPLATE     ? "template"
+                       : kind == MU_KIND_NONE         ? "object"
+                                                      : mu_kinds_info(kind)->keyword;
+
+    if (!name || kind == MU_KIND_FENCING) {
+        return noun;
+    }
+    return mu_text_make(arena, "%s%s \"%.80s\"", noun, mu_kinds_is_options(kind) ? " set" : "",
+                        name);
 }
 
 static void
@@ -1192,6 +1210,7 @@ object_check(struct verify *verify, struct mu_doc_element *object)
 {
     enum mu_kind kind = mu_kinds_of(object);
 
+    verify->subject = subject_make(&verify->arena, kind, object);
     verify->is_wrong |= mu_refs_check(&verify->workspace, object) < 0;
     values_check(verify, kind, object);
     sets_check(verify, object);
@@ -1321,7 +1340,7 @@ placement_check(const struct verify *verify)
         const char *id = mu_doc_get(resource, "id");
 
         mu_report_warning(verify->report, NULL, id,
-                          "\"%.80s\": utilization has no effect while "
+                          "resource \"%.80s\": utilization has no effect while "
                           "placement-strategy is \"default\"; set "
                           "placement-strategy=balanced",
                           id);

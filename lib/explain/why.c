@@ -271,7 +271,7 @@ mu_why_node(const struct mu_why *why, uint32_t node)
         return "the node is offline";
     }
     if (state->is_pending) {
-        return status->is_held ? "its daemon is temporarily unavailable"
+        return status->is_held ? "its musterd is temporarily unavailable"
                                : "the node is joining";
     }
     if (state->is_standby_on_fail) {
@@ -347,7 +347,7 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     }
     if (about->current != MU_PLAN_NONE &&
         why->snapshot->status->nodes[about->current].is_held) {
-        return mu_text_make(why->arena, "the daemon on %s is temporarily unavailable",
+        return mu_text_make(why->arena, "musterd on %s is temporarily unavailable",
                             node_name(why, about->current));
     }
     return "it is unmanaged";

@@ -359,7 +359,9 @@ tag_read(struct mu_config_reader *reader, const struct mu_doc_element *element)
             named_use(reader, named, resource);
         } else if (target && mu_index_find(&reader->elements_index, target) ==
                                  MU_INDEX_NONE) {
-            mu_config_reader_warn(reader, reference, "no object has this id%s",
+            mu_config_reader_warn(reader, reference,
+                                  "the referenced object was not "
+                                  "found%s",
                                   mu_config_reader_hint(reader, target));
         }
     }

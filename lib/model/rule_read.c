@@ -125,9 +125,9 @@ point_read(struct mu_config_reader *reader,
     }
     if (mu_rule_date_parse(value, &ret_point->s, &ret_point->is_wall) < 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "%s \"%s\" is not a date such as "
+                                "invalid value \"%s\" for %s: expected a date such as "
                                 "2026-11-21 19:38:16Z",
-                                name, value);
+                                value, name);
         return false;
     }
     return true;
@@ -155,9 +155,9 @@ spec_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
             value && mu_rule_date_range_parse(value, &field->low, &field->high);
         if (value && !field->is_set) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "%s \"%s\" is not a number or a range such "
-                                    "as 9-16",
-                                    names[i], value);
+                                    "invalid value \"%s\" for %s: expected a number or a "
+                                    "range such as 9-16",
+                                    value, names[i]);
         }
     }
 }
@@ -187,8 +187,8 @@ duration_end(struct mu_config_reader *reader,
         if (mu_text_parse_int64(value, &number) < 0 ||
             number > DURATION_NUMBER_MAX || number < -DURATION_NUMBER_MAX) {
             mu_config_reader_reject(reader, element, -EBADMSG,
-                                    "%s \"%s\" is not a number", rows[i].name,
-                                    value);
+                                    "invalid value \"%s\" for %s: expected a number",
+                                    value, rows[i].name);
             continue;
         }
         *rows[i].number = number;

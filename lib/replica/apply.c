@@ -431,5 +431,5 @@ mu_apply_node_name(const struct mu_apply *apply, uint32_t node_id)
         mu_state_find_node(apply->state, node_id);
 
     return node ? node->name
-                : mu_text_make(apply->scratch, "node id %u", node_id);
+                : mu_text_make(apply->scratch, "node ID %u", node_id);
 }

@@ -48,6 +48,12 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
     if (node->state == MU_NODE_STATE_LEAVING) {
         return "node is shutting down";
     }
+    if (node->state == MU_NODE_STATE_UNKNOWN) {
+        return "node has not joined yet";
+    }
+    if (node->state == MU_NODE_STATE_LOST_GRACE) {
+        return "musterd is not responding";
+    }
     if (node->state != MU_NODE_STATE_ACTIVE) {
         return mu_text_make(making->arena, "node is %s",
                             mu_state_node_word(node->state));

@@ -583,7 +583,7 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
     }
     mu_state_index_plan(state);
     mu_apply_trace(apply, MU_TRACE_DEBUG, MU_TOPIC_PLAN, NULL,
-                   "plan %llu with %u actions",
+                   "starting plan %llu with %u actions",
                    (unsigned long long)state->plan_number,
                    state->actions_count);
     advance(apply);

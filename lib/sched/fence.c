@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/explain.h"
@@ -56,7 +57,8 @@ fence_get(struct mu_sched *sched, uint32_t node)
             action && mu_text_casecmp(action, "off") == 0;
         flight_mark_fence(sched, found->fence);
         if (sched->annotator && found->unclean_cause) {
-            mu_explain_cause(sched, found->fence, found->unclean_cause);
+            mu_explain_cause(sched, found->fence,
+                             mu_phrase_translate(sched->arena, found->unclean_cause));
         }
     }
     return found->fence;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
@@ -1077,9 +1078,10 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
     case MU_ANSWER_STANDBY:
         node->is_standby = true;
         node->is_standby_on_fail = true;
-        node->standby_cause =
-            mu_text_make(sched->arena, "%s failed there: %s", resource->id,
-                         mu_names_failure(sched->arena, history->last_failure));
+        node->standby_cause = mu_text_make(
+            sched->arena, "%s failed there: %s", resource->id,
+            mu_phrase_translate(sched->arena,
+                                mu_names_failure(sched->arena, history->last_failure)));
         break;
     case MU_ANSWER_BLOCK:
         history_block(resource);

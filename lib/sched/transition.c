@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/transition.h"
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
@@ -167,6 +168,13 @@ start_on(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* Describes the last failure of 'resource' for display. */
+static const char *
+failure_text(struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    return mu_phrase_translate(sched->arena, mu_names_failure(sched->arena, resource->failed_op));
+}
+
 static const char *
 stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
            uint32_t node)
@@ -201,7 +209,7 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
                             where->name);
     }
     if (resource->is_failed) {
-        return mu_names_failure(sched->arena, resource->failed_op);
+        return failure_text(sched, resource);
     }
     if (resource->is_stop_pending) {
         return "the result of its stop is unknown";
@@ -316,9 +324,7 @@ demote_all(struct mu_sched *sched, struct mu_sched_resource *resource,
 
             if (!mu_action_has(demote, MU_FLAG_OPTIONAL) &&
                 resource->is_demote_on_fail) {
-                mu_explain_cause(
-                    sched, demote,
-                    mu_names_failure(sched->arena, resource->failed_op));
+                mu_explain_cause(sched, demote, failure_text(sched, resource));
             } else if (is_required &&
                        resource->next_role == MU_ROLE_UNPROMOTED) {
                 mu_explain_place(sched, demote);

@@ -270,6 +270,15 @@ compare_view(struct pass *pass)
     }
 }
 
+/* Two state names are too terse for a sentence. */
+static const char *
+node_state_text(enum mu_node_state state)
+{
+    return state == MU_NODE_STATE_UNKNOWN      ? "has not joined yet"
+           : state == MU_NODE_STATE_LOST_GRACE ? "lost (musterd is not responding)"
+                                               : mu_state_node_word(state);
+}
+
 static void
 compare_nodes(struct pass *pass)
 {
@@ -289,8 +298,9 @@ compare_nodes(struct pass *pass)
         }
         link = link_make(&history->view_link, "n%" PRIu32 ".%" PRIu64 ".%d",
                          node->id, pass->state->view, (int)node->state);
-        mu_text_format(text, sizeof(text), "%s is %s", node->name,
-                       mu_state_node_word(node->state));
+        mu_text_format(text, sizeof(text), "%s %s%s", node->name,
+                       node->state == MU_NODE_STATE_UNKNOWN ? "" : "is ",
+                       node_state_text(node->state));
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             mu_timeline_begin(history->timeline, link.id, node->name, NULL,
                               pass->sight->wall_ms);

@@ -214,9 +214,10 @@ mu_passwd_lookup(struct mu_passwd_cache *cache, const struct mu_passwd_ids *ids,
     }
     error = unused ? entry_start(unused, ids) : -EAGAIN;
     if (error) {
-        (void)mu_text_format(cache->error, sizeof(cache->error), "cannot run %s: %s",
-                             MU_PASSWD_PROGRAM,
-                             unused ? strerror(-error) : "too many lookups at once");
+        (void)mu_text_format(cache->error, sizeof(cache->error),
+                             "cannot run %s: %s", MU_PASSWD_PROGRAM,
+                             unused ? strerror(-error)
+                                    : "too many concurrent lookups");
         *ret_names = (struct mu_passwd_names){.error = cache->error};
     }
     return error != 0;

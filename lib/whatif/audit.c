@@ -374,7 +374,9 @@ recovery_fault(const struct trial *trial)
         struct mu_audit_fault fault = fault_find(trial->audit, i);
 
         if (fault.disk && is_here(snapshot, i)) {
-            return mu_text_make(trial->arena, "%s cannot write its state (%s)",
+            return mu_text_make(trial->arena,
+                                "%s cannot write to its state "
+                                "directory (%s)",
                                 fault.node, fault.disk);
         }
     }

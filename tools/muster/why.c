@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/phrase.h"
 #include "explain/why.h"
 #include "model/names.h"
 #include "sched/node_state.h"
@@ -455,7 +456,8 @@ answer_node(struct answer *answer, uint32_t node)
 {
     const char *name = node_name(answer, node);
     const char *state = mu_why_node(&answer->why, node);
-    const char *cause = answer->plan->nodes_before[node].unclean_cause;
+    const char *cause =
+        mu_phrase_translate(answer->why.arena, answer->plan->nodes_before[node].unclean_cause);
     json_t *fencings;
     size_t count;
 
