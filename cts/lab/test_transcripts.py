@@ -50,7 +50,7 @@ class Runner:
         done = self.lab.run(
             "node1", "sh", "-c", f"export COLUMNS=78 LC_ALL=C; {command} 2>&1",
             check=False)
-        said = done.stdout.replace(self.lab.name, "lab")
+        said = transcripts.mask_version(done.stdout.replace(self.lab.name, "lab"))
         return [line.rstrip().replace("\t", "    ")
                 for line in said.splitlines()]
 
