@@ -396,6 +396,28 @@ START_TEST(the_next_daemon_knows_what_was)
 }
 END_TEST
 
+static size_t
+merged_count(const char *at, const char *text)
+{
+    json_t *missed = json_pack("{s:[{s:i, s:s, s:s, s:s, s:s, s:s}]}", "notes", "number", 1, "id",
+                               "f9.1.2", "kind", "fencing", "node", "beta", "at", at, "text", text);
+    json_t *news = mu_notes_merge(history, missed);
+    size_t count = json_array_size(json_object_get(news, "notes"));
+
+    json_decref(news);
+    json_decref(missed);
+    return count;
+}
+
+START_TEST(a_note_in_the_wording_of_another_release_is_not_repeated)
+{
+    ck_assert_uint_eq(merged_count("1970-01-01T00:00:05.000Z", "fencing: succeeded"), 1);
+    ck_assert_uint_eq(merged_count("1970-01-01T00:00:05.040Z", "fencing: done"), 0);
+    /* The id is used again after a restart of the whole cluster. */
+    ck_assert_uint_eq(merged_count("1970-01-01T00:05:00.000Z", "fencing: done"), 1);
+}
+END_TEST
+
 /* Who asks the node that was lost reads of its own failover. */
 START_TEST(who_was_away_hears_of_it)
 {
@@ -524,6 +546,7 @@ main(void)
     tcase_add_test(all, a_failed_start_is_noted_once);
     tcase_add_test(all, the_next_daemon_knows_what_was);
     tcase_add_test(all, who_was_away_hears_of_it);
+    tcase_add_test(all, a_note_in_the_wording_of_another_release_is_not_repeated);
     tcase_add_test(all, who_was_away_asks_from_a_little_earlier);
     tcase_add_test(all, a_restricted_user_does_not_get_the_message_of_a_revision);
     suite_add_tcase(suite, all);

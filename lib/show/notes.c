@@ -25,6 +25,7 @@ enum {
     FENCES_SEEN_MAX = MU_STATE_FENCES_MAX,
     ID_SIZE = 32,
     OVERLAP_MS = 60000,
+    SAME_TIME_MS = 2000, /* How far the times of one note differ between nodes. */
     MISSED_SIZE_MAX = 48 << 10, /* Bytes of JSON. */
 };
 
@@ -1048,6 +1049,29 @@ mu_notes_after(const struct mu_notes *history, const char *at)
 }
 
 static bool
+has_same(const json_t *one, const json_t *other, const char *key)
+{
+    return mu_text_equal_or_null(json_string_value(json_object_get(one, key)),
+                                 json_string_value(json_object_get(other, key)));
+}
+
+/* Another release words the same note differently. Notes about a view are exempt: the
+ * first note of a daemon shares its id with the view. */
+static bool
+is_reworded(const json_t *one, const json_t *other)
+{
+    int64_t one_ms;
+    int64_t other_ms;
+
+    return has_same(one, other, "kind") && has_same(one, other, "node") &&
+           has_same(one, other, "resource") &&
+           !mu_text_equal_or_null(json_string_value(json_object_get(one, "kind")), "view") &&
+           mu_time_parse(at_of(one), &one_ms) == 0 &&
+           mu_time_parse(at_of(other), &other_ms) == 0 &&
+           llabs(one_ms - other_ms) <= SAME_TIME_MS;
+}
+
+static bool
 is_known(const json_t *all, const json_t *one)
 {
     const char *id = json_string_value(json_object_get(one, "id"));
@@ -1060,9 +1084,7 @@ is_known(const json_t *all, const json_t *one)
 
         /* Numbers of operations begin anew when all nodes were off. */
         if (!id || (its && strcmp(its, id) == 0 &&
-                    mu_text_equal_or_null(
-                        json_string_value(json_object_get(other, "text")),
-                        json_string_value(json_object_get(one, "text"))))) {
+                    (has_same(one, other, "text") || is_reworded(one, other)))) {
             return true;
         }
     }
