@@ -135,12 +135,17 @@ static void
 request_log(const struct mu_request *request)
 {
     static const char *const words[] = {
-        [MU_REQUEST_CLEANUP] = "cleanup",   [MU_REQUEST_ATTRIBUTE] = "attribute",
-        [MU_REQUEST_FENCE] = "fence",       [MU_REQUEST_CONFIRM] = "confirm",
-        [MU_REQUEST_TICKET] = "ticket",     [MU_REQUEST_FAIL] = "fail",
-        [MU_REQUEST_FORCE_START] = "force-start", [MU_REQUEST_WITHDRAW] = NULL,
+        [MU_REQUEST_CLEANUP] = "a cleanup",
+        [MU_REQUEST_ATTRIBUTE] = "a change of attribute",
+        [MU_REQUEST_FENCE] = "fencing",
+        [MU_REQUEST_CONFIRM] = "manual confirmation of the fencing",
+        [MU_REQUEST_TICKET] = "a change of ticket",
+        [MU_REQUEST_FAIL] = "a failure",
+        [MU_REQUEST_FORCE_START] = "a forced start",
+        [MU_REQUEST_WITHDRAW] = NULL,
     };
     const char *word = words[request->type];
+    bool is_fencing = request->type == MU_REQUEST_FENCE || request->type == MU_REQUEST_CONFIRM;
 
     if (request->client == 0 || !word) {
         return;
@@ -150,8 +155,8 @@ request_log(const struct mu_request *request)
         request->type == MU_REQUEST_ATTRIBUTE ? MU_TRACE_DEBUG : MU_TRACE_INFO,
         "user \"%s\" requested %s%s%s%s%s%s%s (%s%s%s)", request->user, word,
         request->name ? " " : "", request->name ? request->name : "",
-        request->resource ? " " : "",
-        request->resource ? request->resource : "", request->node ? " on " : "",
+        request->resource ? " of resource " : "", request->resource ? request->resource : "",
+        !request->node ? "" : is_fencing ? " of node " : " on node ",
         request->node ? request->node : "",
         request->program ? request->program : "unknown program",
         request->message ? ": " : "", request->message ? request->message : "");

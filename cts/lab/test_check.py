@@ -114,5 +114,49 @@ class QuorumDevice(CheckTest):
                       "the vote is missed")
 
 
+class FailingFencing(CheckTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_the_remedies_for_an_unclean_member_work(self):
+        self.configure("primitive app ocf:heartbeat:Delay params startdelay=0 "
+                       "mondelay=0 stopdelay=600 op stop timeout=1s\n"
+                       "location home app 100: node2\n")
+        self.assertIn("configure or enable a fence device", self.tool("fence", "check").stdout)
+        done = self.done("node", "fence", "node2", "--yes")
+        self.assertEqual(done.stdout, 'fencing of node "node2" requested\n')
+        self.assertIn("the request stays pending", done.stderr)
+        clear = self.lab.wait(lambda: [one["clear"] for one in self.status()["problems"]
+                                       if one["what"] == "node2"], "the request is shown")
+        self.good(*clear[0].split()[1:])
+        self.good("configure", "primitive", "power", "stonith:fence_lab")
+        self.settle()
+        self.assertEqual(self.status()["fencing"], [])
+
+        self.lab.fence_mode("fail")
+        self.tool("resource", "stop", "app")
+        self.lab.wait(lambda: "fencing has failed" in self.tool("status").stdout, "a retry")
+        for node in self.lab.nodes:
+            self.assertIn("power (checked from node1)",
+                          self.tool("fence", "check", "node2", node=node).stdout)
+        self.assertNotIn("cleanup", self.tool("status").stdout)
+        self.assertIn("because app failed", self.good("why", "node2"))
+        self.assertIn("remedy: wait until node2 is fenced", self.good("why", "app"))
+        self.assertIn("node2 became unclean", self.good("timeline"))
+        self.assertRegex(self.good("events"), r"with device power, attempt \d+: failed")
+        self.assertIn("power it off first", self.tool("node", "clearstate", "node2", "--yes").stderr)
+        self.lab.cut("node2")
+        self.lab.wait(lambda: self.tool("node", "clearstate", "node2", "--yes").returncode == 0,
+                      "the confirmation is accepted")
+
+        self.lab.cut("node1")
+        self.lab.boot("node1")
+        self.lab.wait(lambda: "has not started: it is waiting for node2"
+                      in self.tool("why", "app").stdout, "why reports the wait")
+        self.good("cluster", "force-start", "--yes")
+        self.assertIn("was confirmed off", self.good("why", "node2"))
+
+
 if __name__ == "__main__":
     run_tests()

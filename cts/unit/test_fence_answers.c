@@ -74,6 +74,18 @@ START_TEST(one_whole_level_is_enough)
 }
 END_TEST
 
+START_TEST(a_silent_member_is_named_if_no_device_was_reported)
+{
+    json_t *machines = json_pack("[{s:s, s:b, s:n}]", "node", "n1", "member", 1, "facts");
+    json_t *nodes = mu_fence_answers_judge(machines);
+
+    ck_assert_str_eq(json_string_value(json_object_get(json_array_get(nodes, 0), "hint")),
+                     "node \"n1\" did not respond, so its devices were not checked");
+    json_decref(nodes);
+    json_decref(machines);
+}
+END_TEST
+
 /* The facts are text of another daemon: nothing in them may hurt. */
 START_TEST(what_is_no_answer_counts_as_none)
 {
@@ -114,6 +126,7 @@ main(void)
 
     tcase_add_test(tcase, one_whole_level_is_enough);
     tcase_add_test(tcase, what_is_no_answer_counts_as_none);
+    tcase_add_test(tcase, a_silent_member_is_named_if_no_device_was_reported);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
 #include "whatif/finding.h"
@@ -325,6 +326,40 @@ START_TEST(a_quorum_device_needs_a_vote_and_ffsplit_an_even_number)
 }
 END_TEST
 
+START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
+{
+    static const struct {
+        const char *name;
+        const char *value;
+        const char *remedy; /* Null: there is no race. */
+    } cases[] = {
+        {"pcmk_delay_base", "0", "param f set pcmk_delay_base a:15s"},
+        {"pcmk_delay_base", "10s", "param f set pcmk_delay_base a:25s"},
+        {"pcmk_delay_base", "a:10s;b:10s", "param f set pcmk_delay_base a:25s"},
+        {"pcmk_delay_base", "a:15s", NULL},
+        {"pcmk_delay_max", "10s", NULL},
+    };
+    static const char list[] = "value=\"ab a\"/>";
+    const char *at = strstr(cib, list);
+    const char *text = mu_text_make(&arena, "%.*svalue='a b'/><nvpair id='d' name='%s' value='%s'/>%s",
+                                    (int)(at - cib), cib, cases[_i].name, cases[_i].value,
+                                    at + strlen(list));
+
+    ck_assert_int_eq(
+        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
+                               0, MU_CONFIG_LENIENT, &snapshot, NULL),
+        0);
+    view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("pcmk_delay_base", "fence race"), cases[_i].remedy ? 1 : 0);
+    for (size_t i = 0; i < findings.list.count; i++) {
+        if (strcmp(findings.list.items[i].what, "pcmk_delay_base") == 0) {
+            ck_assert_ptr_nonnull(strstr(findings.list.items[i].remedy, cases[_i].remedy));
+        }
+    }
+}
+END_TEST
+
 START_TEST(there_is_no_fence_race_if_only_one_side_keeps_quorum)
 {
     struct mu_machine_quorum quorum = {0};
@@ -421,6 +456,7 @@ main(void)
     tcase_add_test(tcase, a_missing_program_is_found_unless_the_cluster_mounts_it);
     tcase_add_test(tcase, a_quorum_device_needs_a_vote_and_ffsplit_an_even_number);
     tcase_add_test(tcase, there_is_no_fence_race_if_only_one_side_keeps_quorum);
+    tcase_add_loop_test(tcase, only_a_delay_that_differs_prevents_a_fence_race, 0, 5);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

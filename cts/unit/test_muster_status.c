@@ -238,6 +238,31 @@ heading_of(const json_t *status)
     return mu_arena_strndup(&arena, text.data, strcspn(text.data, "\n"));
 }
 
+START_TEST(a_node_that_waits_for_the_start_is_up)
+{
+    json_t *status =
+        json_pack("{s:{s:s}, s:[{s:s, s:b}, {s:s}]}", "cluster", "waiting_for", "n2", "nodes",
+                  "name", "n1", "pending", 1, "name", "n2");
+
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "1 of 2 nodes up, waiting for n2"));
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(a_command_is_not_wrapped)
+{
+    struct mu_muster_status_view view = {.width = 60};
+    json_t *status = json_pack("{s:[{s:s, s:s}]}", "problems", "text", "stopped", "next",
+                               "only if you are sure, run: muster configure property a=b");
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    mu_muster_status_render(status, &view, &text);
+    ck_assert_ptr_nonnull(strstr(text.data, " muster configure property a=b\n"));
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(a_healthy_cluster_that_tolerates_nothing_is_at_risk)
 {
     json_t *status = load("healthy");
@@ -284,6 +309,8 @@ main(void)
     tcase_add_test(tcase, one_line_names_the_first_problem);
     tcase_add_test(tcase, a_healthy_cluster_that_tolerates_nothing_is_at_risk);
     tcase_add_test(tcase, a_node_that_waits_does_not_deny_quorum);
+    tcase_add_test(tcase, a_node_that_waits_for_the_start_is_up);
+    tcase_add_test(tcase, a_command_is_not_wrapped);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

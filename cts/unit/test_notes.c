@@ -21,6 +21,8 @@ static struct mu_state_action action;
 static struct mu_sight sight;
 static struct mu_notes *history;
 
+static struct mu_state_member members[2] = {{.node_id = 1}, {.node_id = 2}};
+
 static void
 setup(void)
 {
@@ -40,6 +42,7 @@ setup(void)
     state.pending_ops = flights;
     state.actions = &action;
     state.view = 7;
+    state.members = members;
     state.members_count = 2;
     state.is_quorate = true;
     state.revisions.items = &revision;
@@ -172,6 +175,40 @@ START_TEST(a_start_leads_back_to_the_loss_of_a_node)
     ck_assert_str_eq(text_of(note, "chain"), "v8");
     ck_assert_int_eq(json_integer_value(json_object_get(note, "depth")), 6);
     ck_assert_str_ne(fenced, lost);
+}
+END_TEST
+
+START_TEST(a_timeline_distinguishes_an_unclean_member_from_a_lost_node)
+{
+    json_t *one;
+
+    state.members_count = _i == 0 ? 1 : 2;
+    nodes[1].state = MU_NODE_STATE_UNCLEAN;
+    (void)look(2001, false);
+    one = mu_notes_timeline(history, NULL);
+    ck_assert_str_eq(text_of(one, "node"), "node2");
+    ck_assert(json_is_true(json_object_get(one, "was_online")) == (_i == 1));
+    json_decref(one);
+}
+END_TEST
+
+START_TEST(a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause)
+{
+    fencing_is(MU_FENCE_RUNNING);
+    fence.cause = "fencing was requested";
+    ck_assert_str_eq(text_of(look(2101, false), "text"),
+                     "fencing of node2 (reboot) with device ipmi: started; cause: fencing was "
+                     "requested");
+    fence.state = MU_FENCE_PAUSING;
+    fence.attempt = 2;
+    fence.reason = "no light";
+    ck_assert_str_eq(text_of(look(3101, false), "text"),
+                     "fencing of node2 (reboot) with device ipmi, attempt 2: failed, will be "
+                     "retried: no light");
+    fence.state = MU_FENCE_DONE;
+    fence.device = "root confirmed that it is down";
+    ck_assert_str_eq(text_of(look(4101, false), "text"),
+                     "fencing of node2 (reboot): root confirmed that it is down");
 }
 END_TEST
 
@@ -549,6 +586,8 @@ main(void)
     tcase_add_test(all, a_note_in_the_wording_of_another_release_is_not_repeated);
     tcase_add_test(all, who_was_away_asks_from_a_little_earlier);
     tcase_add_test(all, a_restricted_user_does_not_get_the_message_of_a_revision);
+    tcase_add_loop_test(all, a_timeline_distinguishes_an_unclean_member_from_a_lost_node, 0, 2);
+    tcase_add_test(all, a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause);
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -816,6 +816,57 @@ START_TEST(an_unclean_member_is_not_called_lost)
 }
 END_TEST
 
+START_TEST(a_failed_stop_with_a_failing_device_has_remedies_that_work)
+{
+    struct mu_state_fence fence = {.target_id = 1,
+                                   .action = "reboot",
+                                   .device = "power",
+                                   .state = MU_FENCE_PAUSING,
+                                   .attempt = 2,
+                                   .rounds = 1,
+                                   .reason = "no light",
+                                   .cause = "web failed there: busy"};
+
+    ((struct mu_config *)(uintptr_t)state.config)->options.fencing_enabled = true;
+    nodes[0].state = MU_NODE_STATE_UNCLEAN;
+    plan_nodes[0] = (struct mu_plan_node){.is_unclean = true};
+    state.fences = &fence;
+    state.fences_count = 1;
+    sight.is_idle = false;
+    fail_web();
+    histories[0].op = (struct mu_op){"web", "stop", 0};
+    place("web", NULL, 0, MU_PLAN_NONE, "its target-role is Stopped");
+    before[0].is_disabled = after[0].is_disabled = true;
+    ck_assert_ptr_nonnull(strstr(problem_field("node1", "text"), "; cause: web failed"));
+    ck_assert_ptr_nonnull(strstr(problem_field("node1", "next"), "fencing has failed"));
+    ck_assert_ptr_nonnull(strstr(problem_field("node1", "clear"), "power it off first"));
+    ck_assert_str_eq(problem_field("fencing", "next"),
+                     "attempt 3 follows automatically; to correct the device, run: muster "
+                     "resource param power set NAME VALUE; see muster-recovery(7)");
+    ck_assert_str_eq(problem_field("fencing", "clear"), "(none)");
+    ck_assert_str_eq(problem_field("web", "severity"), "error");
+    ck_assert_str_eq(problem_field("web", "next"),
+                     "the resource might still be running; waiting for the fencing of node1");
+    ck_assert_str_eq(problem_field("web", "clear"), "(none)");
+    fence.state = MU_FENCE_RUNNING;
+    ck_assert_ptr_nonnull(strstr(problem_field("fencing", "next"), "attempt 2 is in progress"));
+}
+END_TEST
+
+START_TEST(a_node_that_cannot_be_fenced_has_the_failure_of_its_device)
+{
+    ((struct mu_config *)(uintptr_t)state.config)->options.fencing_enabled = true;
+    ck_assert_str_eq(problem_field("fencing", "text"),
+                     "node1 cannot currently be fenced: fence device power has not been started");
+    fail_web();
+    histories[0].op.resource = "power";
+    histories[0].exit_reason = "cannot log in";
+    ck_assert_str_eq(
+        problem_field("fencing", "text"),
+        "node1 cannot currently be fenced: fence device power has failed: cannot log in");
+}
+END_TEST
+
 START_TEST(a_blocked_failure_is_an_error_even_if_the_resource_is_disabled)
 {
     fail_web();
@@ -837,7 +888,9 @@ START_TEST(a_forced_start_is_advised_only_if_it_can_work)
     sight.is_quorate = false;
     sight.readings.votes = votes;
     sight.awaited = "node2";
-    ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster force-start");
+    ck_assert_str_eq(problem_field("cluster", "clear"),
+                     "muster cluster force-start   (only if you have verified that the missing "
+                     "nodes are powered off)");
     sight.awaited = "node2, node3";
     ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster start --all");
     ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "running on node3, but"));
@@ -970,6 +1023,8 @@ main(void)
                    recovered_failure_is_a_notice_and_the_cluster_healthy);
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
+    tcase_add_test(tcase, a_failed_stop_with_a_failing_device_has_remedies_that_work);
+    tcase_add_test(tcase, a_node_that_cannot_be_fenced_has_the_failure_of_its_device);
     tcase_add_test(tcase, a_blocked_failure_is_an_error_even_if_the_resource_is_disabled);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);

@@ -38,7 +38,7 @@ struct check {
     char *asker;
     uint64_t request;
     json_t *ways;
-    json_t *hints; /* By node: a near miss in the parameters of a device. */
+    json_t *hints; /* By node without a device: the remedy. */
     struct question *questions;
     uint32_t waiting; /* For so many answers. */
 };
@@ -187,13 +187,21 @@ way_ask(struct check *check, const struct sight *sight,
 static void
 hint_add(struct check *check, const struct sight *sight, const char *target)
 {
+    static const char *const remedies[] = {
+        [MU_DEVICE_NONE] = "configure or enable a fence device; to list the agents, run "
+                           "\"muster ra list stonith\"",
+        [MU_DEVICE_MISSES] = "add the node to pcmk_host_list or pcmk_host_map of a fence device",
+        [MU_DEVICE_KNOWS] = "correct the node's fencing levels; run "
+                            "\"muster configure edit fencing_topology\"",
+    };
     const struct mu_params_context context = {.config = sight->state->config,
                                               .now_ms = sight->state->wall_ms};
     const char *hint = mu_device_near_miss(sight->arena, &context, target);
 
-    if (hint) {
-        (void)json_object_set_new(check->hints, target, json_string(hint));
+    if (!hint) {
+        hint = remedies[mu_device_cover(sight->arena, &context, target)];
     }
+    (void)json_object_set_new(check->hints, target, json_string(hint));
 }
 
 void

@@ -109,8 +109,8 @@ can_be_fenced(const json_t *ways)
     return false;
 }
 
-/* Returns what any machine suspects about a node without a device, or null. */
-static const char *
+/* Returns a new string with the remedy for a node without a device, or null. */
+static json_t *
 hint_of(const json_t *machines, const char *node)
 {
     const json_t *machine;
@@ -122,7 +122,16 @@ hint_of(const json_t *machines, const char *node)
         const char *hint = text_of(json_object_get(facts, "hints"), node);
 
         if (hint) {
-            return hint;
+            return json_pack("s", hint);
+        }
+    }
+    /* The node that would run the agent is the one that reports a device. */
+    json_array_foreach(machines, i, machine)
+    {
+        if (json_is_true(json_object_get(machine, "member")) && text_of(machine, "node") &&
+            !json_is_object(json_object_get(machine, "facts"))) {
+            return json_pack("s++", "node \"", text_of(machine, "node"),
+                             "\" did not respond, so its devices were not checked");
         }
     }
     return NULL;
@@ -143,9 +152,10 @@ mu_fence_answers_judge(const json_t *machines)
                     json_is_true(json_object_get(machine, "member")));
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s?, s:b, s:o, s:s*}", "node", name,
+            nodes, json_pack("{s:s?, s:b, s:o, s:o*}", "node", name,
                              "can_be_fenced", can_be_fenced(ways), "devices", ways,
-                             "hint", hint_of(machines, name ? name : "")));
+                             "hint",
+                             json_array_size(ways) ? NULL : hint_of(machines, name ? name : "")));
     }
     return nodes;
 }

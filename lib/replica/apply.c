@@ -106,8 +106,8 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
     mu_apply_completeness(apply);
     if (state->is_complete && !was_complete) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
-                       "epoch %llu is stored on enough nodes; configuration "
-                       "changes are allowed",
+                       "enough nodes have stored the new membership (epoch %llu); "
+                       "configuration changes are allowed",
                        (unsigned long long)state->epoch);
     }
 }

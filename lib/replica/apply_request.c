@@ -439,6 +439,13 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
         return -ENOENT;
     }
     node = mu_state_get_node(state, found->id);
+    if (mu_state_get_member(state, node->id) && node->state == MU_NODE_STATE_UNCLEAN) {
+        mu_errbuf_set(err,
+                      "cannot confirm that node \"%s\" is down: it is a cluster member and "
+                      "still running; power it off first, then run this command again",
+                      node->name);
+        return -EPROTO;
+    }
     if (mu_state_get_member(state, node->id)) {
         mu_errbuf_set(err,
                       "cannot confirm that node \"%s\" is down: it is a "

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "replica/fence.h"
+#include "show/show.h"
 
 static const char *
 text_get(const json_t *object, const char *name, struct mu_arena *arena)
@@ -22,6 +24,27 @@ number_get(const json_t *object, const char *name)
 }
 
 /* ---- Faults of nodes ----------------------------------------------------- */
+
+/* Returns why a device is not running: its recorded failure, if it has one. */
+static const char *
+device_lack(const struct mu_state *state, const char *device, struct mu_arena *arena)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *failure = mu_state_find_history(
+            state, &(struct mu_state_history){.node_id = state->nodes[i].id,
+                                              .op.resource = device,
+                                              .slot = MU_SLOT_FAILURE});
+
+        if (failure) {
+            const char *reason = mu_phrase_translate(arena, failure->exit_reason);
+
+            return mu_show_clean(mu_arena_strdup(
+                arena, mu_text_make(arena, "fence device %s has failed%s%s", device,
+                                    *reason ? ": " : "", reason)));
+        }
+    }
+    return mu_text_make(arena, "fence device %s has not been started", device);
+}
 
 /* Returns why no fencing level can fence the node now, or null if one can. */
 static const char *
@@ -43,13 +66,9 @@ fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
                 continue;
             }
             is_good = false;
-            lack = mu_text_make(arena,
-                                ways[i].executor_id == 0
-                                    ? "no node is allowed to run fence device "
-                                      "%s"
-                                    : "fence device %s is not responding or "
-                                      "has not been started",
-                                device);
+            lack = ways[i].executor_id == 0
+                       ? mu_text_make(arena, "no node is allowed to run fence device %s", device)
+                       : device_lack(state, device, arena);
         }
         if (is_good) {
             return NULL;

@@ -271,11 +271,13 @@ compare_view(struct pass *pass)
     }
 }
 
-/* Two state names are too terse for a sentence. */
+/* Uses the terms of "muster status", and explains the terse state names. */
 static const char *
 node_state_text(enum mu_node_state state)
 {
     return state == MU_NODE_STATE_UNKNOWN      ? "has not joined yet"
+           : state == MU_NODE_STATE_ACTIVE     ? "online"
+           : state == MU_NODE_STATE_DOWN       ? "offline"
            : state == MU_NODE_STATE_LOST_GRACE ? "lost (musterd is not responding)"
                                                : mu_state_node_word(state);
 }
@@ -305,6 +307,9 @@ compare_nodes(struct pass *pass)
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             mu_timeline_begin(history->timeline, link.id, node->name, NULL,
                               pass->sight->wall_ms);
+            if (mu_state_find_member(pass->state, node->id)) {
+                mu_timeline_flag(history->timeline, link.id, "was_online");
+            }
         }
         note(pass,
              &(struct about){.kind = "node",
@@ -318,23 +323,46 @@ compare_nodes(struct pass *pass)
     }
 }
 
+/* Only the first note of a fencing has its cause. Not every attempt gets a note, so the
+ * attempts are numbered. */
 static void
-compare_fences(struct pass *pass)
+fence_describe(const struct mu_state_fence *fence, const char *target, bool is_first,
+               char *text, size_t size)
 {
     static const char *const words[] = {
-        [MU_FENCE_RUNNING] = "requested",
+        [MU_FENCE_RUNNING] = "started",
         [MU_FENCE_PAUSING] = "failed, will be retried",
         [MU_FENCE_DONE] = "succeeded",
         [MU_FENCE_CANCELLED] = "cancelled, no longer needed",
     };
+    /* Else the reason is that of an earlier attempt. */
+    bool has_failed = fence->state == MU_FENCE_PAUSING && *fence->reason;
+    bool has_cause = is_first && *fence->cause;
+    /* A confirmation is stored as a sentence in place of the device. */
+    bool is_confirmed = strchr(fence->device, ' ');
+    char attempt[32] = "";
+
+    if (fence->attempt > 1 && fence->state != MU_FENCE_CANCELLED && !is_confirmed) {
+        mu_text_format(attempt, sizeof(attempt), ", attempt %" PRIu32, fence->attempt);
+    }
+    mu_text_format(text, size, "fencing of %s (%s)%s%s%s: %s%s%s%s%s", target, fence->action,
+                   *fence->device && !is_confirmed ? " with device " : "",
+                   is_confirmed ? "" : fence->device, attempt,
+                   is_confirmed ? fence->device : words[fence->state], has_failed ? ": " : "",
+                   has_failed ? fence->reason : "", has_cause ? "; cause: " : "",
+                   has_cause ? fence->cause : "");
+    mu_phrase_translate_in(text, size);
+}
+
+static void
+compare_fences(struct pass *pass)
+{
     struct mu_notes *history = pass->history;
 
     for (uint32_t i = 0; i < pass->state->fences_count; i++) {
         const struct mu_state_fence *one = &pass->state->fences[i];
         const char *target = mu_show_node(pass->state, one->target_id);
         struct seen_fence *seen = NULL;
-        /* Else it is that of an attempt before this one. */
-        bool has_failed = one->state == MU_FENCE_PAUSING && *one->reason;
         const struct link *cause = NULL;
         json_t *operation = NULL;
         struct link link;
@@ -356,12 +384,7 @@ compare_fences(struct pass *pass)
         }
         link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
                          one->attempt, (int)one->state);
-        mu_text_format(text, sizeof(text), "fencing of %s (%s)%s%s: %s%s%s%s%s",
-                       target, one->action, *one->device ? " by " : "",
-                       one->device, words[one->state], has_failed ? ": " : "",
-                       has_failed ? one->reason : "",
-                       *one->cause ? "; cause: " : "", one->cause);
-        mu_phrase_translate_in(text, sizeof(text));
+        fence_describe(one, target, !seen, text, sizeof(text));
         if (one->state == MU_FENCE_DONE) {
             operation =
                 json_pack("{s:s, s:i, s:b, s:I, s:s}", "task", one->action,
@@ -586,6 +609,9 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         history->trigger = link;
         mu_timeline_begin(history->timeline, link.id, node, one->op.resource,
                           pass->sight->wall_ms);
+        if (is_probe) {
+            mu_timeline_flag(history->timeline, link.id, "probe");
+        }
     }
     mu_text_format(reason, sizeof(reason), "%s", one->exit_reason);
     operation = json_pack(

@@ -120,7 +120,8 @@ add_waiting(struct report *report)
                           "if the missing nodes are powered off and will stay "
                           "off, run: muster cluster force-start",
             .clear = daemonless ? "muster cluster start --all"
-                                : "muster cluster force-start"});
+                                : "muster cluster force-start   (only if you have verified "
+                                  "that the missing nodes are powered off)"});
 }
 
 static void
@@ -275,38 +276,55 @@ add_cluster(struct report *report)
     }
 }
 
+/* Returns the command that confirms that a node is off, with its precondition. */
+static const char *
+confirmation_of(const struct report *report, uint32_t node_id)
+{
+    const struct mu_state *state = report->sight->state;
+
+    return mu_text_make(report->arena, "muster node clearstate %s   (%s)",
+                        mu_show_node(state, node_id),
+                        mu_state_find_member(state, node_id)
+                            ? "the node is still running: power it off first"
+                            : "only if you have verified that it is powered off");
+}
+
 static void
 add_unclean(struct report *report, const struct mu_state_node *node)
 {
     const struct mu_state *state = report->sight->state;
-    bool is_being_fenced = false;
+    const struct mu_state_fence *fence = NULL;
+    const char *cause;
 
     for (uint32_t i = 0; i < state->fences_count; i++) {
-        is_being_fenced =
-            is_being_fenced || (state->fences[i].target_id == node->id &&
-                                state->fences[i].ended_wall_ms == 0);
+        if (state->fences[i].target_id == node->id && state->fences[i].ended_wall_ms == 0) {
+            fence = &state->fences[i];
+        }
     }
+    cause = fence ? fence->cause : "";
     add(report,
         &(struct problem){
             .severity = ERROR,
             .what = node->name,
             .text = mu_state_find_member(state, node->id)
-                        ? "unclean: the node is online, but must be fenced"
+                        ? mu_text_make(report->arena,
+                                       "unclean: the node is online, but must be fenced%s%s",
+                                       *cause ? "; cause: " : "", cause)
                         : "unclean: the node was lost, and its resources might "
                           "still be "
                           "running",
             .next = state->config && !state->config->options.fencing_enabled
                         ? "fencing is disabled, so its resources are recovered "
                           "at once and might run on two nodes"
-                    : is_being_fenced
+                    : fence && fence->rounds > 0
+                        ? "fencing has failed and is being retried; its resources are "
+                          "recovered when fencing succeeds"
+                    : fence
                         ? "fencing is in progress; its resources are recovered "
                           "when fencing succeeds"
                         : "its resources are recovered when it is fenced or "
                           "confirmed off",
-            .clear = mu_text_make(report->arena,
-                                  "muster node clearstate %s   (only if you "
-                                  "have verified that it is powered off)",
-                                  node->name),
+            .clear = confirmation_of(report, node->id),
             .since_ms = node->since_ms});
 }
 
@@ -330,6 +348,39 @@ unseen_next(const struct report *report)
                         "%" PRId64 " s, because it might be running resources; "
                         "run \"muster cluster start\" on that node",
                         (left_ms + 999) / 1000);
+}
+
+static const char *
+attribute_of(const struct mu_state_node *node, const char *name)
+{
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        if (strcmp(node->attributes[i].name, name) == 0) {
+            return node->attributes[i].value;
+        }
+    }
+    return NULL;
+}
+
+/* Without any fence device, a fencing request waits while the node stays online. */
+static void
+add_pending_request(struct report *report, const struct mu_state_node *node)
+{
+    const char *value = attribute_of(node, "terminate");
+    bool is_requested = false;
+
+    if (!report->sight->plan || !report->sight->plan->lacks_fence_device || !value ||
+        mu_text_parse_bool(value, &is_requested) < 0 || !is_requested) {
+        return;
+    }
+    add(report,
+        &(struct problem){
+            .severity = NOTICE,
+            .what = node->name,
+            .text = "fencing was requested, but no fence device is configured",
+            .next = "the node is fenced as soon as you add a device, unless you withdraw the "
+                    "request",
+            .clear = mu_text_make(report->arena, "muster node status-attr %s delete terminate",
+                                  node->name)});
 }
 
 static void
@@ -374,10 +425,14 @@ add_nodes(struct report *report)
         case MU_NODE_STATE_DOWN:
             problem.text = node->was_fenced ? "offline: fenced or confirmed off"
                                             : "offline: shut down cleanly";
-            problem.next = "the node rejoins when musterd is started on it";
+            problem.next = node->was_fenced
+                               ? "if the node is powered off, boot it; it rejoins when musterd "
+                                 "is started on it"
+                               : "the node rejoins when musterd is started on it";
             break;
         case MU_NODE_STATE_LEAVING:
         case MU_NODE_STATE_ACTIVE:
+            add_pending_request(report, node);
             continue;
         }
         if (node->id == report->sight->outdated_id) {
@@ -389,6 +444,31 @@ add_nodes(struct report *report)
     }
 }
 
+static const char *
+fencing_next(const struct report *report, const struct mu_state_fence *fence, bool is_entry)
+{
+    const char *attempt =
+        fence->state == MU_FENCE_RUNNING
+            ? mu_text_make(report->arena, "attempt %" PRIu32 " is in progress", fence->attempt)
+            : mu_text_make(report->arena, "attempt %" PRIu32 " follows automatically",
+                           fence->attempt + 1);
+
+    if (is_entry) {
+        return mu_text_make(report->arena,
+                            "%s; resources that require unfencing cannot start on the node "
+                            "until it succeeds",
+                            attempt);
+    }
+    if (!*fence->device) {
+        return mu_text_make(report->arena, "%s; for details, run: muster fence check %s", attempt,
+                            mu_show_node(report->sight->state, fence->target_id));
+    }
+    return mu_text_make(report->arena,
+                        "%s; to correct the device, run: muster resource param %s set NAME "
+                        "VALUE; see muster-recovery(7)",
+                        attempt, fence->device);
+}
+
 static void
 add_fencing(struct report *report)
 {
@@ -397,11 +477,12 @@ add_fencing(struct report *report)
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *one = &state->fences[i];
         const char *target = mu_show_node(state, one->target_id);
+        const struct mu_state_node *node = mu_state_find_node(state, one->target_id);
 
         /* A node that waits to be let in runs: nobody is to call it off. */
         bool is_entry = strcmp(one->action, "on") == 0;
 
-        if (one->ended_wall_ms != 0 || !*one->reason || !target) {
+        if (one->ended_wall_ms != 0 || !*one->reason || !target || !node) {
             continue;
         }
         add(report,
@@ -413,23 +494,11 @@ add_fencing(struct report *report)
                     report->arena, "fencing (%s) of %s failed%s%s: %s",
                     one->action, target, *one->device ? " with device " : "",
                     one->device, one->reason),
-                .next = mu_text_make(
-                    report->arena,
-                    "attempt %" PRIu32 " follows automatically%s",
-                    one->attempt + 1,
-                    is_entry ? "; resources that require "
-                               "unfencing cannot start on the "
-                               "node until it succeeds"
-                             : "; to correct the device, run: "
-                               "muster resource param DEVICE set "
-                               "NAME VALUE; see muster-recovery(7)"),
-                .clear = is_entry
+                .next = fencing_next(report, one, is_entry),
+                /* The problem of an unclean node has this command already. */
+                .clear = is_entry || node->state == MU_NODE_STATE_UNCLEAN
                              ? NULL
-                             : mu_text_make(report->arena,
-                                            "muster node clearstate %s   (only "
-                                            "if you have verified that it is "
-                                            "powered off)",
-                                            target),
+                             : confirmation_of(report, one->target_id),
                 .since_ms = one->asked_wall_ms});
     }
 }
@@ -514,17 +583,6 @@ failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
         return words[failure->rc];
     }
     return mu_text_make(arena, "failed with exit code %" PRId32, failure->rc);
-}
-
-static const char *
-attribute_of(const struct mu_state_node *node, const char *name)
-{
-    for (uint32_t i = 0; i < node->attributes_count; i++) {
-        if (strcmp(node->attributes[i].name, name) == 0) {
-            return node->attributes[i].value;
-        }
-    }
-    return NULL;
 }
 
 /* The instance of 'resource' on 'node', or else any. */
@@ -618,24 +676,48 @@ lacks_copy(const struct report *report, const char *resource, const char *node)
     return has_stopped;
 }
 
+/* "monitor failed (3 times): the agent's reason". */
+static const char *
+failure_text(const struct mu_state_node *node, const struct mu_state_history *failure,
+             struct mu_arena *arena)
+{
+    const char *count = attribute_of(node, mu_failcount_name(arena, &failure->op));
+    bool is_probe = failure->op.interval_ms == 0 && strcmp(failure->op.name, "monitor") == 0;
+    bool is_repeated = count && strcmp(count, "1") != 0 && strcmp(count, "INFINITY") != 0;
+
+    return mu_text_make(arena, "%s %s%s%s%s", is_probe ? "probe" : failure->op.name,
+                        failure_words(failure, arena),
+                        is_repeated ? mu_text_make(arena, " (%s times)", count) : "",
+                        *failure->exit_reason ? ": " : "", failure->exit_reason);
+}
+
 static void
 add_failure(struct report *report, const struct mu_state_history *failure)
 {
     const struct mu_state_node *node =
         mu_state_find_node(report->sight->state, failure->node_id);
     struct mu_arena *arena = report->arena;
-    const char *words = failure_words(failure, arena);
-    const char *count;
     const struct mu_tree_item *instance;
     bool is_well;
 
     if (!node) {
         return;
     }
-    count = attribute_of(
-        node, mu_failcount_name(
-                  arena, &failure->op));
     instance = find_instance(report, failure->op.resource, node->name);
+    if (node->state == MU_NODE_STATE_UNCLEAN && instance && instance->is_unknown) {
+        /* A cleanup does not help: only fencing ends this state. */
+        add(report, &(struct problem){
+                        .severity = ERROR,
+                        .what = failure->op.resource,
+                        .node = node->name,
+                        .text = failure_text(node, failure, arena),
+                        .next = mu_text_make(arena,
+                                             "the resource might still be running; waiting for "
+                                             "the fencing of %s",
+                                             node->name),
+                        .since_ms = failure->changed_ms});
+        return;
+    }
     is_well = instance && !instance->reason && !instance->is_failed &&
               !instance->is_unknown && instance->nodes_count > 0 &&
               !lacks_copy(report, failure->op.resource, node->name);
@@ -647,26 +729,7 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                             : ERROR,
             .what = failure->op.resource,
             .node = node->name,
-            .text = mu_text_make(
-                arena, "%s %s%s%s%s%s%s",
-                failure->op.interval_ms == 0 &&
-                        strcmp(failure->op.name, "monitor") == 0
-                    ? "probe"
-                    : failure->op.name,
-                words,
-                count && strcmp(count, "1") != 0 &&
-                        strcmp(count, "INFINITY") != 0
-                    ? " ("
-                    : "",
-                count && strcmp(count, "1") != 0 &&
-                        strcmp(count, "INFINITY") != 0
-                    ? count
-                    : "",
-                count && strcmp(count, "1") != 0 &&
-                        strcmp(count, "INFINITY") != 0
-                    ? " times)"
-                    : "",
-                *failure->exit_reason ? ": " : "", failure->exit_reason),
+            .text = failure_text(node, failure, arena),
             .next = is_well ? mu_text_make(arena, "recovered: %s on %s",
                                            instance->role == MU_ROLE_PROMOTED
                                                ? "promoted"

@@ -76,6 +76,17 @@ mu_timeline_begin(struct mu_timeline *timeline, const char *id,
     shorten(timeline);
 }
 
+void
+mu_timeline_flag(struct mu_timeline *timeline, const char *id, const char *flag)
+{
+    size_t count = json_array_size(timeline->all);
+    json_t *last = count > 0 ? json_array_get(timeline->all, count - 1) : NULL;
+
+    if (mu_text_equal_or_null(json_string_value(json_object_get(last, "id")), id)) {
+        (void)json_object_set_new(last, flag, json_true());
+    }
+}
+
 static int64_t
 begun_ms(const json_t *one)
 {

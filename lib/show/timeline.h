@@ -38,6 +38,9 @@ void mu_timeline_fence(struct mu_timeline *timeline, const char *target,
 /* Marks the newest loss of 'node' as a split brain: the node had kept running. */
 void mu_timeline_split(struct mu_timeline *timeline, const char *node);
 
+/* Sets the field 'flag' of the timeline 'id' to true, if that timeline has just begun. */
+void mu_timeline_flag(struct mu_timeline *timeline, const char *id, const char *flag);
+
 /* A resource starts. */
 void mu_timeline_start(struct mu_timeline *timeline, int64_t wall_ms);
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
 #include "model/override.h"
@@ -121,16 +122,38 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
     }
 }
 
-static bool
-has_delay(const struct mu_finding_view *view, struct mu_arena *arena,
-          uint32_t device, const char *node)
-{
-    const struct mu_params_context context = {.config = view->snapshot->config,
-                                              .resource = device,
-                                              .now_ms = view->snapshot->now_ms};
+enum { HEAD_START_S = 15 }; /* The delay that a remedy suggests. */
 
-    return mu_device_delay_ms(arena, &context, "pcmk_delay_base", node) > 0 ||
-           mu_device_delay_ms(arena, &context, "pcmk_delay_max", node) > 0;
+/* How long the fencing of one node is delayed. */
+struct fence_delay {
+    int64_t ms;
+    bool is_random;
+    const char *device; /* The first device that can fence the node, or null. */
+};
+
+static struct fence_delay
+delay_of(const struct mu_finding_view *view, struct mu_arena *arena, const char *node)
+{
+    const struct mu_config *config = view->snapshot->config;
+    struct fence_delay delay = {0};
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_params_context context = {
+            .config = config, .resource = i, .now_ms = view->snapshot->now_ms};
+        int64_t base_ms;
+        int64_t max_ms;
+
+        if (!mu_device_is_enabled(config, i) || !mu_device_knows(arena, &context, node, NULL)) {
+            continue;
+        }
+        base_ms = mu_device_delay_ms(arena, &context, "pcmk_delay_base", node);
+        max_ms = mu_device_delay_ms(arena, &context, "pcmk_delay_max", node);
+        base_ms = max_ms > 0 && max_ms < base_ms ? max_ms : base_ms;
+        delay.ms = base_ms > delay.ms ? base_ms : delay.ms;
+        delay.is_random = delay.is_random || max_ms > base_ms;
+        delay.device = delay.device ? delay.device : config->resources[i].id;
+    }
+    return delay;
 }
 
 /* Two nodes that lose contact may both keep quorum and fence each other. */
@@ -139,38 +162,39 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_status *status = view->snapshot->status;
-    bool is_delayed = config->options.priority_fencing_delay_ms > 0;
-    bool has_device = false;
+    struct fence_delay delays[2] = {{0}};
+    const char *names[2] = {NULL};
     uint32_t count = 0;
+    uint32_t first;
 
     if (view->quorum && !view->quorum->is_two_node &&
         config->options.quorum_policy != MU_QUORUM_IGNORE) {
         return; /* At most one side keeps quorum. */
     }
     for (uint32_t n = 0; n < status->nodes_count; n++) {
-        if (status->nodes[n].is_remote) {
-            continue;
-        }
-        count++;
-        for (uint32_t i = 0; i < config->resources_count; i++) {
-            if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
-                config->resources[i].agent_class == MU_AGENT_FENCE) {
-                has_device = true;
-                is_delayed |=
-                    has_delay(view, findings->arena, i, status->nodes[n].name);
-            }
+        if (!status->nodes[n].is_remote && count++ < 2) {
+            names[count - 1] = status->nodes[n].name;
+            delays[count - 1] = delay_of(view, findings->arena, status->nodes[n].name);
         }
     }
-    if (config->options.fencing_enabled && count == 2 && has_device &&
-        !is_delayed) {
-        mu_finding_add(
-            findings, MU_RISK_MEDIUM, "pcmk_delay_base",
-            "set pcmk_delay_base for one node to more than the time that the "
-            "device needs to power off a node, or use a quorum device",
-            "fence race: if both nodes keep quorum in a network split, each "
-            "fences the other; the built-in delay of 5 s for one node is too "
-            "short for a device that needs longer to power off a node");
+    first = delays[0].device ? 0 : 1;
+    if (!config->options.fencing_enabled || count != 2 || !delays[first].device ||
+        config->options.priority_fencing_delay_ms > 0 || delays[0].is_random ||
+        delays[1].is_random || delays[0].ms != delays[1].ms) {
+        return;
     }
+    mu_finding_add(
+        findings, MU_RISK_MEDIUM, "pcmk_delay_base",
+        mu_text_make(findings->arena,
+                     "use a quorum device, or give %s a head start longer than a power-off "
+                     "takes: muster resource param %s set pcmk_delay_base %s:%llds",
+                     names[first], delays[first].device, names[first],
+                     (long long)(delays[first].ms / 1000 + HEAD_START_S)),
+        "fence race: in a network split, each node fences the other; %s",
+        delays[first].ms > 0
+            ? "the fencing delay is the same for both nodes, so both might be powered off"
+            : "one node has a built-in head start of 5 s, so both might be powered off if the "
+              "device takes longer than that");
 }
 
 /* Told once, for the node whose loss moves most. */
@@ -236,6 +260,48 @@ judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
     }
 }
 
+/* Returns the exit reason of a recorded failure of 'id', which may be empty; or null. */
+static const char *
+failure_of(const struct mu_status *status, const char *id)
+{
+    for (uint32_t n = 0; n < status->nodes_count; n++) {
+        for (uint32_t r = 0; r < status->nodes[n].resources_count; r++) {
+            const struct mu_status_resource *one = &status->nodes[n].resources[r];
+
+            for (uint32_t i = 0; strcmp(one->id, id) == 0 && i < one->ops_count; i++) {
+                /* A probe that finds the device running is also kept as a failure. */
+                if (one->ops[i].is_failure && one->ops[i].rc != 0) {
+                    return one->ops[i].exit_reason ? one->ops[i].exit_reason : "";
+                }
+            }
+        }
+    }
+    return NULL;
+}
+
+static void
+add_stopped_device(const struct mu_finding_view *view, uint32_t device, bool has_failed,
+                   struct mu_findings *findings)
+{
+    struct mu_arena *arena = findings->arena;
+    const char *id = view->snapshot->config->resources[device].id;
+    const char *reason = mu_phrase_translate(arena, failure_of(view->snapshot->status, id));
+
+    if (!mu_device_is_enabled(view->snapshot->config, device)) {
+        mu_finding_add(findings, MU_RISK_HIGH, id,
+                       mu_text_make(arena, "muster resource start %s", id),
+                       "the fence device is not running: it is disabled");
+    } else if (reason || has_failed) {
+        mu_finding_add(findings, MU_RISK_HIGH, id,
+                       mu_text_make(arena, "fix the cause, then run: muster resource cleanup %s", id),
+                       "the fence device is not running: it has failed%s%s",
+                       reason && *reason ? ": " : "", reason ? reason : "");
+    } else {
+        mu_finding_add(findings, MU_RISK_HIGH, id, mu_text_make(arena, "muster why %s", id),
+                       "the fence device is not running: no online node can run it");
+    }
+}
+
 /* A device is not at fault if quorum or an unclean node delays its start. */
 static void
 judge_device_state(const struct mu_finding_view *view, uint32_t device,
@@ -270,12 +336,7 @@ judge_device_state(const struct mu_finding_view *view, uint32_t device,
                        "pending");
         return;
     }
-    mu_finding_add(findings, MU_RISK_HIGH, id,
-                   mu_text_make(findings->arena,
-                                "muster why %s; muster resource cleanup %s", id,
-                                id),
-                   "the fence device is not running: it has failed, is "
-                   "disabled, or is not allowed on any online node");
+    add_stopped_device(view, device, has_failed, findings);
 }
 
 static void
@@ -432,7 +493,11 @@ mu_finding_sort(struct mu_findings *findings)
 static void
 judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
 {
-    if (!machine->is_member) {
+    if (machine->is_unclean) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, "muster status",
+                       "the node is unclean: it is not a cluster member until it has been fenced "
+                       "and has rejoined");
+    } else if (!machine->is_member) {
         mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
                        "start the node, then run \"muster check\" again",
                        "the node was not checked: it is not a cluster member");

@@ -30,8 +30,9 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
 
         if (name) {
             (void)json_array_append_new(
-                machines, json_pack("{s:s, s:b, s:n}", "node", name, "member",
-                                    is_member ? 1 : 0, "facts"));
+                machines, json_pack("{s:s, s:b, s:b, s:n}", "node", name, "member",
+                                    is_member ? 1 : 0, "unclean",
+                                    mu_field_is(node, "state", "unclean") ? 1 : 0, "facts"));
             *ret_members += is_member ? 1 : 0;
         }
     }
@@ -39,7 +40,8 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
     return code;
 }
 
-/* Takes the first answer of each node. */
+/* Takes the first answer of each node, and returns whether it was awaited. An unclean
+ * node that still runs answers too, but must not be counted in place of a member. */
 static bool
 answer_take(json_t *machines, const json_t *answer)
 {
@@ -57,7 +59,7 @@ answer_take(json_t *machines, const json_t *answer)
                 one, "offset_ms",
                 json_integer(mu_field_number(facts, "wall_ms") -
                              mu_tool_now_ms()));
-            return true;
+            return mu_field_is_true(one, "member");
         }
     }
     return false;

@@ -53,12 +53,15 @@ struct tally { /* Primitives below an item. */
 static void
 write_jobs(const struct page *page)
 {
+    const json_t *jobs = json_object_get(page->status, "jobs");
+    bool has_ended = mu_field_number(jobs, "failed") > 0 || mu_field_number(jobs, "lost") > 0;
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, page->text->arena);
     mu_muster_status_jobs(page->status, &text);
     if (text.length > 0) {
-        mu_text_buffer_add(page->text, "JOBS\n  %s   see: muster job list\n", text.data);
+        mu_text_buffer_add(page->text, "JOBS\n  %s   see: muster job list%s\n", text.data,
+                           has_ended ? " --all" : "");
     }
 }
 
@@ -257,6 +260,22 @@ age_of(const struct page *page, int64_t when_ms)
     return mu_arena_strdup(page->text->arena, text);
 }
 
+/* Wraps one step, but never within the command after "run: ", which is to be pasted. */
+static void
+write_step(const struct page *page, char *step, unsigned column, unsigned indent)
+{
+    char *run = strstr(step, "run: muster ");
+
+    if (!run || column + mu_table_length(step) <= page->view->width) {
+        mu_table_wrap(step, column, indent, page->view->width, page->text);
+        return;
+    }
+    run[strlen("run:")] = '\0';
+    mu_table_wrap(step, column, indent, page->view->width, page->text);
+    mu_text_buffer_add(page->text, "\n%*s%s", (int)indent, "",
+                       mu_text_clean(page->text->arena, run + strlen("run: "), MU_TEXT_LINE));
+}
+
 /* Writes each step of "first; second" on a line of its own, the first at 'column'. */
 static void
 write_steps(const struct page *page, const char *steps, unsigned column, unsigned indent)
@@ -265,10 +284,10 @@ write_steps(const struct page *page, const char *steps, unsigned column, unsigne
 
     for (char *end; (end = strstr(step, "; ")); step = end + 2, column = indent) {
         *end = '\0';
-        mu_table_wrap(step, column, indent + 2, page->view->width, page->text);
+        write_step(page, step, column, indent + 2);
         mu_text_buffer_add(page->text, "\n%*s", (int)indent, "");
     }
-    mu_table_wrap(step, column, indent + 2, page->view->width, page->text);
+    write_step(page, step, column, indent + 2);
     mu_text_buffer_append(page->text, "\n", 1);
 }
 
@@ -367,7 +386,9 @@ node_note(const struct page *page, const json_t *node)
         mu_text_buffer_add(&note, "%s%s", when ? " " : "", when ? when : "");
         mu_text_buffer_add(&note, "%s%s%s",
                            when && !page->view->is_utc ? " ago" : "",
-                           !device ? "" : mu_muster_status_is_confirmation(device) ? ": " : " by ",
+                           !device                                    ? ""
+                           : mu_muster_status_is_confirmation(device) ? ": "
+                                                                      : " with device ",
                            device ? device : "");
         if (mu_field_text(one, "cause")) {
             mu_text_buffer_add(&note, " (%s)", mu_field_text(one, "cause"));
@@ -831,6 +852,9 @@ mu_muster_status_nodes(const json_t *status, const char *state,
 {
     const json_t *nodes = json_object_get(status, "nodes");
     bool are_hidden = mu_field_is_true(status, "nodes_hidden");
+    /* A node that waits for the cluster to start is up, but not online. */
+    bool counts_waiting = strcmp(state, "up") == 0 &&
+                          mu_field_text(json_object_get(status, "cluster"), "waiting_for");
     const json_t *node;
     size_t online = 0;
     size_t i;
@@ -840,7 +864,9 @@ mu_muster_status_nodes(const json_t *status, const char *state,
     }
     json_array_foreach(nodes, i, node)
     {
-        online += mu_field_is_true(node, "online") ? 1 : 0;
+        bool is_up = counts_waiting && mu_field_is_true(node, "pending");
+
+        online += is_up || mu_field_is_true(node, "online") ? 1 : 0;
     }
     return mu_text_make(arena, "%zu of %zu %snodes %s", online,
                         json_array_size(nodes), are_hidden ? "visible " : "",

@@ -310,3 +310,19 @@ mu_snapshot_get_state(struct mu_tool *tool, struct mu_state **ret_state,
                                     "run \"muster status\"")
                : MU_TOOL_OK;
 }
+
+bool
+mu_snapshot_is_confirmed_off(struct mu_tool *tool, const char *node)
+{
+    enum { WAIT_MS = 2000 };
+    const struct mu_state_node *found = NULL;
+    struct mu_state *state = NULL;
+    uint32_t coordinator;
+
+    if (!tool->file && mu_snapshot_try(tool, WAIT_MS, &state, &coordinator)) {
+        found = mu_state_find_node_by_name(state, node);
+    }
+    /* A full history might have dropped the node's fencing. */
+    return found && found->state == MU_NODE_STATE_DOWN && found->was_fenced &&
+           state->fences_count < MU_STATE_FENCES_MAX;
+}

@@ -43,6 +43,9 @@ const struct mu_snapshot *mu_snapshot_try(struct mu_tool *tool,
                                           struct mu_state **ret_state,
                                           uint32_t *ret_coordinator);
 
+/* Returns whether 'node', of which no fencing is recorded, is down by a confirmation. */
+bool mu_snapshot_is_confirmed_off(struct mu_tool *tool, const char *node);
+
 /* As mu_snapshot_get(), and plans for it, with reasons. When parameters were changed,
  * earlier configurations are looked at, where these are known. */
 MU_NODISCARD int mu_snapshot_plan(struct mu_tool *tool,

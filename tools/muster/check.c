@@ -22,8 +22,8 @@
 #include "tools/muster/commands.h"
 #include "whatif/finding.h"
 
-/* The remedy of a finding that validation reports. */
-static const char edit_remedy[] = "muster configure edit";
+/* The remedy of a finding that validation reports, followed by the object's ID if any. */
+static const char edit_command[] = "muster configure edit";
 
 struct check {
     struct mu_tool *tool;
@@ -129,6 +129,7 @@ machine_read(struct check *check, struct mu_machine *machine,
 
     machine->node = mu_field_text(answer, "node");
     machine->is_member = mu_field_is_true(answer, "member");
+    machine->is_unclean = mu_field_is_true(answer, "unclean");
     machine->has_answered = json_is_object(facts);
     machine->offset_ms = mu_field_number(answer, "offset_ms");
     machine->version = mu_field_text(facts, "version");
@@ -206,11 +207,15 @@ judge_language(struct check *check, const struct mu_doc *doc)
     (void)(mu_validate(&rules, doc, &options, &report) != 0);
     mu_accounts_check(check->tool, doc, &report);
     for (size_t i = 0; i < report.count; i++) {
+        const char *object = report.items[i].object;
+        const char *remedy = object ? mu_text_make(&check->tool->arena, "%s %s", edit_command, object)
+                                    : edit_command;
+
         mu_finding_add(&check->findings,
                        report.items[i].severity == MU_REPORT_ERROR
                            ? MU_RISK_HIGH
                            : MU_RISK_MEDIUM,
-                       "configuration", edit_remedy, "%s",
+                       "configuration", remedy, "%s",
                        report.items[i].text);
     }
 }
@@ -291,9 +296,11 @@ write_findings(const struct check *check)
             mu_output_format(", %s", one->nodes.items[k]);
         }
         mu_output_format(": %s\n", one->text);
-        /* A validation message can end with a more specific remedy. */
-        if (one->remedy != edit_remedy || !strstr(one->text, "; ")) {
+        if (strncmp(one->remedy, edit_command, strlen(edit_command)) != 0) {
             mu_output_format("        %s\n", one->remedy);
+        } else if (!strstr(one->text, "; ")) {
+            /* Else the validation message ends with a more specific remedy. */
+            mu_output_format("        to correct the configuration, run: %s\n", one->remedy);
         }
     }
     if (check->access.count > 0) {

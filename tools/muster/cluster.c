@@ -29,10 +29,14 @@ write_tolerance(struct mu_tool *tool, const json_t *status)
     const char *verdict = mu_muster_status_verdict(status);
 
     if (json_is_object(votes)) {
-        mu_output_format("Votes:         %lld of %lld, %lld needed\n",
+        mu_output_format("Votes:         %lld of %lld, %lld needed%s\n",
                          (long long)mu_field_number(votes, "total"),
                          (long long)mu_field_number(votes, "expected"),
-                         (long long)mu_field_number(votes, "quorum"));
+                         (long long)mu_field_number(votes, "quorum"),
+                         mu_field_text(cluster, "waiting_for") &&
+                                 mu_field_number(votes, "total") >= mu_field_number(votes, "quorum")
+                             ? " once the cluster has started"
+                             : "");
     }
     if (device) {
         mu_output_format("Quorum device: %s\n", device);

@@ -43,16 +43,39 @@ write_chained(const struct mu_tool *tool, const json_t *note)
                      cause ? arrow : "", cause ? " " : "", cause ? cause : "");
 }
 
+/* Returns the text of a note without "configuration", which its kind already shows. */
+static const char *
+text_beside_kind(const json_t *note)
+{
+    static const char prefix[] = "configuration ";
+    const char *text = mu_field_text(note, "text");
+
+    if (text && mu_field_is(note, "kind", "configuration") &&
+        strncmp(text, prefix, strlen(prefix)) == 0) {
+        return text + strlen(prefix);
+    }
+    return text ? text : "";
+}
+
+/* Returns how a timeline began, as the predicate of its node or resource. */
+static const char *
+beginning_of(const json_t *timeline)
+{
+    if (mu_field_text(timeline, "resource")) {
+        return mu_field_is_true(timeline, "probe") ? "failed its probe" : "failed";
+    }
+    return mu_field_is_true(timeline, "was_online") ? "became unclean" : "lost";
+}
+
 static void
 write_note(const struct mu_tool *tool, const json_t *note)
 {
     const char *at = mu_field_text(note, "at");
     const char *kind = mu_field_text(note, "kind");
-    const char *text = mu_field_text(note, "text");
 
     (void)tool;
     mu_output_format("%-24s  %-13s %s\n", at ? at : "", kind ? kind : "",
-                     text ? text : "");
+                     text_beside_kind(note));
 }
 
 static void
@@ -95,7 +118,7 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
 
         mu_output_format("  %-10s %s%s%s %s at %s", id ? id : "?",
                          resource ? resource : "", resource ? " on " : "",
-                         node ? node : "?", resource ? "failed" : "lost",
+                         node ? node : "?", beginning_of(one),
                          lost ? lost : "?");
         for (size_t j = 0; j < sizeof(steps) / sizeof(steps[0]); j++) {
             const json_t *ms = json_object_get(one, steps[j].name);
@@ -212,15 +235,15 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
     (void)tool;
     mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"),
                      resource ? resource : "", resource ? " on " : "",
-                     node ? node : "?", resource ? "failed" : "lost",
+                     node ? node : "?", beginning_of(one),
                      mu_field_text(one, "lost"));
     write_fence_cause(one);
     json_array_foreach(json_object_get(one, "steps"), i, step)
     {
-        mu_output_format("  %8lld ms  %-10s %s\n",
+        mu_output_format("  %8lld ms  %-13s %s\n",
                          (long long)mu_field_number(step, "after_ms"),
                          mu_field_text(step, "kind"),
-                         mu_field_text(step, "text"));
+                         text_beside_kind(step));
     }
     if (json_is_integer(settled)) {
         mu_output_format("  %8lld ms  cluster idle\n",

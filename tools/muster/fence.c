@@ -35,9 +35,7 @@ print_node(const json_t *node)
                          text ? text : "ok");
     }
     if (json_array_size(ways) == 0) {
-        mu_output_format(
-            "  no fence device can fence this node; add it to pcmk_host_list "
-            "or pcmk_host_map of a device\n");
+        mu_output_line("  no fence device was found for this node");
     }
     if (mu_field_text(node, "hint")) {
         mu_output_format("  %s\n", mu_field_text(node, "hint"));

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "crm/edit.h"
+#include "replica/fence.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
@@ -15,9 +16,12 @@
 #include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
+#include "tools/common/snapshot.h"
 #include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
+
+enum { STATE_WAIT_MS = 2000 };
 
 /* A change of nodes in the configuration. */
 struct node_change {
@@ -346,6 +350,27 @@ mu_muster_node_maintenance(struct mu_tool *tool, int argc, char **argv)
     return code ? code : mu_cib_edit_run(tool, change_nodes, &change);
 }
 
+/* The request is accepted without a device, and takes effect when there is one. */
+static void
+warn_unfenceable(struct mu_tool *tool, const char *name)
+{
+    const struct mu_state_node *node = NULL;
+    const struct mu_fence_way *ways;
+    struct mu_state *state = NULL;
+    uint32_t coordinator;
+
+    if (mu_snapshot_try(tool, STATE_WAIT_MS, &state, &coordinator)) {
+        node = mu_state_find_node_by_name(state, name);
+    }
+    if (node && node->state != MU_NODE_STATE_DOWN &&
+        mu_fence_ways(state, node->id, &tool->arena, &ways) == 0) {
+        mu_tool_warn(tool,
+                     "no fence device can fence node \"%s\"; the request stays pending, and "
+                     "the node is fenced as soon as a device can fence it; see \"muster status\"",
+                     name);
+    }
+}
+
 int
 mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
 {
@@ -361,7 +386,15 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
                             argv[0]);
     }
     code = mu_request_send(tool, "fence", (const char *[]){"node", argv[0], NULL});
-    return code ? code : mu_client_settle(tool);
+    if (code || tool->is_dry_run) {
+        return code;
+    }
+    if (!tool->is_json && !tool->is_quiet) {
+        mu_output_format("fencing of node \"%s\" requested\n", argv[0]);
+        (void)fflush(stdout);
+    }
+    warn_unfenceable(tool, argv[0]);
+    return mu_client_settle(tool);
 }
 
 int

@@ -37,7 +37,7 @@ struct answer {
     bool is_about_one;
     struct mu_text_buffer text;
     json_t *json;    /* Array of instances, actions or nodes. */
-    json_t *fencing; /* The cluster's fencings, oldest first; null: not read. */
+    json_t *status;  /* The daemon's reply to "status"; null: not read. */
 };
 
 /* An action that is asked for. */
@@ -394,22 +394,42 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
     (void)json_object_set_new(object, "actions", actions);
 }
 
-/* Reads them when they are first needed; a file has none. */
+/* Reads the status when it is first needed; that of a file is empty. */
+static const json_t *
+status_get(struct answer *answer)
+{
+    if (!answer->status &&
+        (answer->tool->file ||
+         mu_client_ask(answer->tool, json_pack("{s:s}", "request", "status"), &answer->status))) {
+        json_decref(answer->status);
+        answer->status = json_object();
+    }
+    return answer->status;
+}
+
+/* Returns the cluster's fencings, oldest first, or null. */
 static const json_t *
 fencing_get(struct answer *answer)
 {
-    json_t *status = NULL;
+    return json_object_get(status_get(answer), "fencing");
+}
 
-    if (!answer->fencing && !answer->tool->file &&
-        !mu_client_ask(answer->tool, json_pack("{s:s}", "request", "status"),
-                       &status)) {
-        answer->fencing = json_incref(json_object_get(status, "fencing"));
+/* Returns the cause of a node's pending fencing, or null. To the scheduler, a node that is
+ * being fenced has left the cluster, whatever the cause was. */
+static const char *
+pending_cause(struct answer *answer, const char *node)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(fencing_get(answer), i, one)
+    {
+        if (mu_field_is(one, "target", node) && !mu_field_text(one, "ended") &&
+            !mu_field_is(one, "action", "on")) {
+            return mu_field_text(one, "cause");
+        }
     }
-    json_decref(status);
-    if (!answer->fencing) {
-        answer->fencing = json_array();
-    }
-    return answer->fencing;
+    return NULL;
 }
 
 static bool
@@ -461,13 +481,19 @@ answer_node(struct answer *answer, uint32_t node)
     json_t *fencings;
     size_t count;
 
+    if (cause && pending_cause(answer, name)) {
+        cause = pending_cause(answer, name);
+    }
     mu_text_buffer_add(&answer->text, "%s: %s%s%s\n", name,
                        state ? state : "the node is online",
                        cause ? ", because " : "", cause ? cause : "");
     fencings = write_fencings(answer, name, NULL);
     count = json_array_size(fencings);
     if (count == 0) {
-        mu_text_buffer_add(&answer->text, "  no fencing has been recorded\n");
+        mu_text_buffer_add(&answer->text, "  no fencing has been recorded%s\n",
+                           mu_snapshot_is_confirmed_off(answer->tool, name)
+                               ? "; the node was confirmed off manually or by a forced start"
+                               : "");
     } else if (!cause) {
         cause = mu_field_text(json_array_get(fencings, count - 1), "cause");
     }
@@ -487,6 +513,22 @@ node_find(const struct answer *answer, const char *name)
         }
     }
     return MU_PLAN_NONE;
+}
+
+/* Writes each alternative on a line of its own, so that it can be pasted. */
+static void
+write_remedy(struct answer *answer, const char *remedy)
+{
+    static const char cleanup[] = "muster resource cleanup ";
+    static const char between[] = "; or: ";
+
+    mu_text_buffer_add(&answer->text, "  remedy: %s",
+                       strncmp(remedy, cleanup, strlen(cleanup)) == 0 ? "fix the cause, then run: "
+                                                                      : "");
+    for (const char *end; (end = strstr(remedy, between)); remedy = end + strlen(between)) {
+        mu_text_buffer_add(&answer->text, "%.*s\n      or: ", (int)(end - remedy), remedy);
+    }
+    mu_text_buffer_add(&answer->text, "%s\n", remedy);
 }
 
 static void
@@ -511,8 +553,14 @@ answer_instance(struct answer *answer, uint32_t instance)
     (void)json_object_set_new(object, "sentence", json_string(sentence));
     write_nodes(answer, instance, object);
     write_cost(answer, about->id, object);
+    if (remedy && about->current != MU_PLAN_NONE &&
+        pending_cause(answer, node_name(answer, about->current))) {
+        remedy = mu_text_make(answer->why.arena,
+                              "wait until %s is fenced; if fencing fails, run: muster fence check %s",
+                              node_name(answer, about->current), node_name(answer, about->current));
+    }
     if (remedy) {
-        mu_text_buffer_add(&answer->text, "  remedy: %s\n", remedy);
+        write_remedy(answer, remedy);
         (void)json_object_set_new(object, "remedy", json_string(remedy));
     }
     write_actions(answer, instance, object);
@@ -860,6 +908,25 @@ answer_words(struct answer *answer, int argc, char **argv)
     return code;
 }
 
+/* Before the cluster starts, the plan only reflects that nothing is known. */
+static void
+print_answer(struct answer *answer)
+{
+    const char *awaited =
+        mu_field_text(json_object_get(status_get(answer), "cluster"), "waiting_for");
+
+    if (!awaited) {
+        mu_output_print(answer->text.data ? answer->text.data : "");
+        return;
+    }
+    mu_output_format("the cluster has not started%s%s\n"
+                     "  the state of all resources is unknown, and nothing is scheduled\n"
+                     "  remedy: start the missing nodes; only if they are powered off and will "
+                     "stay off, run:\n"
+                     "    muster cluster force-start\n",
+                     *awaited ? ": it is waiting for " : "", awaited);
+}
+
 int
 mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -879,9 +946,9 @@ mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
     answer.json = json_array();
     code = answer_words(&answer, argc, argv);
     if (!code && !mu_tool_answer(tool, json_incref(answer.json))) {
-        mu_output_print(answer.text.data ? answer.text.data : "");
+        print_answer(&answer);
     }
     json_decref(answer.json);
-    json_decref(answer.fencing);
+    json_decref(answer.status);
     return code;
 }
