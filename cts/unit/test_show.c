@@ -867,6 +867,19 @@ START_TEST(a_node_that_cannot_be_fenced_has_the_failure_of_its_device)
 }
 END_TEST
 
+START_TEST(a_resource_that_is_down_is_not_counted_again_as_a_risk)
+{
+    const struct mu_resilience_answer outlook = {
+        .is_current = true, .nodes = 3, .lost_nodes = 1, .text = "web is already down"};
+
+    sight.outlook = &outlook;
+    ck_assert_str_eq(problem_field("resilience", "severity"), "notice");
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
+    ck_assert_str_eq(problem_field("web", "severity"), "error");
+    ck_assert_str_eq(problem_field("resilience", "severity"), "(none)");
+}
+END_TEST
+
 START_TEST(a_blocked_failure_is_an_error_even_if_the_resource_is_disabled)
 {
     fail_web();
@@ -1041,6 +1054,7 @@ main(void)
     tcase_add_test(tcase, without_a_configuration_the_nodes_are_shown);
     tcase_add_test(tcase, without_a_configuration_tickets_are_shown);
     tcase_add_loop_test(tcase, broken_utf8_is_replaced_byte_by_byte, 0, 9);
+    tcase_add_test(tcase, a_resource_that_is_down_is_not_counted_again_as_a_risk);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

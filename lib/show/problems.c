@@ -34,6 +34,7 @@ struct report {
     struct mu_arena *arena;
     json_t *problems;
     bool is_degraded;
+    bool has_error;
 };
 
 struct problem {
@@ -58,6 +59,7 @@ add(struct report *report, const struct problem *problem)
     static const char *const words[] = {"error", "warning", "notice"};
 
     report->is_degraded = report->is_degraded || problem->severity != NOTICE;
+    report->has_error = report->has_error || problem->severity == ERROR;
     (void)json_array_append_new(
         report->problems,
         json_pack(
@@ -1039,13 +1041,14 @@ add_warnings(struct report *report)
 }
 
 /* Nothing is wrong yet: a notice. Where only one node is there, everybody knows
- * what its loss means. */
+ * what its loss means. Beside an error, the notice would only repeat that error. */
 static void
 add_outlook(struct report *report)
 {
     const struct mu_resilience_answer *outlook = report->sight->outlook;
 
-    if (outlook && outlook->is_current && outlook->nodes > 1 && outlook->lost_nodes > 0) {
+    if (!report->has_error && outlook && outlook->is_current && outlook->nodes > 1 &&
+        outlook->lost_nodes > 0) {
         add(report,
             &(struct problem){.severity = NOTICE,
                               .what = "resilience",
