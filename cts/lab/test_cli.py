@@ -114,6 +114,20 @@ class Cli(LabTest):
         self.good("resource", "cleanup", "a", "--wait")
         self.assertEqual(self.status()["problems"], [])
 
+    def test_waiting_names_what_failed_meanwhile(self):
+        done = self.done("configure", "primitive", "a", "ocf:heartbeat:Dummy", "params",
+                         "state=/proc/none/a", "--wait")
+        self.assertRegex(done.stderr, r'warning: resource "a" on node "node\d": start failed')
+        self.assertNotIn("failed", self.done("resource", "stop", "a", "--wait").stderr)
+        self.good("resource", "cleanup", "a", "--wait")
+        done = self.tool("job", "submit", "--wait", "--", "sh", "-c", "exit 3")
+        self.assertEqual(done.returncode, 3)
+        self.assertIn("(sh): failed with exit status 3; ", done.stderr)
+        self.assertIn("failed with exit status 3", self.good("job", "list", "--all"))
+        done = self.done("job", "submit", "--node", "node9", "--", "true")
+        self.good("job", "cancel", done.stdout.strip())
+        self.assertIn('node "node9" not found', done.stderr)
+
     def test_a_mended_parameter_brings_the_cluster_to_rest(self):
         """The failures of before were cleared in one plan after the other, and
         nothing ever was at rest."""

@@ -232,6 +232,8 @@ primitive fabric stonith:fence_fabric \\
             problem["node"] == "node1" and "no light" in problem["text"]
             for problem in self.lab.muster_status("node3").get("problems", [])),
             "the cluster finds out by itself")
+        self.assertIn("(blocked: node1 cannot be fenced: ",
+                      self.good("simulate", "node-down", "node1", node="node3"))
         done = self.tool("fence", "check", "--format", "json")
         self.assertEqual(done.returncode, 4, done.stderr)
         nodes = {node["node"]: node for node in json.loads(done.stdout)["nodes"]}

@@ -122,7 +122,7 @@ class WhatIfTest(OnFile):
             "db runs on n1 because location db-on-n1 prefers n1 (+100) not "
             "on n3: location ban-db-n3 forbids it next choice: n2 (score 0)",
             text)
-        self.assertIn("its stickiness on the current node is 10", text)
+        self.assertIn("it is already there (stickiness 10)", text)
         self.assertIn("(+100)\n    not on n3: location ban-db-n3 forbids it\n    next choice",
                       self.good("why", "db"))
 
@@ -187,7 +187,7 @@ class WhatIfTest(OnFile):
     def test_a_lost_node_moves_services_and_costs_time(self):
         """The first question of an operator."""
         text = self.good("simulate", "node-down", "n1")
-        self.assertIn("1. node-down n1\n  reboot node n1: it is no longer "
+        self.assertIn("1. node-down n1\n  fence n1 (reboot): it is no longer "
                       "part of the cluster\n", text)
         self.assertIn("start db on n2: node n1 must be fenced: it is no "
                       "longer part of the cluster\n    db moves from n1\n", text)
@@ -252,6 +252,8 @@ class WhatIfTest(OnFile):
         self.assertIn("(blocked: no working device can fence node n1)",
                       text)
         self.assertNotIn("n1 -> n2", text)
+        self.assertEqual(text.count("fence n1 (reboot)"), 1)
+        self.assertIn("  Not recovered:\n    db: no working device can fence node n1\n", text)
 
     def test_quorum_goes_with_the_nodes(self):
         """Of three nodes one is not enough."""

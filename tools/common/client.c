@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "base/time.h"
 #include "client/connection.h"
 #include "model/ringconf.h"
 #include "tools/common/error.h"
@@ -161,6 +163,76 @@ mu_client_sign(const struct mu_tool *tool, json_t *request)
     }
 }
 
+json_t *
+mu_client_try_status(void)
+{
+    json_t *request = json_pack("{s:s}", "request", "status");
+    struct mu_connection *ipc = NULL;
+    struct mu_errbuf err = {0};
+    json_t *answer = NULL;
+    json_t *status = NULL;
+
+    if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) == 0 &&
+        mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err) == 0) {
+        status = json_incref(json_object_get(answer, "result"));
+    }
+    mu_connection_close(ipc);
+    json_decref(answer);
+    json_decref(request);
+    return status;
+}
+
+/* The status lists the instances of a clone as "ID:NUMBER". */
+static bool
+is_resource(const json_t *status, const char *id)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const char *its = mu_field_text(one, "id");
+
+        if (id && its && strncmp(its, id, strlen(id)) == 0 && strchr(":", its[strlen(id)])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An idle cluster may have given up. Among the problems of a resource, only a failed
+ * operation has both a node and a time. */
+static void
+warn_of_failures(struct mu_tool *tool)
+{
+    json_t *status = mu_client_try_status();
+    const json_t *first = NULL;
+    const json_t *one;
+    size_t more = 0;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "problems"), i, one)
+    {
+        const char *since = mu_field_text(one, "since");
+        int64_t since_ms;
+
+        if (since && mu_time_parse(since, &since_ms) == 0 && since_ms >= tool->started_ms &&
+            mu_field_text(one, "node") && is_resource(status, mu_field_text(one, "what"))) {
+            more += first != NULL;
+            first = first ? first : one;
+        }
+    }
+    if (first) {
+        mu_tool_warn(tool, "resource \"%s\" on node \"%s\": %s%s; run \"muster status\"",
+                     mu_field_text(first, "what"), mu_field_text(first, "node"),
+                     mu_field_text(first, "text"),
+                     more > 0 ? mu_text_make(&tool->arena, " (and %zu more failure%s)", more,
+                                             more == 1 ? "" : "s")
+                              : "");
+    }
+    json_decref(status);
+}
+
 int
 mu_client_settle(struct mu_tool *tool)
 {
@@ -175,6 +247,9 @@ mu_client_settle(struct mu_tool *tool)
         return mu_tool_fail(tool, "timed out waiting for the cluster to become "
                                   "idle; run \"muster plan\" to see the "
                                   "pending actions");
+    }
+    if (!code) {
+        warn_of_failures(tool);
     }
     return code;
 }

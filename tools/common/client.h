@@ -36,6 +36,10 @@ MU_NODISCARD int mu_client_ask_on(struct mu_tool *tool,
                                   int64_t timeout_ms,
                                   struct mu_client_answer *answer);
 
+/* Returns the status, a new reference, for a remark that the command can do without: null,
+ * and no message, if the daemon does not give it. */
+json_t *mu_client_try_status(void);
+
 /* Fails if the user named a file, so that an answer of the cluster is never taken
  * for that of the file. Every connection that is opened here checks this. A shadow
  * copy and Pacemaker's commands may use the cluster. Returns an exit code. */

@@ -65,6 +65,7 @@ struct mu_tool {
     bool is_partial;     /* Set when ACLs hide a part of the cluster's CIB. */
     bool is_status_hidden; /* Set when that part includes status that a plan needs. */
     int64_t timeout_ms;  /* --timeout; -1: not given. */
+    int64_t started_ms;  /* When the command began, by the wall clock. */
     int rest_count;      /* So many of the words came after "--". */
     unsigned width;      /* Columns of the terminal. */
     bool is_color;

@@ -324,6 +324,19 @@ submit(struct mu_tool *tool, json_t *request, uint64_t *ret_id)
     return code;
 }
 
+/* Not an error: the node may be added later. 'name' may be null. */
+static void
+warn_of_node(struct mu_tool *tool, const char *name)
+{
+    json_t *status = name ? mu_client_try_status() : NULL;
+    const json_t *nodes = json_object_get(status, "nodes");
+
+    if (json_array_size(nodes) > 0 && !mu_field_find(nodes, "name", name)) {
+        mu_tool_warn(tool, "node \"%s\" not found; the job waits until that node joins", name);
+    }
+    json_decref(status);
+}
+
 int
 mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
 {
@@ -356,6 +369,7 @@ mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
         json_decref(form.job);
         return form.code;
     }
+    warn_of_node(tool, mu_field_text(form.job, "node"));
     requests = json_pack("[{s:s, s:o}]", "request", "job-submit", "job", form.job);
     form.code = tool->is_dry_run ? mu_job_preview_show(tool, requests)
                                  : submit(tool, json_array_get(requests, 0), &id);

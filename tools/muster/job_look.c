@@ -30,6 +30,7 @@ enum {
     RESTART_MS = 10000, /* How long the daemon may be away. */
     RECONNECT_MS = 100,
     ENDS_SHOWN_MAX = 20, /* Without --full. */
+    REASONS_MAX = 50,    /* Failed jobs whose reason the list shows. */
 };
 
 bool
@@ -230,6 +231,90 @@ mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
     write_table(&table);
 }
 
+static const char *
+end_of(struct mu_tool *tool, const json_t *end)
+{
+    const char *text = mu_field_text(end, "text");
+    long long code = mu_field_number(end, "code");
+    const char *how = "lost when its node failed";
+
+    if (mu_field_is(end, "how", "exited")) {
+        how = code == 0 ? "done"
+                        : mu_text_make(&tool->arena,
+                                       "failed with exit status %lld", code);
+    } else if (mu_field_is(end, "how", "signalled")) {
+        how = mu_text_make(&tool->arena, "killed by signal %lld", code);
+    } else if (mu_field_is(end, "how", "late")) {
+        how = "killed at its time limit";
+    } else if (mu_field_is(end, "how", "refused")) {
+        how = "could not start";
+    } else if (mu_field_is(end, "how", "stopped")) {
+        how = "stopped";
+    }
+    return mu_text_make(
+        &tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
+        mu_field_is_true(end, "final")       ? ""
+        : mu_field_is(end, "how", "refused") ? "; trying other nodes"
+                                             : "; will be restarted");
+}
+
+static int
+end_code(const json_t *end)
+{
+    int code = (int)mu_field_number(end, "code");
+
+    if (mu_field_is(end, "how", "exited")) {
+        return code;
+    }
+    if (mu_field_is(end, "how", "signalled")) {
+        return CODE_SIGNAL + code;
+    }
+    return mu_field_is(end, "how", "late") ? CODE_LATE : CODE_NO_OUTCOME;
+}
+
+/* Returns the result of the first task that failed for good, or null. */
+static const json_t *
+failed_end(const json_t *job)
+{
+    const json_t *end;
+    size_t i;
+
+    json_array_foreach(json_object_get(job, "ends"), i, end)
+    {
+        if (mu_field_is_true(end, "final") && end_code(end) != 0) {
+            return end;
+        }
+    }
+    return NULL;
+}
+
+/* The list has no results of tasks, so each failed job takes a request. */
+static void
+reasons_add(struct mu_tool *tool, const json_t *jobs)
+{
+    size_t count = 0;
+
+    for (size_t i = json_array_size(jobs); i-- > 0 && count < REASONS_MAX;) {
+        json_t *job = json_array_get(jobs, i);
+        json_t *answer = NULL;
+        const json_t *end;
+
+        if (!mu_field_is(job, "state", "ended") ||
+            mu_field_number(json_object_get(job, "parts"), "failed") == 0) {
+            continue;
+        }
+        count++;
+        if (ask(tool, (uint64_t)mu_field_number(job, "id"), true, &answer)) {
+            return;
+        }
+        end = failed_end(json_array_get(json_object_get(answer, "jobs"), 0));
+        if (end) {
+            (void)json_object_set_new(job, "reason", json_string(end_of(tool, end)));
+        }
+        json_decref(answer);
+    }
+}
+
 int
 mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
 {
@@ -252,6 +337,7 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
     if (mu_tool_answer(tool, json_pack("{s:O}", "jobs", jobs))) {
         ; /* All is said. */
     } else if (json_array_size(jobs) > 0) {
+        reasons_add(tool, jobs);
         mu_job_look_write(tool, jobs, "State");
     } else {
         mu_output_line(is_all
@@ -366,33 +452,6 @@ needs_of(struct mu_tool *tool, json_t *needs)
     return text.data;
 }
 
-static const char *
-end_of(struct mu_tool *tool, const json_t *end)
-{
-    const char *text = mu_field_text(end, "text");
-    long long code = mu_field_number(end, "code");
-    const char *how = "lost when its node failed";
-
-    if (mu_field_is(end, "how", "exited")) {
-        how = code == 0 ? "done"
-                        : mu_text_make(&tool->arena,
-                                       "failed with exit status %lld", code);
-    } else if (mu_field_is(end, "how", "signalled")) {
-        how = mu_text_make(&tool->arena, "killed by signal %lld", code);
-    } else if (mu_field_is(end, "how", "late")) {
-        how = "killed at its time limit";
-    } else if (mu_field_is(end, "how", "refused")) {
-        how = "could not start";
-    } else if (mu_field_is(end, "how", "stopped")) {
-        how = "stopped";
-    }
-    return mu_text_make(
-        &tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
-        mu_field_is_true(end, "final")       ? ""
-        : mu_field_is(end, "how", "refused") ? "; trying other nodes"
-                                             : "; will be restarted");
-}
-
 static void
 write_runs(struct mu_tool *tool, const json_t *job)
 {
@@ -487,38 +546,22 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
 
 /* ---- Its end --------------------------------------------------------------------------- */
 
+/* What a job that has ended returns, see job_look.h. Warns unless that is 0. */
 static int
-end_code(const json_t *end)
-{
-    int code = (int)mu_field_number(end, "code");
-
-    if (mu_field_is(end, "how", "exited")) {
-        return code;
-    }
-    if (mu_field_is(end, "how", "signalled")) {
-        return CODE_SIGNAL + code;
-    }
-    return mu_field_is(end, "how", "late") ? CODE_LATE : CODE_NO_OUTCOME;
-}
-
-/* What a job that has ended returns, see job_look.h. */
-static int
-outcome_of(const json_t *job)
+outcome_of(struct mu_tool *tool, const json_t *job)
 {
     const json_t *parts = json_object_get(job, "parts");
-    const json_t *end;
-    size_t i;
+    const json_t *end = failed_end(job);
+    long long id = mu_field_number(job, "id");
+    enum mu_table_color color;
 
     if (mu_field_number(parts, "ok") == mu_field_number(parts, "all")) {
         return MU_TOOL_OK;
     }
-    json_array_foreach(json_object_get(job, "ends"), i, end)
-    {
-        if (mu_field_is_true(end, "final") && end_code(end) != 0) {
-            return end_code(end);
-        }
-    }
-    return CODE_NO_OUTCOME;
+    mu_tool_warn(tool, "job %lld (%s): %s; run \"muster job show %lld\"", id,
+                 mu_field_text(job, "name"), end ? end_of(tool, end) : state_of(job, &color),
+                 id);
+    return end ? end_code(end) : CODE_NO_OUTCOME;
 }
 
 static void
@@ -611,7 +654,7 @@ wait_for(struct mu_tool *tool, uint64_t id, int64_t until_ms, int *ret_outcome)
         }
         job = json_array_get(json_object_get(answer, "jobs"), 0);
         if (mu_field_is(job, "state", "ended")) {
-            *ret_outcome = outcome_of(job);
+            *ret_outcome = outcome_of(tool, job);
             json_decref(answer);
             return MU_TOOL_OK;
         }

@@ -325,6 +325,7 @@ run_line(const struct mu_tool *start, int argc, char **argv)
     int count = 0;
     int code;
 
+    tool.started_ms = mu_tool_now_ms();
     if (strcmp(name, "crm") == 0) {
         tool.program = "crm";
     }

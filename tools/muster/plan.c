@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "explain/why.h"
+#include "show/hazard.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/output.h"
@@ -158,6 +159,22 @@ mu_muster_plan_run(struct mu_tool *tool, int argc, char **argv)
     return mu_cib_edit_run(tool, change, &load);
 }
 
+/* The CIB contains neither the jobs nor the results of fence checks. */
+static int
+simulate_live(struct mu_tool *tool, struct mu_span cib, int argc, char **argv)
+{
+    json_t *status = mu_client_try_status();
+    struct mu_simulation simulation = {
+        .tool = tool,
+        .jobs = mu_job_look_running(tool),
+        .facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena)};
+    int code = mu_muster_simulate_live(&simulation, cib, argc, argv);
+
+    json_decref(simulation.jobs);
+    json_decref(status);
+    return code;
+}
+
 /* Without a file the state is the live one. */
 int
 mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
@@ -166,7 +183,6 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
     const char *when = mu_arguments_text(tool, "--time");
     struct mu_cib_edit edit;
     int count = 1; /* The first word is the file. */
-    json_t *jobs;
     int code;
 
     for (int i = 0; i < argc; i++) {
@@ -218,11 +234,7 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
     }
     mu_cib_edit_prune(&edit);
     mu_cib_edit_close(&edit);
-    jobs = mu_job_look_running(tool);
-    code = mu_muster_simulate_live(
-        tool, (struct mu_span){(const unsigned char *)edit.before,
-                               edit.before_size},
-        jobs, count - 1, words + 1);
-    json_decref(jobs);
-    return code;
+    return simulate_live(
+        tool, (struct mu_span){(const unsigned char *)edit.before, edit.before_size},
+        count - 1, words + 1);
 }

@@ -197,9 +197,8 @@ mu_muster_simulate_run(struct mu_tool *tool, int argc, char **argv)
 }
 
 int
-mu_muster_simulate_live(struct mu_tool *tool, struct mu_span cib,
-                        json_t *jobs, int argc, char **argv)
+mu_muster_simulate_live(struct mu_simulation *simulation, struct mu_span cib, int argc,
+                        char **argv)
 {
-    return run(&(struct mu_simulation){.tool = tool, .jobs = jobs}, NULL, cib,
-               argc, argv);
+    return run(simulation, NULL, cib, argc, argv);
 }

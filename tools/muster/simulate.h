@@ -18,12 +18,7 @@
 #include "model/snapshot.h"
 #include "sched/plan.h"
 #include "tools/common/tool.h"
-
-/* The command for 'cib', the state that the cluster has now, and the 'jobs' that
- * run there, or null; 'argv' is what happens. Returns an exit code. */
-MU_NODISCARD int mu_muster_simulate_live(struct mu_tool *tool,
-                                         struct mu_span cib, json_t *jobs,
-                                         int argc, char **argv);
+#include "whatif/audit.h"
 
 /* A cluster to which things happen. */
 struct mu_simulation {
@@ -33,7 +28,13 @@ struct mu_simulation {
     bool is_check; /* Only whether the words make sense. */
     bool has_told; /* A step was printed. */
     json_t *jobs;  /* That run now; null: none, or a file is looked at. */
+    struct mu_audit_facts facts; /* What a live cluster knows about its fencing. */
 };
+
+/* The command for 'cib', the state that the cluster has now; 'argv' is what happens. The
+ * caller sets the tool, the jobs and the facts. Returns an exit code. */
+MU_NODISCARD int mu_muster_simulate_live(struct mu_simulation *simulation, struct mu_span cib,
+                                         int argc, char **argv);
 
 /* Returns how many words an event takes that begins with argv[0], itself
  * included; 0: that is no event. */

@@ -38,6 +38,26 @@ is_quiet(const struct mu_plan *plan)
     return true;
 }
 
+/* Returns why the node cannot be fenced, or null. */
+static const char *
+fence_obstacle(const struct mu_simulation *simulation, uint32_t node)
+{
+    struct mu_arena *arena = &simulation->tool->arena;
+    const char *name = simulation->snapshot->status->nodes[node].name;
+
+    if (!mu_audit_is_fenceable(arena, simulation->snapshot, node, simulation->broken)) {
+        return mu_text_make(arena, "no working device can fence node %s", name);
+    }
+    for (uint32_t i = 0; i < simulation->facts.faults_count; i++) {
+        const struct mu_audit_fault *fault = &simulation->facts.faults[i];
+
+        if (fault->fencing && strcmp(fault->node, name) == 0) {
+            return mu_text_make(arena, "%s cannot be fenced: %s", name, fault->fencing);
+        }
+    }
+    return NULL;
+}
+
 /* Why actions cannot be done: what waits for the fencing of a node that nothing
  * can fence waits for ever. */
 static const char *const *
@@ -51,13 +71,8 @@ obstacles_find(const struct step *step, const struct mu_plan *plan)
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        if (action->kind == MU_ACTION_FENCE &&
-            action->task != MU_TASK_FENCE_ON &&
-            !mu_audit_is_fenceable(arena, simulation->snapshot, action->node,
-                                   simulation->broken)) {
-            obstacles[i] = mu_text_make(
-                arena, "no working device can fence node %s",
-                simulation->snapshot->status->nodes[action->node].name);
+        if (action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON) {
+            obstacles[i] = fence_obstacle(simulation, action->node);
         }
     }
     mu_plan_propagate(plan, obstacles);
@@ -214,6 +229,48 @@ changes_tell(const struct step *step, json_t *changes)
     }
 }
 
+/* Returns what blocks the start or promotion of the instance, or null. */
+static const char *
+start_obstacle(const struct mu_plan *plan, const char *const *obstacles,
+               const struct mu_plan_placement *place)
+{
+    const char *id = place->instance ? place->instance : place->resource;
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (obstacles[i] && action->kind == MU_ACTION_RESOURCE &&
+            (action->task == MU_TASK_START || action->task == MU_TASK_PROMOTE) &&
+            strcmp(action->instance ? action->instance : action->op.resource, id) == 0) {
+            return obstacles[i];
+        }
+    }
+    return NULL;
+}
+
+/* What the scheduler would recover, if only the fencing worked. */
+static void
+blocked_tell(const struct step *step, json_t *waiting)
+{
+    const struct mu_plan *last = step->last;
+    const char *const *obstacles = obstacles_find(step, last);
+    bool has_any = false;
+
+    for (uint32_t i = 0; i < last->after_count; i++) {
+        const char *id = last->instances[last->after[i].index].id;
+        const char *obstacle = start_obstacle(last, obstacles, &last->after[i]);
+
+        if (obstacle && waiting) {
+            (void)json_array_append_new(
+                waiting, json_pack("{s:s, s:s}", "rsc", id, "reason", obstacle));
+        } else if (obstacle) {
+            mu_output_format("%s    %s: %s\n", has_any ? "" : "  Not recovered:\n", id,
+                             obstacle);
+            has_any = true;
+        }
+    }
+}
+
 /* What shall run and does not in the end, and why. Instances of clones count
  * when they were there before. */
 static void
@@ -277,6 +334,10 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     }
     step.first = plan;
     for (unsigned round = 0; round < ROUNDS_MAX && !is_quiet(plan); round++) {
+        if (round > 0 && is_quiet(mu_plan_without(&simulation->tool->arena, plan,
+                                                  obstacles_find(&step, plan)))) {
+            break; /* Only blocked actions are left, and they have been listed. */
+        }
         round_do(&step, plan);
         plan = mu_annotate_plan(&simulation->tool->arena, simulation->snapshot,
                                 MU_SCHED_AHEAD | MU_SCHED_IDLE);
@@ -289,6 +350,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     }
     changes_tell(&step, changes);
     waiting_tell(&step, waiting);
+    blocked_tell(&step, waiting);
     if (steps) {
         (void)json_array_append_new(
             steps,

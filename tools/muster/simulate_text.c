@@ -136,23 +136,29 @@ mu_muster_simulate_print_action(const struct mu_snapshot *snapshot,
 {
     const char *id = action->instance ? action->instance : action->op.resource;
     const char *word = mu_plan_word(action->task, action->op.name);
+    bool is_fencing = action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON;
+    int64_t interval_ms = action->op.interval_ms;
 
     if (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0) {
         word = "probe";
     } else if (action->task == MU_TASK_FENCE_ON) {
         word = "unfence";
     }
-    mu_output_format("  %s", word);
+    mu_output_format("  %s", is_fencing ? "fence" : word);
     if (id) {
         mu_output_format(" %s", id);
     }
     if (action->node != MU_PLAN_NONE) {
-        mu_output_format(" %s%s",
-                         action->kind == MU_ACTION_FENCE ? "node " : "on ",
+        mu_output_format(" %s%s", action->kind == MU_ACTION_FENCE ? "" : "on ",
                          snapshot->status->nodes[action->node].name);
     }
-    if (action->op.interval_ms > 0) {
-        mu_output_format(" every %" PRId64 " ms", action->op.interval_ms);
+    if (is_fencing) {
+        mu_output_format(" (%s)", word);
+    }
+    if (interval_ms > 0) {
+        mu_output_format(" every %" PRId64 " %s",
+                         interval_ms % 1000 ? interval_ms : interval_ms / 1000,
+                         interval_ms % 1000 ? "ms" : "s");
     }
     if (action->in_flight) {
         mu_output_format(" (in progress)");
