@@ -46,11 +46,11 @@ Resources go down if
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
-  node n1 is in maintenance: 1 down, 2 moved
+  node n1 is put in standby: 1 down, 2 moved
     c: no node can run it
       on n2, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
-  node n2 is in maintenance: 1 down, 2 moved
+  node n2 is put in standby: 1 down, 2 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
@@ -58,7 +58,7 @@ Resources go down if
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n2, it needs memory=6 but the free capacity is 4
-  node n3 is in maintenance: 1 down, 1 moved
+  node n3 is put in standby: 1 down, 1 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n2, it needs memory=6 but the free capacity is 4

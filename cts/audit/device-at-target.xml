@@ -55,11 +55,11 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 is in maintenance: 1 moved
+  node n1 is put in standby: 1 moved
   node n2 fails
   node n3 fails
-  node n2 is in maintenance
-  node n3 is in maintenance
+  node n2 is put in standby
+  node n3 is put in standby
 
 3 more scenarios without new findings; use -v to show them
 -->

@@ -51,7 +51,7 @@ Resources go down if
       on n1, location ban-disk-n1 forbids it
       on n2, location ban-disk-n2 forbids it
       on n3, its fail count (INFINITY) has reached migration-threshold
-  node n3 is in maintenance: 2 down
+  node n3 is put in standby: 2 down
     app: disk: on n1, location ban-disk-n1 forbids it
       colocation app-with-disk keeps app with disk, which cannot run
     disk: no node can run it
@@ -73,8 +73,8 @@ The cluster is degraded if
 All resources remain available if
   node n1 fails
   node n2 fails
-  node n1 is in maintenance
-  node n2 is in maintenance
+  node n1 is put in standby
+  node n2 is put in standby
 
 2 more scenarios without new findings; use -v to show them
 -->

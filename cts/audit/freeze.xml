@@ -55,9 +55,9 @@ All resources remain available if
   node n1 fails: 1 moved
   node n2 fails: 1 moved
   node n3 fails: 1 moved
-  node n1 is in maintenance: 1 moved
-  node n2 is in maintenance: 1 moved
-  node n3 is in maintenance: 1 moved
+  node n1 is put in standby: 1 moved
+  node n2 is put in standby: 1 moved
+  node n3 is put in standby: 1 moved
 
 3 more scenarios without new findings; use -v to show them
 -->

@@ -43,10 +43,10 @@ Recovery is not guaranteed if
   node n3 fails
     not tolerated: n3 cannot be fenced (no fence device is configured for it)
 
-All resources remain available if
-  node n1 is in maintenance
-  node n2 is in maintenance
-  node n3 is in maintenance
+No further resources go down if
+  node n1 is put in standby
+  node n2 is put in standby
+  node n3 is put in standby
 
 3 more scenarios without new findings; use -v to show them
 -->

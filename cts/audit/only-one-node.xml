@@ -46,7 +46,7 @@ Resources go down if
       on n1, location ban-web-n1 forbids it
       on n2, its fail count (INFINITY) has reached migration-threshold
       on n3, location ban-web-n3 forbids it
-  node n2 is in maintenance: 1 down
+  node n2 is put in standby: 1 down
     web: no node can run it
       on n1, location ban-web-n1 forbids it
       on n3, location ban-web-n3 forbids it
@@ -60,9 +60,9 @@ The cluster is degraded if
 
 All resources remain available if
   node n1 fails: 1 moved
-  node n1 is in maintenance: 1 moved
+  node n1 is put in standby: 1 moved
   node n3 fails
-  node n3 is in maintenance
+  node n3 is put in standby
 
 3 more scenarios without new findings; use -v to show them
 -->

@@ -62,15 +62,15 @@ The cluster is degraded if
     db: 4 of 5 instances remain
   resource db fails on its current node: 1 degraded
     db: 4 of 5 instances remain
-  node n1 is in maintenance: 1 degraded
+  node n1 is put in standby: 1 degraded
     db: 4 of 5 instances remain
-  node n2 is in maintenance: 1 degraded
+  node n2 is put in standby: 1 degraded
     db: 4 of 5 instances remain
-  node n3 is in maintenance: 1 degraded
+  node n3 is put in standby: 1 degraded
     db: 4 of 5 instances remain
-  node n4 is in maintenance: 1 degraded
+  node n4 is put in standby: 1 degraded
     db: 4 of 5 instances remain
-  node n5 is in maintenance: 1 degraded
+  node n5 is put in standby: 1 degraded
     db: 4 of 5 instances remain
 
 9 more scenarios without new findings; use -v to show them

@@ -50,10 +50,10 @@ All resources remain available if
     web: moved only to rebalance the cluster; set resource-stickiness=1 to keep
       it in place
   node n2 fails: 1 moved
-  node n1 is in maintenance: 1 moved
-  node n2 is in maintenance: 1 moved
+  node n1 is put in standby: 1 moved
+  node n2 is put in standby: 1 moved
   node n3 fails
-  node n3 is in maintenance
+  node n3 is put in standby
 
 1 more scenario without new findings; use -v to show it
 -->

@@ -61,11 +61,11 @@ All resources remain available if
   node n3 fails: 1 moved
     web: moved only to rebalance the cluster; set resource-stickiness=1 to keep
       it in place
-  node n1 is in maintenance: 1 moved
-  node n3 is in maintenance: 1 moved
+  node n1 is put in standby: 1 moved
+  node n3 is put in standby: 1 moved
   node n2 fails
   fence device disk fails
-  node n2 is in maintenance
+  node n2 is put in standby
 
 1 more scenario without new findings; use -v to show it
 -->

@@ -36,9 +36,9 @@ The cluster is degraded if
 
 All resources remain available if
   node n2 fails: 1 moved
-  node n2 is in maintenance: 1 moved
+  node n2 is put in standby: 1 moved
   node n1 fails
-  node n1 is in maintenance
+  node n1 is put in standby
 
 1 more scenario without new findings; use -v to show it
 -->

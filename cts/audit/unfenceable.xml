@@ -48,10 +48,10 @@ The cluster is degraded if
 
 All resources remain available if
   node n1 fails: 1 moved
-  node n1 is in maintenance: 1 moved
-  node n3 is in maintenance: 1 moved
+  node n1 is put in standby: 1 moved
+  node n3 is put in standby: 1 moved
   node n2 fails
-  node n2 is in maintenance
+  node n2 is put in standby
 
 4 more scenarios without new findings; use -v to show them
 -->

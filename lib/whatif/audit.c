@@ -677,6 +677,9 @@ lost_text(struct trial *trial, uint32_t primitive)
 {
     const struct mu_snapshot *snapshot = trial->snapshot;
 
+    if (trial->lost_count > 0 && trial->lost_count >= trial->audit->members) {
+        return "no other node is online";
+    }
     if (!snapshot->is_quorate) {
         return mu_text_make(
             trial->arena, "the remaining nodes have no quorum (%u of %u votes)",
@@ -886,7 +889,7 @@ mu_audit_event_text(struct mu_arena *arena, const struct mu_audit *audit,
         return mu_text_make(arena, "fence device %s fails",
                             config->resources[event.first].id);
     case MU_AUDIT_MAINTENANCE:
-        return mu_text_make(arena, "node %s is in maintenance",
+        return mu_text_make(arena, "node %s is put in standby",
                             node_name(audit, event.first));
     }
     mu_unreachable();

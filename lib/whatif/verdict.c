@@ -61,6 +61,7 @@ struct search {
     struct mu_arena scratch;
     uint32_t *online; /* Indexes into status->nodes. */
     uint32_t online_count;
+    bool has_fault;
 };
 
 /* The result is valid until the next call. */
@@ -148,6 +149,7 @@ nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
     const char *first;
 
     fault = fault ? fault : service_fault(arena, audit);
+    search->has_fault = fault != NULL;
     first = fault;
     for (uint32_t i = 0; i < audit->events_count; i++) {
         uint32_t node = audit->events[i].first;
@@ -185,6 +187,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
     mu_arena_init(&search.scratch, scratch_size_max);
     cause = nodes_try(arena, &search, causes);
     verdict->causes = causes;
+    verdict->has_fault = search.has_fault;
     verdict->tolerates = cause ? 0 : tolerates_pairs(&search) ? 2 : 1;
     while (verdict->tolerates >= 2 &&
            tolerates_sets(arena, &search, verdict->tolerates + 1)) {

@@ -22,6 +22,7 @@ struct mu_verdict {
     const char *const *causes; /* Like status->nodes: why the failure of this
                            node alone is not tolerated. Null where it is, and
                            for a node that is not online. */
+    bool has_fault;     /* Something is down, blocked or unclean already. */
 };
 
 /* Returns the verdict on the cluster of 'audit', on 'arena'. 'known' is null,

@@ -224,40 +224,52 @@ write_event(struct report *report, uint32_t index)
     }
 }
 
+enum section { SECTION_LOST, SECTION_DEGRADED, SECTION_UNSURE, SECTION_KEPT, SECTIONS_COUNT };
+
+static enum section
+section_of(const struct report *report, uint32_t index)
+{
+    enum mu_audit_level level = report->run->outcomes[index]->level;
+
+    return level == MU_AUDIT_LOST                             ? SECTION_LOST
+           : level == MU_AUDIT_DEGRADED                       ? SECTION_DEGRADED
+           : mu_field_text(report->run->rows[index], "cause") ? SECTION_UNSURE
+                                                              : SECTION_KEPT;
+}
+
 static void
 write_text(struct report *report)
 {
-    static const char *const headings[] = {
-        [MU_AUDIT_LOST] = "\n"
-                          "Resources go down if",
-        [MU_AUDIT_DEGRADED] = "\n"
-                              "The cluster is degraded if",
-        [MU_AUDIT_KEPT] = "\n"
-                          "All resources remain available if",
+    const struct mu_verdict *verdict = report->run->summary.verdict;
+    const char *const headings[] = {
+        [SECTION_LOST] = "Resources go down if",
+        [SECTION_DEGRADED] = "The cluster is degraded if",
+        [SECTION_UNSURE] = "Recovery is not guaranteed if",
+        [SECTION_KEPT] = verdict->has_fault ? "No further resources go down if"
+                                            : "All resources remain available if",
     };
-    const char *shown = NULL;
 
-    mu_table_paint(report->tool->is_color, MU_TABLE_BOLD,
-                   report->run->summary.verdict->text, &report->text);
+    mu_table_paint(report->tool->is_color, MU_TABLE_BOLD, verdict->text, &report->text);
     mu_text_buffer_add(&report->text, "\n");
-    for (uint32_t i = 0; i < report->count; i++) {
-        uint32_t index = index_of(report, report->order[i]);
-        const char *heading =
-            report->order[i]->level == MU_AUDIT_KEPT &&
-                    mu_field_text(report->run->rows[index], "cause")
-                ? "\n"
-                  "Recovery is not guaranteed if"
-                : headings[report->order[i]->level];
+    for (enum section section = SECTION_LOST; section < SECTIONS_COUNT; section++) {
+        bool has_heading = false;
 
-        if (is_folded(report, index)) {
-            report->folded++;
-            continue;
+        for (uint32_t i = 0; i < report->count; i++) {
+            uint32_t index = index_of(report, report->order[i]);
+
+            if (section_of(report, index) != section) {
+                continue;
+            }
+            if (is_folded(report, index)) {
+                report->folded++;
+                continue;
+            }
+            if (!has_heading) {
+                mu_text_buffer_add(&report->text, "\n%s\n", headings[section]);
+                has_heading = true;
+            }
+            write_event(report, index);
         }
-        if (!shown || strcmp(heading, shown) != 0) {
-            shown = heading;
-            mu_text_buffer_add(&report->text, "%s\n", heading);
-        }
-        write_event(report, index);
     }
     if (report->folded > 0) {
         mu_text_buffer_add(&report->text,
