@@ -36,6 +36,22 @@ class Script(InShell):
         self.assertIn("primitive a", done.stdout)
         self.assertIn('id="a"', self.content())
 
+    def test_roles_are_checked_at_the_commit(self):
+        primitive = f"primitive %s {DUMMY} op monitor interval=5s role=Promoted\n"
+        done = self.run_script(primitive % "a" + primitive % "b" +
+                               "clone c a meta promotable=true\n", "configure")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stderr.count("never runs"), 1, done.stderr)
+        self.assertIn('"b": the monitor operation for role Promoted never runs', done.stderr)
+
+    @needs_agents
+    def test_only_close_names_are_suggested(self):
+        done = self.run_script("primitive web ocf:heartbeat:Dumy\n", "configure")
+        self.assertIn('not installed on this node; did you mean "Dummy"?', done.stderr)
+        for verb in ("configure delete", "resource stop"):
+            self.assertIn('did you mean "web"?', self.run_script(f"{verb} wbe\n").stderr)
+            self.assertNotIn("did you mean", self.run_script(f"{verb} dbb\n").stderr)
+
     def test_dry_run_previews_all_statements_together(self):
         before = self.content()
         done = self.run_script(f"primitive a {DUMMY}\ngroup g a\n", "--dry-run", "configure")

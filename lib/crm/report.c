@@ -190,7 +190,7 @@ mu_report_nearest(const char *word, const char *const *candidates, size_t count)
 {
     const char *nearest = NULL;
     size_t length = strlen(word);
-    unsigned least = (unsigned)(length < 3 ? 1 : length / 3 + 1);
+    unsigned least = (unsigned)(length < 5 ? 1 : length / 3 + 1);
 
     if (length == 0 || length > DISTANCE_LENGTH_MAX) {
         return NULL;

@@ -119,7 +119,9 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
     struct mu_report found;
 
     mu_report_init(&found, &verify->arena);
-    mu_role_check(config, verify->options->now_ms, &found);
+    if (verify->options->roles != MU_VERIFY_ROLES_LATER) {
+        mu_role_check(config, verify->options->now_ms, &found);
+    }
     mu_agent_check(config, verify->options->now_ms, &found);
     mu_twin_check(config, &found);
     mu_opposite_check(config, &found);
@@ -897,21 +899,25 @@ missing_report(struct verify *verify, const char *id,
     const char *class = mu_doc_get(source, "class");
     const char *provider = mu_doc_get(source, "provider");
     const char *type = mu_doc_get(source, "type");
+    const char *hint = mu_report_hint(
+        verify->report, verify->options->nearest
+                            ? verify->options->nearest(&verify->arena, class, provider, type)
+                            : NULL);
 
     if (verify->options->may_lack_agents) {
         mu_report_warning(verify->report, NULL, id,
                           "resource \"%.80s\": agent %s:%s%s%s is not "
-                          "installed on this node",
+                          "installed on this node%s",
                           id, class, provider ? provider : "",
-                          provider ? ":" : "", type);
+                          provider ? ":" : "", type, hint);
         return;
     }
     verify->is_wrong |=
         mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
                         "resource \"%.80s\": agent %s:%s%s%s is not installed "
-                        "on this node",
+                        "on this node%s",
                         id, class, provider ? provider : "",
-                        provider ? ":" : "", type) < 0;
+                        provider ? ":" : "", type, hint) < 0;
 }
 
 static void
@@ -1198,6 +1204,9 @@ subject_make(struct mu_arena *arena, enum mu_kind kind, const struct mu_doc_elem
                        : kind == MU_KIND_NONE         ? "object"
                                                       : mu_kinds_info(kind)->keyword;
 
+    if (name && strcmp(name, "cib-bootstrap-options") == 0) {
+        return "cluster properties";
+    }
     if (!name || kind == MU_KIND_FENCING) {
         return noun;
     }
@@ -1408,6 +1417,15 @@ mu_verify_config(const struct mu_doc *cib,
 
     mu_assert(report->arena);
     mu_arena_init(&verify.arena, SIZE_MAX);
+    if (options->roles == MU_VERIFY_ROLES_ONLY) {
+        const struct mu_config *config;
+
+        if (mu_config_read(&verify.arena, cib, MU_CONFIG_STRICT, &config, NULL) == 0) {
+            mu_role_check(config, options->now_ms, report);
+        }
+        mu_arena_done(&verify.arena);
+        return 0;
+    }
     r = mu_workspace_open(&verify.workspace, &verify.arena, cib, report);
     while (r == 0 && (object = mu_workspace_next(&verify.workspace, object))) {
         if (is_wanted(&verify, object)) {

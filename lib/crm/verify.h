@@ -53,9 +53,22 @@ typedef const char *mu_verify_program_fn(struct mu_arena *arena, const char *pat
  * mu_params_check_unit_stop() takes it. */
 typedef int64_t mu_verify_unit_stop_fn(struct mu_arena *arena, const char *type);
 
+/* Returns the installed agent whose name is most like 'type', on 'arena', or null. */
+typedef const char *mu_verify_nearest_fn(struct mu_arena *arena, const char *class,
+                                         const char *provider, const char *type);
+
+/* Whether a role exists may depend on a statement that is still to come. */
+enum mu_verify_roles {
+    MU_VERIFY_ROLES_TOO,
+    MU_VERIFY_ROLES_LATER, /* Omit the findings about roles. */
+    MU_VERIFY_ROLES_ONLY,  /* Report only those. */
+};
+
 struct mu_verify_options {
+    enum mu_verify_roles roles;
     mu_verify_agent_fn *agent; /* Null: agents are not checked. */
     void *context;             /* Handed to 'agent'. */
+    mu_verify_nearest_fn *nearest; /* Null: no agent is suggested. */
     mu_verify_program_fn *program; /* Null: programs are not looked for. */
     mu_verify_unit_stop_fn *unit_stop; /* Null: stop timeouts are not checked. */
     const char *const *names;  /* Objects to look at; null: all. */

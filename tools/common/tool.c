@@ -17,6 +17,7 @@
 #include "base/encoding.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "model/names.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "tools/common/capture.h"
@@ -27,7 +28,6 @@ enum {
     WIDTH_DEFAULT = 100,
     WIDTH_MIN = 40,
     WIDTH_MAX = 400,
-    WORD_LENGTH_MAX = 64,
     WARNINGS_COUNT_MAX = 20,
     DECOMPRESS_MS = 60000,
 };
@@ -205,46 +205,14 @@ mu_tool_ask(const struct mu_tool *tool, const char *question)
            (line[0] == 'y' || line[0] == 'Y');
 }
 
-/* Levenshtein distance without regard to case. */
-static unsigned
-distance(const char *a, const char *b)
-{
-    unsigned row[WORD_LENGTH_MAX + 1];
-    size_t length_a = strlen(a);
-    size_t length_b = strlen(b);
-
-    if (length_a > WORD_LENGTH_MAX || length_b > WORD_LENGTH_MAX) {
-        return WORD_LENGTH_MAX;
-    }
-    for (unsigned j = 0; j <= length_b; j++) {
-        row[j] = j;
-    }
-    for (unsigned i = 1; i <= length_a; i++) {
-        unsigned diagonal = row[0];
-
-        row[0] = i;
-        for (unsigned j = 1; j <= length_b; j++) {
-            unsigned above = row[j];
-            unsigned cost = strncasecmp(&a[i - 1], &b[j - 1], 1) ? 1 : 0;
-            unsigned best = diagonal + cost;
-
-            best = above + 1 < best ? above + 1 : best;
-            best = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
-            row[j] = best;
-            diagonal = above;
-        }
-    }
-    return row[length_b];
-}
-
 const char *
 mu_tool_nearest(const char *word, const char *const *words)
 {
     const char *nearest = NULL;
-    unsigned best = (unsigned)strlen(word) / 3 + 1;
+    unsigned best = strlen(word) < 5 ? 1 : (unsigned)strlen(word) / 3 + 1;
 
     for (; *words; words++) {
-        unsigned far = distance(word, *words);
+        unsigned far = mu_names_distance(word, *words, best + 1);
 
         if (far <= best && (!nearest || far < best)) {
             best = far;

@@ -10,13 +10,29 @@
 
 enum { WARNINGS_COUNT_MAX = 20 };
 
+static const char *
+agent_nearest(struct mu_arena *arena, const char *class, const char *provider,
+              const char *type)
+{
+    struct mu_agents_list types = {0};
+    const char *nearest;
+
+    if (strcmp(class, "ocf") == 0 || strcmp(class, "stonith") == 0) {
+        types = mu_agents_types(arena, class, provider);
+    }
+    nearest = mu_report_nearest(type, types.names, types.count);
+    return nearest && strcmp(nearest, type) != 0 ? nearest : NULL;
+}
+
 int
 mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
             const struct mu_validate_options *options, struct mu_report *report)
 {
     struct mu_verify_options verify = {
+        .roles = options->roles,
         .agent = mu_agent_rules_find,
         .context = rules,
+        .nearest = agent_nearest,
         .program = mu_agent_rules_program,
         .unit_stop = options->skips_unit_stops ? NULL : mu_agents_unit_stop_ms,
         .names = options->name ? &options->name : NULL,
@@ -77,12 +93,11 @@ mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *d
     warn_more(tool, count);
 }
 
-void
-mu_validate_warn_new(struct mu_tool *tool, const char *name,
-                     const struct mu_doc *before, const struct mu_doc *after)
+static void
+warn_new(struct mu_tool *tool, struct mu_validate_options options,
+         const struct mu_doc *before, const struct mu_doc *after)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
-    struct mu_validate_options options = {.name = name, .may_lack_agents = true};
     struct mu_report old = {0};
     struct mu_report new;
     struct mu_index known;
@@ -103,4 +118,27 @@ mu_validate_warn_new(struct mu_tool *tool, const char *name,
         }
     }
     warn_more(tool, count);
+}
+
+enum mu_verify_roles
+mu_validate_roles(const struct mu_tool *tool)
+{
+    return tool->draft ? MU_VERIFY_ROLES_LATER : MU_VERIFY_ROLES_TOO;
+}
+
+void
+mu_validate_warn_new(struct mu_tool *tool, const char *name,
+                     const struct mu_doc *before, const struct mu_doc *after)
+{
+    warn_new(tool,
+             (struct mu_validate_options){
+                 .name = name, .may_lack_agents = true, .roles = mu_validate_roles(tool)},
+             before, after);
+}
+
+void
+mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
+                       const struct mu_doc *after)
+{
+    warn_new(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before, after);
 }

@@ -11,6 +11,7 @@
 #include "crm/report.h"
 #include "doc/doc.h"
 #include "model/config.h"
+#include "crm/verify.h"
 #include "tools/common/agent_rules.h"
 #include "tools/common/tool.h"
 
@@ -18,6 +19,7 @@ struct mu_validate_options {
     const char *name;     /* The only object to look at; null: all. */
     bool may_lack_agents; /* Those of other nodes need not be on this one. */
     bool skips_unit_stops; /* The caller checks them for each node. */
+    enum mu_verify_roles roles;
 };
 
 /* Fills 'report' with what there is to say about 'doc'; 'rules' keeps what
@@ -42,5 +44,12 @@ void mu_validate_warn(struct mu_tool *tool, const char *thing,
 void mu_validate_warn_new(struct mu_tool *tool, const char *name,
                           const struct mu_doc *before,
                           const struct mu_doc *after);
+
+/* Returns what a change checks: in a shell, roles are checked at the commit. */
+enum mu_verify_roles mu_validate_roles(const struct mu_tool *tool);
+
+/* Prints the new findings about roles, which were put off until this commit. */
+void mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
+                            const struct mu_doc *after);
 
 #endif /* MU_TOOLS_COMMON_VALIDATE_H */

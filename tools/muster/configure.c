@@ -93,7 +93,8 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     struct mu_agent_rules rules = {.arena = &tool->arena};
     const char *name =
         mu_kinds_is_options(kind) ? mu_apply_default_id(kind) : typed->name;
-    struct mu_validate_options options = {.name = name, .may_lack_agents = true};
+    struct mu_validate_options options = {
+        .name = name, .may_lack_agents = true, .roles = mu_validate_roles(tool)};
     struct mu_report report;
     bool is_wrong;
 
@@ -391,7 +392,7 @@ verify_language(struct mu_tool *tool, const struct mu_doc *doc)
         const struct mu_report_message *one = &report.items[i];
 
         if (one->severity == MU_REPORT_ERROR) {
-            (void)mu_tool_fail(tool, "%s", one->text);
+            (void)mu_tool_fail(tool, "error: %s", one->text);
         } else {
             mu_tool_warn(tool, "%s", one->text);
         }

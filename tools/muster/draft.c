@@ -12,6 +12,7 @@
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
+#include "tools/common/validate.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
 
@@ -114,6 +115,9 @@ change(struct mu_cib_edit *edit, void *context)
                               "yours, run \"commit force\"");
         } else if (!merge->is_forced) {
             code = mu_muster_delete_guard(edit);
+        }
+        if (!code) {
+            mu_validate_warn_roles(tool, before, after);
         }
     }
     mu_doc_free(before);
