@@ -221,10 +221,7 @@ cause_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             ? NULL
             : mu_why_failure(why, reason->other, reason->node);
 
-    return op ? mu_text_make(why->arena, ": %s",
-                             mu_phrase_translate(
-                                 why->arena, mu_names_failure(why->arena, op)))
-              : "";
+    return op ? mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)) : "";
 }
 
 static const char *
@@ -236,6 +233,7 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     const char *whose = reason->other == reason->instance || is_numbered(why, reason->other)
                             ? "its"
                             : mu_text_make(why->arena, "%s's", part_name(why, reason->other));
+    const char *cause = cause_text(why, reason);
     struct mu_rule_date date;
 
     if (reason->until_ms != 0) {
@@ -243,8 +241,12 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         count = mu_text_make(why->arena, "%s, expires at %02d:%02d:%02dZ", count, date.hour,
                              date.minute, date.second);
     }
-    return mu_text_make(why->arena, "%s fail count (%s) has reached migration-threshold%s", whose,
-                        count, cause_text(why, reason));
+    /* One such failure bans the node, whatever the threshold. */
+    if (*cause && reason->numbers[0] >= MU_SCORE_INFINITY && strcmp(whose, "its") == 0) {
+        return mu_text_make(why->arena, "%s (fail count %s)", cause, count);
+    }
+    return mu_text_make(why->arena, "%s fail count (%s) has reached migration-threshold%s%s",
+                        whose, count, *cause ? ": " : "", cause);
 }
 
 /* What an operation that failed means for the place. */
@@ -252,7 +254,7 @@ static const char *
 failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
     static const char *const before[MU_REASON_PROMOTION + 1] = {
-        [MU_REASON_UNUSABLE] = "its agent cannot run on this node: ",
+        [MU_REASON_UNUSABLE] = "its agent cannot run there: ",
         [MU_REASON_MISCONFIGURED] = "its configuration is invalid: ",
         [MU_REASON_STOP_FAILED] = "it could not be stopped: ",
     };
@@ -674,7 +676,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
                             reason->detail ? reason->detail : "",
                             reason->detail ? ")" : "", wish_word(why, score, node));
     case MU_REASON_STICKINESS:
-        return mu_text_make(arena, "its stickiness on the current node is %d",
+        return mu_text_make(arena, "it is already there (stickiness %d)",
                             (int)reason->score);
     case MU_REASON_THRESHOLD:
         return threshold_text(why, reason);

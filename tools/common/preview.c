@@ -489,7 +489,7 @@ write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
     for (uint32_t i = 0; i < plan->after_count; i++) {
         const struct mu_plan_placement *one = &plan->after[i];
 
-        if (one->role <= MU_ROLE_STOPPED && one->reason) {
+        if (one->role <= MU_ROLE_STOPPED && one->reason && !one->is_removed) {
             const char *reason = one->reason;
 
             mu_text_buffer_add(text, "%s stays stopped: %s\n",

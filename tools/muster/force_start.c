@@ -68,7 +68,8 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
         return code;
     }
     if (!mu_tool_answer(tool, json_incref(result))) {
-        mu_output_line(mu_field_text(result, "text"));
+        mu_output_format("%s%s\n", mu_field_text(result, "text"),
+                         *missing ? "" : "; no node was missing");
     }
     json_decref(result);
     if (takes_device_votes) {

@@ -157,9 +157,10 @@ print_level(struct mu_tool *tool, const char *level)
                          "\nWithout a command, an interactive shell is started.\n",
                          options_text(tool, mu_arguments_common));
     }
-    mu_output_format("\nFor details, run \"%s help %s%sCOMMAND\" or see muster(8).\n"
+    mu_output_format("\nFor details, run \"%s help %s%sCOMMAND\" or see muster%s%s(8).\n"
                      "For concepts and terms, see muster(7).\n",
-                     tool->program, level ? level : "", level ? " " : "");
+                     tool->program, level ? level : "", level ? " " : "",
+                     level ? "-" : "", level ? level : "");
 }
 
 static void

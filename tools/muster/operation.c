@@ -5,12 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/phrase.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "crm/operation.h"
 #include "crm/values.h"
+#include "model/names.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
+#include "tools/common/table.h"
 #include "tools/muster/commands.h"
 
 static json_t *
@@ -36,10 +40,73 @@ operation_build(const struct mu_doc_element *op,
                      number_build(op, "rc-code"));
 }
 
+/* Returns -1 if the attribute is absent. */
+static int64_t
+number_of(const struct mu_doc_element *element, const char *name)
+{
+    const char *text = mu_doc_get(element, name);
+    int64_t number;
+
+    return text && mu_text_parse_int64(text, &number) == 0 ? number : -1;
+}
+
+/* "1 (error): port 80 is in use". */
+static const char *
+result_text(struct mu_arena *arena, const struct mu_doc_element *op)
+{
+    const char *reason = mu_phrase_translate(arena, mu_doc_get(op, "exit-reason"));
+    int64_t rc = number_of(op, "rc-code");
+    bool has_reason = reason && *reason;
+
+    if (mu_text_equal_or_null(mu_doc_get(op, "op-status"), "-1") || rc < 0) {
+        return "pending";
+    }
+    return mu_text_make(arena, "%d (%s)%s%s", (int)rc,
+                        number_of(op, "op-status") == MU_OP_STATUS_TIMEOUT
+                            ? "timed out"
+                            : mu_names_rc((int32_t)rc),
+                        has_reason ? ": " : "", has_reason ? reason : "");
+}
+
+static void
+row_add(struct mu_table *table, const struct mu_doc_element *op,
+        const struct mu_doc_element *node)
+{
+    struct mu_arena *arena = table->arena;
+    int64_t interval_ms = number_of(op, "interval");
+    int64_t changed_s = number_of(op, "last-rc-change");
+    char changed[MU_TIME_SIZE] = "";
+
+    if (table->rows.count == 0) {
+        *mu_table_add(table) = (struct mu_table_row){
+            .is_heading = true,
+            .cells = {{.text = "Resource"}, {.text = "Node"}, {.text = "Operation"},
+                      {.text = "Interval"}, {.text = "Since"}, {.text = "Result"}}};
+    }
+    if (changed_s > 0 && changed_s < INT64_MAX / 1000) {
+        mu_time_format(changed_s * 1000, changed);
+    }
+    *mu_table_add(table) = (struct mu_table_row){
+        .cells = {{.text = mu_doc_get(mu_doc_parent(op), "id")},
+                  {.text = node ? mu_doc_get(node, "uname") : NULL},
+                  {.text = mu_doc_get(op, "operation")},
+                  {.text = interval_ms > 0
+                               ? mu_text_make(arena, "%.10g s", (double)interval_ms / 1000)
+                               : "-"},
+                  {.text = *changed ? mu_text_make(arena, "%.19sZ", changed) : NULL},
+                  {.text = result_text(arena, op)}}};
+}
+
 int
 mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
 {
+    struct mu_table table = {.arena = &tool->arena,
+                             .columns_count = 6,
+                             .dispensable = 6,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
     const struct mu_doc_element *root;
+    struct mu_text_buffer text;
     struct mu_cib_edit edit;
     json_t *operations;
     size_t count = 0;
@@ -71,14 +138,14 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
         count++;
         if (tool->is_json) {
             (void)json_array_append_new(operations, operation_build(one, node));
-            continue;
+        } else {
+            row_add(&table, one, node);
         }
-        mu_output_format(
-            "%-16s %-12s %-12s %8s ms  result %s\n", mu_doc_get(resource, "id"),
-            node && mu_doc_get(node, "uname") ? mu_doc_get(node, "uname") : "?",
-            mu_doc_get(one, "operation"),
-            mu_doc_get(one, "interval") ? mu_doc_get(one, "interval") : "0",
-            mu_doc_get(one, "rc-code") ? mu_doc_get(one, "rc-code") : "?");
+    }
+    if (table.rows.count > 0) {
+        mu_text_buffer_init(&text, &tool->arena);
+        mu_table_write(&table, &text);
+        mu_output_print(text.data);
     }
     mu_cib_edit_close(&edit);
     if (count == 0 && argc > 0) {

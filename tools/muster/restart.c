@@ -33,8 +33,9 @@ check(struct mu_tool *tool, const char *id, bool is_running, bool would_stop)
     if (!is_running) {
         return mu_tool_fail(tool,
                             "cannot restart resource \"%s\": it is not "
-                            "running; run \"muster resource start %s\"",
-                            id, id);
+                            "running; run \"muster resource start %s\", or if it has failed, "
+                            "\"muster resource cleanup %s\"",
+                            id, id, id);
     }
     return would_stop ? MU_TOOL_OK
                       : mu_tool_fail(tool,

@@ -262,6 +262,9 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
                             told->name);
     }
     code = mu_cib_edit_commit(edit);
+    if (!code && !tool->is_dry_run && !edit->was_refused) {
+        mu_tool_say(tool, "rolled back to revision %s", told->name);
+    }
     return edit->was_refused ? mu_muster_revisions_moved(tool, edit->base)
                              : code;
 }

@@ -261,6 +261,10 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
                              .width = answer->tool->width,
                              .is_color = answer->tool->is_color};
 
+    *mu_table_add(&table) = (struct mu_table_row){
+        .indent = 2,
+        .is_heading = true,
+        .cells = {{.text = "Node"}, {.text = "Score"}, {.text = "Reason"}}};
     /* What is about all nodes comes first. */
     write_node(answer, instance, MU_PLAN_NONE, &table, nodes);
     for (uint32_t node = 0; node < nodes_count; node++) {
