@@ -158,7 +158,7 @@ class Runner(unittest.TestCase):
                 list(pool.map(lambda host: self.command_run(step, host), self.nodes))
 
     @classmethod
-    def tests_add(cls, is_vm: bool) -> None:
+    def pages_add(cls, is_vm: bool) -> None:
         """Adds one test for each page with commands, such as test_recipes_nginx: either for the
         pages that start with "setup vm", or for the others."""
         for path in sorted(glob.glob(f"{DOC}/**/*.md", recursive=True)):

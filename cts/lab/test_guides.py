@@ -138,5 +138,5 @@ if __name__ == "__main__":
     if not shutil.which("ipmi_sim") or not shutil.which("systemd-nspawn"):
         print("ipmi_sim or systemd-nspawn is not installed")
         sys.exit(SKIPPED)
-    Guides.tests_add(is_vm=False)
+    Guides.pages_add(is_vm=False)
     run_tests()
