@@ -117,6 +117,8 @@ class Runner(unittest.TestCase):
     """A subclass provides the machines: execute(), and a method event_NAME for each event."""
 
     wait_s: float  # how long a command is repeated
+    pause_s = 0.3  # between the repetitions
+    fencing = FENCING  # one device for each node
     nodes: list[str]  # set by event_setup()
     steps: list[Step]  # of the page under test
     join = ""  # the last join command that was printed
@@ -125,11 +127,11 @@ class Runner(unittest.TestCase):
         """Returns the exit status and the output."""
         raise NotImplementedError
 
-    def cluster_create(self, settings: str = "") -> None:
-        self.step_run(Step(0, "muster cluster init --name web --yes", "node1"))
+    def cluster_create(self, options: str = "", settings: str = "") -> None:
+        self.step_run(Step(0, f"muster cluster init --name web --yes {options}", "node1"))
         for name in self.nodes[1:]:
             self.step_run(Step(0, self.join, name))
-        devices = "".join(FENCING.splitlines(True)[:len(self.nodes)])
+        devices = "".join(self.fencing.splitlines(True)[:len(self.nodes)])
         self.step_run(Step(0, f"muster --wait configure <<END\n{settings}{devices}END", "node1",
                            is_repeated=True))
 
@@ -141,7 +143,7 @@ class Runner(unittest.TestCase):
             is_accepted = step.accepts(status, output)
             if is_accepted or time.monotonic() >= end:
                 break
-            time.sleep(0.3)
+            time.sleep(self.pause_s)
         report = f"line {step.line}: root@{host}# {command}\n{output}exit {status}"
         if os.environ.get("GUIDE_VERBOSE"):
             print(report, flush=True)
