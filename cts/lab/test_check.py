@@ -58,7 +58,7 @@ class Check(CheckTest):
         self.assertEqual(len(self.told(report, "127.9.9.9")), 1)
         self.assertEqual([one["what"] for one in
                           self.told(report, "fencing is disabled")],
-                         ["stonith-enabled"])
+                         ["stonith-enabled", "configuration"])
         done = self.tool("check")
         self.assertEqual(done.returncode, 4)
         self.assertIn("fencing is disabled", done.stdout)
