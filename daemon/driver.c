@@ -1013,8 +1013,8 @@ state_retire(struct mu_driver *driver, const char *why)
         return;
     }
     mu_log(MU_TRACE_ERROR,
-           "%s; moved it to \"%s\"; to restore it, see FILES "
-           "in musterd(8)",
+           "%s; moved the stored state to \"%s\"; to restore it, see FILES in "
+           "musterd(8)",
            why, path);
     driver_exit(driver, MU_DRIVER_EXIT_RETIRED);
 }
@@ -1053,10 +1053,11 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
          * is nothing we could do, and much that we could do wrong. */
         mu_log(MU_TRACE_ERROR,
                "this node (ID %u) is not in the nodelist of corosync.conf; add "
-               "it with its name and run \"corosync-cfgtool -R\"; %s",
+               "the node and its name to the nodelist and run "
+               "\"corosync-cfgtool -R\"; %s",
                node_id,
                driver->is_booted ? "continuing with the previous nodelist"
-                                 : "musterd is waiting for that change");
+                                 : "musterd waits until the node is added");
         return;
     }
     if (!driver->is_booted) {

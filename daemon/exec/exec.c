@@ -69,8 +69,8 @@ helpers_validate(struct mu_exec *exec)
         0) {
         mu_log(MU_TRACE_WARNING,
                "program crm_attribute not found in \"%s\", so agents cannot "
-               "set attributes or promotion scores; install it there, or set "
-               "helpers_directory in muster.conf",
+               "set attributes or promotion scores; install the program in "
+               "that directory, or set helpers_directory in muster.conf",
                folder);
     }
 }

@@ -496,8 +496,8 @@ leader_linger(struct mu_exec_op *op)
     if (mu_loop_fd_add(op->exec->config.loop, linger->pidfd, POLLIN, on_linger,
                        linger) < 0) {
         mu_log(MU_TRACE_WARNING,
-               "cannot monitor process %d for its exit; it "
-               "will remain a zombie",
+               "cannot monitor process %d for its exit; the process will "
+               "remain a zombie",
                (int)linger->pid);
     }
 }

@@ -334,8 +334,8 @@ mu_web_sessions_ask(struct mu_web_sessions *people, const struct mu_web_person *
                                       err);
     }
     if (error) {
-        mu_errbuf_set(err, "the session did not respond; if this persists, log "
-                           "in again");
+        mu_errbuf_set(err, "the login session did not respond; if this "
+                           "persists, log in again");
     }
     mu_connection_close(ipc);
     free(text);

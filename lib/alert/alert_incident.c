@@ -723,7 +723,9 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
                         "%s is waiting for %s; it cannot start the cluster or "
                         "run resources until then",
                         node->name,
-                        *awaited ? awaited : "quorum or a writable state disk");
+                        *awaited ? awaited
+                                 : "quorum or a writable state "
+                                   "directory");
     raise_plain(&update, MU_ALERT_FAULT_QUORUM, start_subject, text);
     for (uint32_t i = 0; i < incidents->faults_count; i++) {
         struct mu_alert_fault *one = &incidents->faults[i];

@@ -96,9 +96,9 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
     }
     if (kind->is_raw && !view->is_writer) {
         mu_errbuf_set(err,
-                      "permission denied: user \"%s\" cannot read the "
-                      "replicated state, because it contains passwords; run "
-                      "the command as root",
+                      "permission denied: user \"%s\" cannot read the full "
+                      "cluster state, because the state contains passwords; "
+                      "run the command as root",
                       view->user.name);
         return -EACCES;
     }
@@ -289,8 +289,9 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
         return -EACCES;
     }
     if (permission == MU_NODE_PERMISSION_ROOT && client->who->uid != 0) {
-        mu_errbuf_set(err, "permission denied: this node query requires root; for the "
-                           "output of your own job, use the request \"job-output\"");
+        mu_errbuf_set(err, "permission denied: only root can send this query "
+                           "to the nodes; for the output of your own job, use "
+                           "the request \"job-output\"");
         return -EACCES;
     }
     if (view && permission == MU_NODE_PERMISSION_WRITE_NODES) {

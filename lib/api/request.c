@@ -130,9 +130,9 @@ mu_request_complete(const json_t *wish, struct mu_span in_force,
         mu_digest_to_text(mu_digest_of(whole, size), found);
     }
     if (strcmp(found, digest) != 0) {
-        mu_errbuf_set(err, "fields \"head\" and \"tail\" do not match the "
-                           "current configuration; send the complete "
-                           "configuration");
+        mu_errbuf_set(err, "cannot apply the partial update: fields \"head\" "
+                           "and \"tail\" do not match the current "
+                           "configuration; send the complete configuration");
         return -EBADMSG;
     }
     return 0;

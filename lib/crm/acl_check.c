@@ -98,9 +98,9 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
                           role, word, missing);
     } else if (!word && mu_doc_path_find(cib, xpath, report->arena, &found, &err) < 0) {
         mu_report_warning(report, NULL, role,
-                          "role \"%s\": invalid XPath %s (%s); until it is "
-                          "corrected, it grants nothing, and in a deny rule it "
-                          "hides everything",
+                          "role \"%s\": invalid XPath %s (%s); until the XPath "
+                          "is corrected, a read or write rule with it grants "
+                          "nothing, and a deny rule with it hides everything",
                           role, xpath, err.text);
     }
 }

@@ -28,8 +28,9 @@ static const struct {
      .name = "migration-threshold",
      .value = "INFINITY",
      .harmful = "1",
-     .consequence = "a replica that fails once during promotion is banned from "
-                    "its node, which might leave no instance to accept writes",
+     .consequence = "a database replica that fails once during promotion is "
+                    "banned from its node, which might leave no instance to "
+                    "accept writes",
      .remedy = "3",
      .is_meta = true},
 };

@@ -613,7 +613,8 @@ object_delete(struct mu_workspace *workspace, struct mu_doc_element *object)
         if (mu_kinds_is_container(mu_kinds_of(parent)) &&
             !mu_doc_is(parent, "bundle") && !has_member(parent)) {
             mu_report_info(workspace->report, mu_doc_get(parent, "id"),
-                           "%s \"%.80s\" is removed with its last member",
+                           "%s \"%.80s\" is removed, because its last member "
+                           "is deleted",
                            mu_doc_name(parent), mu_doc_get(parent, "id"));
             object = parent;
         }

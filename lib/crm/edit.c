@@ -99,8 +99,8 @@ inner_remove(struct mu_edit *edit, struct mu_doc_element *container,
             mu_kinds_is_resource(mu_kinds_of(element)) &&
             pair_find(element, "meta_attributes", name)) {
             mu_report_info(edit->workspace.report, mu_doc_get(element, "id"),
-                           "removed %s from resource \"%.80s\"; it now "
-                           "inherits the value of \"%.80s\"",
+                           "removed %s from resource \"%.80s\"; the resource "
+                           "now inherits the value from \"%.80s\"",
                            name, mu_doc_get(element, "id"),
                            mu_doc_get(container, "id"));
             pair_remove(edit, element, name);

@@ -58,8 +58,8 @@ property_free(struct mu_edit *edit, struct mu_doc_element *section)
 
     if (pair) {
         mu_report_info(edit->workspace.report, "maintenance-mode",
-                       "removed maintenance-mode=%s, because it would never "
-                       "expire",
+                       "removed the existing setting maintenance-mode=%s, "
+                       "because it would keep maintenance from expiring",
                        mu_doc_get(pair, "value"));
         mu_workspace_drop(&edit->workspace, pair);
     }

@@ -93,7 +93,7 @@ is_conflict(struct work *work, const struct mu_doc_element *object,
     if (work->is_forced) {
         mu_report_warning(work->report, NULL, name,
                           "object \"%.80s\" was %s by another user in the "
-                          "meantime; your version replaces it",
+                          "meantime; your version overwrites that change",
                           name, what);
         return false;
     }

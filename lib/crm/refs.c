@@ -266,7 +266,9 @@ constraint_simplify(struct mu_workspace *workspace,
         const char *id = mu_doc_get(constraint, "id");
 
         mu_report_info(workspace->report, id,
-                       "constraint \"%.80s\" is removed with its resource", id);
+                       "constraint \"%.80s\" is removed, because it refers to "
+                       "a deleted resource",
+                       id);
         mu_workspace_drop(workspace, constraint);
         return;
     }

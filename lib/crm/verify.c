@@ -155,7 +155,8 @@ unfencing_check(struct verify *verify, const struct mu_config *config)
             is_name_wanted(verify, resource->id)) {
             mu_report_warning(verify->report, NULL, resource->id,
                               "fence device \"%.80s\" cuts off a node's access "
-                              "but never unfences it; add \"meta "
+                              "when it fences the node, but is not configured "
+                              "to restore that access; add \"meta "
                               "provides=unfencing\"",
                               resource->id);
         }

@@ -762,10 +762,10 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
     if (votes.has_device && !votes.is_lms && votes.nodes_count % 2 == 1) {
         return mu_text_make(
             arena,
-            "the quorum device uses ffsplit, which is designed for an even "
-            "number of nodes, but the cluster now has %u: while the device is "
-            "down, the cluster tolerates one node failure fewer; add or remove "
-            "a node, or see \"lms\" in corosync-qdevice(8)",
+            "the quorum device uses the ffsplit algorithm, which is designed "
+            "for an even number of nodes, but the cluster now has %u: while "
+            "the device is down, the cluster tolerates one node failure fewer; "
+            "add or remove a node, or see \"lms\" in corosync-qdevice(8)",
             votes.nodes_count);
     }
     if (is_on(&lines, "two_node") && is_off(&lines, "wait_for_all")) {

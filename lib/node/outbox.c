@@ -126,8 +126,8 @@ message_hold(struct mu_core *core, const struct mu_core_held *message)
     struct mu_core_held *held;
 
     if (core->outbox.held_arena.used + message->body.size > MU_LONG_SIZE_MAX / 2) {
-        mu_view_rejoin(core, "too many messages arrived during the state "
-                             "transfer");
+        mu_view_rejoin(core, "too many messages arrived while this node was "
+                             "receiving the cluster state");
         return;
     }
     held = mu_vec_add(&core->outbox.held_arena, &core->outbox.held);

@@ -684,7 +684,8 @@ view_refuse(struct mu_core *core, const struct mu_body_view *view)
     }
     if (is_listed && !is_joiner) {
         /* Release 0.2 has admitted one. Only a joiner is given no operations. */
-        mu_view_rejoin(core, "an unsupported musterd was admitted to the cluster");
+        mu_view_rejoin(core, "a node with an unsupported version of musterd "
+                             "was admitted to the cluster");
         return true;
     }
     state_give_up(core);
@@ -768,7 +769,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
         return;
     }
     if (!view.is_cold && !is_sequel(core, &view)) {
-        mu_view_rejoin(core, "received a membership view that is out of "
+        mu_view_rejoin(core, "received a membership change that is out of "
                              "sequence");
         return;
     }
@@ -1001,7 +1002,7 @@ mu_view_consider(struct mu_core *core)
     }
     if (core->phase == MU_CORE_SYNCING &&
         mu_instant_is_due(core->membership.sync_deadline, core->now)) {
-        mu_view_rejoin(core, "the state transfer timed out");
+        mu_view_rejoin(core, "timed out waiting to receive the cluster state");
         return;
     }
     if (core->membership.is_view_sent &&

@@ -115,8 +115,9 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body,
     }
     if (*body->base_revision && strcmp(body->base_revision, revision) != 0) {
         mu_errbuf_set(err,
-                      "the configuration was changed concurrently: it is at "
-                      "revision %s, not %s; review it and try again",
+                      "cannot apply the change: another user or program "
+                      "changed the configuration first (it is at revision %s, "
+                      "not %s); review the configuration and try again",
                       revision, body->base_revision);
         return -ESTALE;
     }
@@ -502,9 +503,9 @@ incomplete_explain(const struct mu_state *state, const char *what,
 
         if (!state->members[i].has_promised && node) {
             mu_errbuf_set(err,
-                          "cannot apply the change: node \"%s\" has not "
-                          "stored the new membership on disk yet; check "
-                          "its log and try again",
+                          "cannot apply the change: node \"%s\" has not stored "
+                          "the new membership on disk yet; check the musterd "
+                          "log on that node and try again",
                           node->name);
             break;
         }

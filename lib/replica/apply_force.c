@@ -166,7 +166,8 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
             state, mu_state_epoch_forced(state->epoch, state->wall_ms));
         mu_apply_ask_members(state, true);
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_VIEW, NULL,
-                       "%u of %u nodes accept changes without a majority",
+                       "forced start: %u of %u nodes now accept configuration "
+                       "changes without a majority",
                        state->members_count, mu_state_count_voters(state));
     }
     mu_errbuf_set(err, "the cluster runs on %u of %u nodes%s",

@@ -577,7 +577,8 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
         return 0;
     }
     if (!asker || mu_text_parse_int64(body->name, &request) < 0) {
-        mu_errbuf_set(err, "received a reply to an unknown node query");
+        mu_errbuf_set(err, "received a reply from a node, but no matching "
+                           "query is pending");
         return -EBADMSG;
     }
     outcome = mu_apply_add(apply, MU_OUTCOME_NODE_REPLY);

@@ -42,8 +42,9 @@ mu_difference_read(const struct mu_state *state, const struct mu_body_config *bo
                        ret_xml) < 0 ||
         !mu_digest_is_equal(body->whole,
                             mu_digest_of(ret_xml->data, ret_xml->size))) {
-        mu_errbuf_set(err, "configuration not changed: it was changed "
-                           "concurrently; try again");
+        mu_errbuf_set(err, "configuration not changed: your request is based "
+                           "on an outdated configuration, because another "
+                           "change was committed first; try again");
         return -EAGAIN;
     }
     return 0;

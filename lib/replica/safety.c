@@ -456,8 +456,8 @@ is_clone_full(const struct mu_state *state,
         }
         if (--left <= 0) {
             mu_errbuf_set(err,
-                          "the last allowed clone instance might be "
-                          "active on node \"%s\"",
+                          "the clone might exceed its instance limit, because "
+                          "an instance might be active on node \"%s\"",
                           node->name);
             return true;
         }

@@ -327,9 +327,9 @@ restart_wait(struct mu_sched *sched, struct mu_sched_action *probe,
 {
     if (sched->restarts_count >= MU_RESTARTS_COUNT_MAX) {
         if (sched->restarts_count++ == MU_RESTARTS_COUNT_MAX) {
-            mu_explain_warn(sched, "ordering chains are too long: some "
-                                   "resources are stopped before all probes "
-                                   "have finished; split the chains");
+            mu_explain_warn(sched, "chains of order constraints are too long: "
+                                   "some resources are stopped before all "
+                                   "probes have finished; split the chains");
         }
         return;
     }

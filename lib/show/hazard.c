@@ -248,9 +248,10 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
             mu_text_make(arena, "the quorum device%s%s is not voting for %s",
                          votes->device.host ? " " : "",
                          votes->device.host ? votes->device.host : "", unvoted),
-            "check corosync-qnetd on its host and corosync-qdevice on the "
-            "nodes; after a forced start, the device has no votes until all "
-            "nodes have rejoined; for details, run: corosync-qdevice-tool -s"};
+            "check corosync-qnetd on the quorum server and corosync-qdevice on "
+            "the nodes; after a forced start, the quorum device has no votes "
+            "until all nodes have rejoined; for details, run: "
+            "corosync-qdevice-tool -s"};
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         struct mu_audit_fault fault =
@@ -270,8 +271,9 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
                 mu_text_make(arena,
                              "%s cannot write to its state directory: %s",
                              fault.node, fault.disk),
-                "configuration changes might be rejected; free up space on "
-                "that file system, or repair it"};
+                "configuration changes might be rejected; free up space on the "
+                "file system of the state directory, or repair that file "
+                "system"};
         }
     }
     return (struct mu_hazard_list){list.items, (uint32_t)list.count};

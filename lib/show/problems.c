@@ -96,8 +96,9 @@ add_waiting(struct report *report)
 {
     const struct mu_sight *sight = report->sight;
     const char *daemonless = daemonless_names(report);
-    const char *nodes =
-        *sight->awaited ? sight->awaited : "quorum or a writable state disk";
+    const char *nodes = *sight->awaited ? sight->awaited
+                                        : "quorum or a writable state "
+                                          "directory";
 
     add(report,
         &(struct problem){
@@ -195,7 +196,8 @@ add_changes(struct report *report)
                     *proposal->refusal ? proposal->refusal
                                        : "too few nodes have stored it"),
                 .next = "the change completes when enough nodes can write to "
-                        "their state disks; check the musterd log on each node",
+                        "their state directories; check the musterd log on "
+                        "each node",
                 .since_ms = proposal->author.wall_ms});
     }
     if (kept) {
@@ -343,7 +345,7 @@ unseen_next(const struct report *report)
     }
     if (left_ms <= 0) {
         return "the node must be fenced before resources can start, because it "
-               "might be running some";
+               "might be running resources itself";
     }
     return mu_text_make(report->arena,
                         "the node will be fenced unless it joins within "
@@ -379,9 +381,10 @@ add_pending_request(struct report *report, const struct mu_state_node *node)
             .severity = NOTICE,
             .what = node->name,
             .text = "fencing was requested, but no fence device is configured",
-            .next = "the node is fenced as soon as you add a device, unless you withdraw the "
-                    "request",
-            .clear = mu_text_make(report->arena, "muster node status-attr %s delete terminate",
+            .next = "the node is fenced as soon as you add a fence device, "
+                    "unless you withdraw the fencing request",
+            .clear = mu_text_make(report->arena,
+                                  "muster node status-attr %s delete terminate",
                                   node->name)});
 }
 
@@ -1009,9 +1012,10 @@ add_held(struct report *report)
                                      "%s is blocked by a safety check: "
                                      "%s",
                                      mu_plan_task_name(action->task), why.text),
-                .next = "waiting for that node to report the resource's state "
-                        "or to be fenced; if the resource failed there, stop "
-                        "it manually and clean up the failure",
+                .next = "waiting for the named node to report the resource's "
+                        "state or to be fenced; if the resource failed on that "
+                        "node, stop the resource manually and clean up the "
+                        "failure",
                 .clear =
                     mu_text_make(report->arena, "muster resource cleanup %s",
                                  action->op.resource)});

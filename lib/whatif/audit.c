@@ -262,8 +262,8 @@ device_fail(struct trial *trial, uint32_t device)
             .level = MU_AUDIT_DEGRADED,
             .service = name,
             .part = name,
-            .text = "no other device can fence this node; if the node fails, "
-                    "its resources are not recovered"};
+            .text = "no other fence device can fence this node; if the node "
+                    "fails, its resources are not recovered"};
     }
 }
 

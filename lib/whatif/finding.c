@@ -186,15 +186,18 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
     mu_finding_add(
         findings, MU_RISK_MEDIUM, "pcmk_delay_base",
         mu_text_make(findings->arena,
-                     "use a quorum device, or give %s a head start longer than a power-off "
-                     "takes: muster resource param %s set pcmk_delay_base %s:%llds",
+                     "use a quorum device, or delay the fencing of %s by "
+                     "longer than a power-off takes: muster resource param %s "
+                     "set pcmk_delay_base %s:%llds",
                      names[first], delays[first].device, names[first],
                      (long long)(delays[first].ms / 1000 + HEAD_START_S)),
         "fence race: in a network split, each node fences the other; %s",
         delays[first].ms > 0
-            ? "the fencing delay is the same for both nodes, so both might be powered off"
-            : "one node has a built-in head start of 5 s, so both might be powered off if the "
-              "device takes longer than that");
+            ? "the fencing delay is the same for both nodes, so both might be "
+              "powered off"
+            : "by default, one node waits only 5 s before it fences the other, "
+              "so both might be powered off if the fence device takes longer "
+              "than that");
 }
 
 /* Told once, for the node whose loss moves most. */
@@ -253,9 +256,9 @@ judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
         mu_finding_add(
             findings, MU_RISK_HIGH, id,
             mu_text_make(findings->arena, "muster resource clear %s", id),
-            "a move pins its promoted role to %s permanently: if that node "
-            "fails and returns, it is promoted immediately, possibly with "
-            "stale data",
+            "a move constraint pins the promoted role to %s permanently: if "
+            "that node fails and returns, its instance is promoted "
+            "immediately, possibly with stale data",
             one->node);
     }
 }
@@ -355,7 +358,7 @@ judge_device(const struct mu_finding_view *view, uint32_t device,
         own_ms > config->options.fencing_timeout_ms) {
         mu_finding_add(findings, MU_RISK_MEDIUM, id,
                        "raise fencing-timeout, or lower pcmk_reboot_timeout",
-                       "the device can take %lld s to fence a node, but "
+                       "the fence device can take %lld s to fence a node, but "
                        "fencing-timeout is %lld s",
                        (long long)(own_ms / 1000),
                        (long long)(config->options.fencing_timeout_ms / 1000));
@@ -650,19 +653,20 @@ judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
         mu_finding_add(
             findings, MU_RISK_HIGH, machine->node,
             quorum->is_two_node
-                ? "remove two_node from corosync.conf: it disables the device"
+                ? "remove two_node from corosync.conf: that option disables "
+                  "the quorum device"
                 : "run \"corosync-qdevice-tool -s\"; check that "
                   "corosync-qdevice runs and reaches corosync-qnetd",
-            "the quorum device casts no vote: it does not help to keep quorum "
-            "if a node is lost");
+            "the quorum device casts no vote, so it does not help to keep "
+            "quorum if a node is lost");
     }
     if (strcmp(quorum->device, "ffsplit") == 0 && nodes_count % 2 == 1) {
         mu_finding_add(
             findings, MU_RISK_MEDIUM, machine->node,
             "remove the quorum device, use the lms algorithm, or add a node",
-            "the quorum device uses ffsplit with an odd number of nodes (%u): "
-            "it adds no tolerance, and while it is unreachable the cluster "
-            "tolerates one node failure fewer",
+            "the quorum device uses the ffsplit algorithm with an odd number "
+            "of nodes (%u): the cluster tolerates no additional node failure, "
+            "and one failure fewer while the device is unreachable",
             nodes_count);
     }
 }
@@ -732,7 +736,7 @@ judge_disks(const struct mu_machine *machine, struct mu_findings *findings)
                            (long long)disk->free_percent);
         } else if (disk->free_inodes_percent < FREE_PERCENT_MIN) {
             mu_finding_add(findings, risk, machine->node,
-                           "remove files from this file system",
+                           "remove files from this file system to free inodes",
                            "%s has only %lld %% of its inodes free",
                            disk->folder, (long long)disk->free_inodes_percent);
         }
@@ -753,7 +757,8 @@ judge_versions(const struct mu_machine *machines, uint32_t count,
         }
         if (first && strcmp(first->version, machine->version) != 0) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
-                           "finish the upgrade",
+                           "finish the upgrade, so that all nodes run the same "
+                           "version",
                            "this node runs musterd %s, but %s runs %s",
                            machine->version, first->node, first->version);
         }
@@ -897,7 +902,7 @@ judge_managed_address(const struct mu_finding_view *view,
         if (ip && strcmp(ip, address) == 0 &&
             !is_active(view, i, machine->node)) {
             mu_finding_add(findings, MU_RISK_HIGH, machine->node,
-                           "remove the address from this node; only the "
+                           "remove the IP address from this node; only the "
                            "cluster may assign it",
                            "the node has the address %s, which belongs to "
                            "resource \"%s\", but the resource is not running "
@@ -921,8 +926,8 @@ judge_addresses(const struct mu_finding_view *view,
                 for (uint32_t n = 0; n < machines[m].addresses_count; n++) {
                     if (strcmp(machines[m].addresses[n], address) == 0) {
                         mu_finding_add(findings, MU_RISK_HIGH, machines[i].node,
-                                       "remove the address from one of the "
-                                       "nodes",
+                                       "remove the IP address from one of the "
+                                       "two nodes",
                                        "duplicate address: %s is also assigned "
                                        "to node %s",
                                        address, machines[m].node);
@@ -954,8 +959,8 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         if (machine->hostname &&
             strcmp(machine->hostname, machine->node) != 0) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
-                           "set the host name to the node name in "
-                           "corosync.conf with hostnamectl",
+                           "use hostnamectl to set the host name to the node's "
+                           "name in corosync.conf",
                            "the host name \"%s\" differs from the node name: "
                            "agents that use the host name might fail",
                            machine->hostname);

@@ -287,8 +287,9 @@ run(struct mu_tool *tool, bool with_status, mu_cib_edit_change *change,
             return code ? code : mu_client_settle(tool);
         }
     }
-    return mu_tool_fail(tool, "cannot apply the change: the configuration was "
-                              "changed concurrently; try again");
+    return mu_tool_fail(tool, "cannot apply the change: another user or "
+                              "program changed the configuration first; try "
+                              "again");
 }
 
 int

@@ -334,8 +334,9 @@ tell_text(struct mu_tool *tool, const struct report *report)
         mu_table_write(&other, &text);
     }
     if (report->has_settled && !report->is_complete) {
-        mu_text_buffer_add(&text, "the event history of this node is "
-                                  "incomplete; run \"muster status\"\n");
+        mu_text_buffer_add(&text, "cannot report all results, because the "
+                                  "event history of this node is incomplete; "
+                                  "run \"muster status\"\n");
     }
     mu_output_print(text.data);
 }
@@ -430,8 +431,9 @@ apply_cluster(struct apply *apply)
         return apply->is_waiting ? follow(apply, &report)
                                  : tell(apply, &report);
     }
-    return mu_tool_fail(tool, "cannot apply the change: the configuration was "
-                              "changed concurrently; try again");
+    return mu_tool_fail(tool, "cannot apply the change: another user or "
+                              "program changed the configuration first; try "
+                              "again");
 }
 
 int

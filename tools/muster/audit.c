@@ -245,8 +245,9 @@ write_text(struct report *report)
         [SECTION_LOST] = "Resources go down if",
         [SECTION_DEGRADED] = "The cluster is degraded if",
         [SECTION_UNSURE] = "Recovery is not guaranteed if",
-        [SECTION_KEPT] = verdict->has_fault ? "No further resources go down if"
-                                            : "All resources remain available if",
+        [SECTION_KEPT] = verdict->has_fault
+                             ? "These events would cause no additional resource outage:"
+                             : "All resources remain available if",
     };
 
     mu_table_paint(report->tool->is_color, MU_TABLE_BOLD, verdict->text, &report->text);

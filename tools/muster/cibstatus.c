@@ -97,7 +97,7 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
     }
     if (mu_session_get(tool, "events")) {
         mu_tool_say(tool, "the saved file does not include the simulated "
-                          "events; run \"show\" to list them");
+                          "events; run \"show\" to list those events");
     }
     return MU_TOOL_OK;
 }

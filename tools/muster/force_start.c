@@ -76,8 +76,8 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
         mu_tool_warn(
             tool,
             "the quorum device is not voting, and is disabled on this node "
-            "until all nodes have rejoined; if \"muster status\" does not show "
-            "it as voting after that, run \"corosync-cfgtool -R\" and "
+            "until all nodes have rejoined; if \"muster status\" then does not "
+            "show the device as voting, run \"corosync-cfgtool -R\" and "
             "\"systemctl restart corosync-qdevice\" on this node");
     }
     return mu_client_settle(tool);

@@ -51,8 +51,8 @@ static const struct option others[] = {
     {"check-frequency", NULL, NULL, "every change is checked when it is made"},
     {"add-quotes", NULL, NULL, "quotes are always preserved"},
     {"manage-children", NULL, NULL,
-     "setting an attribute on a group or clone always removes it from the "
-     "members"},
+     "setting an attribute on a group or clone always removes that attribute "
+     "from its members"},
 };
 
 enum {

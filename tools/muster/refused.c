@@ -23,7 +23,7 @@ const struct mu_refused mu_refused_items[] = {
     {"resource scores", USE("why RESOURCE")},
     {"maintenance action",
      USE("resource start") ", \"stop\" or \"refresh\", so that the cluster "
-                           "knows the result"},
+                           "records the result"},
     {"cluster rename",
      "change cluster_name in corosync.conf(5) and the property cluster-name"},
     {"cluster copy", "use scp"},
@@ -45,7 +45,8 @@ const struct mu_refused mu_refused_items[] = {
     {"constraint", USE("configure location") ", \"colocation\" or \"order\""},
     {"stonith",
      USE("configure primitive ID stonith:AGENT") " to add a fence device, or "
-     "\"muster node fence\" to fence a node"},
+                                                 "\"muster node fence\" to "
+                                                 "fence a node"},
     {"tag", USE("configure tag")},
     {"acl", USE("configure role") " and \"muster configure acl_target\""},
     {"quorum", USE("cluster status")},

@@ -281,8 +281,8 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
     mu_table_write(&table, &answer->text);
     if (folded > 0) {
         mu_text_buffer_add(&answer->text,
-                           "  (%u more nodes can run it and have no scores; "
-                           "use -v to show them)\n",
+                           "  (%u more nodes can run the resource but have no "
+                           "scores; use -v to show them)\n",
                            folded);
     }
     (void)json_object_set_new(object, "nodes", nodes);

@@ -345,7 +345,7 @@ serve(struct admit *admit)
             connection_serve(admit, fd);
         }
     }
-    syslog(LOG_INFO, "no longer accepting join requests");
+    syslog(LOG_INFO, "no longer accepting requests to join the cluster");
 }
 
 /* The parent returns when the child listens; its exit code is then the answer. */

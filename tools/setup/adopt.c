@@ -471,8 +471,8 @@ remedy_print(const struct adopt *adopt)
     mu_tool_warn(adopt->tool,
                  "the cluster is still in maintenance mode, so failed "
                  "resources are not recovered; to continue with %s, run \"%s\" "
-                 "on this node again and then on the nodes that it lists; to "
-                 "return to %s, do the same with \"%s\"",
+                 "on this node again and then on each node that the command "
+                 "lists; to return to %s, run \"%s\" in the same way",
                  adopt->to.manager.name, adopt->to.command,
                  adopt->from.manager.name, adopt->from.command);
     return MU_TOOL_FAILED;

@@ -106,9 +106,9 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
         is_accepted ? "the shutdown continues in the background and cannot be "
                       "cancelled; run \"muster status\" on those nodes to see "
                       "what is pending"
-                    : "unless \"muster status\" on those nodes shows a stop in "
-                      "progress, run \"muster cluster stop --all\" on one of "
-                      "them");
+                    : "check \"muster status\" on those nodes; if no stop is "
+                      "in progress, run \"muster cluster stop --all\" on one "
+                      "of them");
 }
 
 /* One message asks all daemons to stop, so either all receive it or none. */
@@ -226,9 +226,10 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     if (!others_run(tool, &machine.conf, "true", has_failed) &&
         !tool->is_forced) {
         return mu_tool_fail(tool,
-                            "no node was started, because a quorate cluster "
-                            "might fence the unreachable nodes; use --force to "
-                            "start only the reachable nodes");
+                            "no node was started, because the started nodes "
+                            "might gain quorum and fence the unreachable "
+                            "nodes; use --force to start only the reachable "
+                            "nodes");
     }
     if (tool->is_dry_run) {
         mu_output_format("On each node: %s\n", command);

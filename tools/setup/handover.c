@@ -277,8 +277,8 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
                ? MU_TOOL_OK
                : mu_tool_fail(tool,
                               "%s would take the actions above; wait until the "
-                              "cluster is idle, remove their cause, or accept "
-                              "them with --force",
+                              "cluster is idle, remove the cause of the "
+                              "actions, or accept them with --force",
                               manager->name);
 }
 

@@ -80,7 +80,7 @@ mu_setup_peers_check_alone(struct mu_tool *tool)
                               "this machine is still in a running cluster with "
                               "%s; run \"muster cluster remove\" on another "
                               "node, or \"muster cluster destroy --force\" on "
-                              "this one",
+                              "this machine",
                               others)
                : MU_TOOL_OK;
 }

@@ -239,7 +239,8 @@ node_remove(struct mu_tool *tool, struct removal *removal)
             ? "The node is stopping Corosync and archiving its state, "
               "corosync.conf and key."
             : "The node still has the cluster's state, corosync.conf and key. "
-              "Run \"muster cluster destroy\" on it as soon as possible.");
+              "Run \"muster cluster destroy\" on the removed node as soon as "
+              "possible.");
     return MU_TOOL_OK;
 }
 

@@ -129,8 +129,9 @@ machine_check(struct mu_tool *tool, struct restore *restore)
         !mu_setup_machine_has_address(node->addresses[0])) {
         return mu_tool_fail(tool,
                             "the backup has no node with the name and address "
-                            "of this machine (%s); to use only its resources, "
-                            "load its cib.xml with \"muster configure load\"",
+                            "of this machine (%s); to restore only the "
+                            "resources, load cib.xml from the backup with "
+                            "\"muster configure load\"",
                             machine->name);
     }
     return mu_setup_peers_check_alone(tool)
@@ -297,9 +298,10 @@ finish(struct mu_tool *tool, struct restore *restore)
                                   "command again");
     }
     if (!restore->is_node && mu_setup_machine_has_services(tool)) {
-        mu_output_line("This node has joined the running cluster, which keeps "
-                       "its current configuration. To replace it with the one "
-                       "in the backup, run this command again.");
+        mu_output_line(
+            "This node has joined the running cluster, which keeps "
+            "its current configuration. To replace that "
+            "configuration with the backup, run this command again.");
         return MU_TOOL_OK;
     }
     if (*missing && !restore->is_node) {
@@ -307,16 +309,16 @@ finish(struct mu_tool *tool, struct restore *restore)
                          "loaded when the last node is restored; not online "
                          "yet: %s.\n"
                          "Run this command on the other nodes. If a node is "
-                         "permanently lost, run it again on this node with "
-                         "--force.\n",
+                         "permanently lost, run this command again on this "
+                         "node with --force.\n",
                          missing);
         return MU_TOOL_OK;
     }
     if (*missing && !tool->is_forced) {
         return mu_tool_fail(tool,
                             "cannot load the configuration while nodes are "
-                            "offline: %s; restore or start them, or use "
-                            "--force, which might fence them",
+                            "offline: %s; restore or start those nodes, or use "
+                            "--force, after which the cluster might fence them",
                             missing);
     }
     return configuration_load(tool, restore);
