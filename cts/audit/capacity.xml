@@ -70,7 +70,7 @@ Resources go down if
 
 The cluster is degraded if
   fence device power fails
-    n1, n2, n3: no other device can fence this node
+    n1, n2, n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
 
 5 more scenarios without new findings; use -v to show them

@@ -45,13 +45,13 @@ Resources go down if
 
 The cluster is degraded if
   fence device power-n1 fails
-    n1: no other device can fence this node
+    n1: no other fence device can fence this node
       if the node fails, its resources are not recovered
   fence device power-n2 fails
-    n2: no other device can fence this node
+    n2: no other fence device can fence this node
       if the node fails, its resources are not recovered
   fence device power-n3 fails
-    n3: no other device can fence this node
+    n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
 
 All resources remain available if

@@ -43,7 +43,7 @@ Recovery is not guaranteed if
   node n3 fails
     not tolerated: n3 cannot be fenced (no fence device is configured for it)
 
-No further resources go down if
+These events would cause no additional resource outage:
   node n1 is put in standby
   node n2 is put in standby
   node n3 is put in standby

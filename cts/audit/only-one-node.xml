@@ -55,7 +55,7 @@ Resources go down if
 
 The cluster is degraded if
   fence device power fails
-    n1, n2, n3: no other device can fence this node
+    n1, n2, n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
 
 All resources remain available if

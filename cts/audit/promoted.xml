@@ -48,7 +48,7 @@ Resources go down if
 
 The cluster is degraded if
   fence device power fails
-    n1, n2, n3, n4 and 1 more: no other device can fence this node
+    n1, n2, n3, n4 and 1 more: no other fence device can fence this node
       if the node fails, its resources are not recovered
   node n1 fails: 1 degraded
     db: 4 of 5 instances remain

@@ -50,10 +50,10 @@ Resources go down if
 
 The cluster is degraded if
   fence device ipmi fails
-    n3: no other device can fence this node
+    n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
   fence device pdu fails
-    n3: no other device can fence this node
+    n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
 
 All resources remain available if
