@@ -217,8 +217,8 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
     }
     if (is_probe(first)) {
         return first->primitive == then->primitive
-                   ? "to find where it is active"
-                   : "it might be active there";
+                   ? "to find where the resource is active"
+                   : "the probed resource might be active there";
     }
     if (!first->op.resource || is_step(waits, action, wait)) {
         return NULL;

@@ -74,8 +74,9 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
         mu_core_trace(
             core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
             "revision %lld.%lld on this node conflicts with the cluster's "
-            "configuration; it is kept as a revision and in conflict/ of the "
-            "state directory, and is not applied",
+            "configuration and is not applied; it is kept in the revision "
+            "history, with a copy in the conflict/ subdirectory of the state "
+            "directory",
             (long long)newest->admin_epoch, (long long)newest->config_epoch)
             ->kind = MU_LOG_CONFIG_CONFLICT;
     }

@@ -267,8 +267,9 @@ plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
     if (plan->oscillating) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
                       "resource \"%s\" has conflicting constraints that would "
-                      "restart it endlessly; no action is taken on it until "
-                      "the configuration or cluster state changes",
+                      "restart it endlessly; no action is taken on the "
+                      "resource until the configuration or cluster state "
+                      "changes",
                       plan->oscillating);
     }
     return plan;

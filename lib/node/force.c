@@ -100,8 +100,8 @@ obstacle_find(struct mu_core *core)
             mu_view_has_ring_node(core, node->id)) {
             return mu_text_make(
                 &core->scratch,
-                "node \"%s\" is running, but its musterd is not; run "
-                "\"muster cluster start\" there, or power it off",
+                "node \"%s\" is running, but its musterd is not; run \"muster "
+                "cluster start\" on that node, or power it off",
                 node->name);
         }
     }

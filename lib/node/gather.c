@@ -531,8 +531,8 @@ mu_gather_consider(struct mu_core *core)
         if (!core->membership.is_waiting_told) {
             mu_core_trace(
                 core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                "waiting for more nodes: %u of %u are online%s, too "
-                "few to determine the latest configuration",
+                "waiting for more nodes: %u of %u are online%s, too few to "
+                "determine which configuration is the latest",
                 core->membership.hellos_count, core->nodelist_count,
                 is_anybody_damaged(core) ? " (some with corrupt state)" : "");
             stored_show(core);

@@ -262,8 +262,8 @@ tickets_expire(struct mu_core *core)
                 expires_s <= core->wall_ms / 1000) {
                 ticket->is_granted = false;
                 mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
-                              "ticket \"%s\" expired while the cluster was down and is "
-                              "not restored",
+                              "ticket \"%s\" expired while the cluster was "
+                              "down and is no longer granted",
                               ticket->id);
             }
         }

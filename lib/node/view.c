@@ -607,7 +607,8 @@ join_finish(struct mu_core *core)
         core->membership.synced_due = mu_instant_after(core->now, late_ms);
         mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_FENCE,
                       "an earlier fencing operation against this node might "
-                      "still take effect; not running resources for %lld s",
+                      "still take effect; waiting %lld s before running "
+                      "resources on this node",
                       (long long)((late_ms + 999) / 1000));
     }
 }
@@ -714,7 +715,7 @@ admission_await(struct mu_core *core, const struct mu_body_view *view)
     }
     mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                   "the other nodes formed a membership without this node; "
-                  "waiting to be admitted");
+                  "waiting to be admitted to the cluster");
 }
 
 void
@@ -834,7 +835,8 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
     mu_execution_say_moves(core);
     mu_outbox_resend(core, true);
     mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
-                  "received the cluster state of view %llu (%zu bytes)",
+                  "received the cluster state of membership view %llu (%zu "
+                  "bytes)",
                   (unsigned long long)core->state.view, snapshot.state.size);
 }
 

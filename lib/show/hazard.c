@@ -249,9 +249,9 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
                          votes->device.host ? " " : "",
                          votes->device.host ? votes->device.host : "", unvoted),
             "check corosync-qnetd on the quorum server and corosync-qdevice on "
-            "the nodes; after a forced start, the quorum device has no votes "
-            "until all nodes have rejoined; for details, run: "
-            "corosync-qdevice-tool -s"};
+            "the nodes; after \"muster cluster force-start\", the quorum "
+            "device has no votes until all nodes have rejoined; for details, "
+            "run: corosync-qdevice-tool -s"};
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         struct mu_audit_fault fault =

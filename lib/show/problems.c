@@ -138,11 +138,12 @@ add_unsupported(struct report *report)
                                  "older than release 0.2; the resources on "
                                  "this node are not managed",
                                  report->sight->unsupported),
-            .next = "install 0.2 on this node, restart musterd, and upgrade "
-                    "all nodes to 0.2 first; or restart all nodes with this "
-                    "version in maintenance mode, which leaves the resources "
-                    "running; stopping musterd on this node can get it fenced; "
-                    "see ROLLING UPGRADE in muster-setup(7)"});
+            .next = "either install 0.2 on this node, restart musterd, and "
+                    "upgrade all nodes to 0.2 first, then to this version; or "
+                    "restart all nodes with this version in maintenance mode, "
+                    "which leaves the resources running; stopping musterd on "
+                    "this node can get the node fenced; see ROLLING UPGRADE in "
+                    "muster-setup(7)"});
 }
 
 /* A notice, because no command could clear a warning. */
@@ -164,9 +165,10 @@ add_splits(struct report *report)
                             "quorum; resources might have run on two nodes at "
                             "once",
                     .next = "check the data of each resource, then reboot the "
-                            "node; when it rejoins, a conflicting "
-                            "configuration is saved as a revision; see SPLIT "
-                            "BRAIN in muster-recovery(7)",
+                            "node; if the node rejoins with a conflicting "
+                            "configuration, that configuration is saved as a "
+                            "revision but not applied; see SPLIT BRAIN in "
+                            "muster-recovery(7)",
                     .since_ms = split->wall_ms});
         }
     }
@@ -186,15 +188,16 @@ add_changes(struct report *report)
             &(struct problem){
                 .severity = WARNING,
                 .what = "configuration",
-                .text = mu_text_make(
-                    report->arena,
-                    "a change by %s %s and is blocking other "
-                    "changes: %s",
-                    proposal->author.user,
-                    proposal->is_refused ? "is being rolled back"
-                                         : "is pending",
-                    *proposal->refusal ? proposal->refusal
-                                       : "too few nodes have stored it"),
+                .text =
+                    mu_text_make(report->arena,
+                                 "a change by %s %s and is blocking other "
+                                 "changes: %s",
+                                 proposal->author.user,
+                                 proposal->is_refused ? "is being rolled back"
+                                                      : "is pending",
+                                 *proposal->refusal
+                                     ? proposal->refusal
+                                     : "too few nodes have stored the change"),
                 .next = "the change completes when enough nodes can write to "
                         "their state directories; check the musterd log on "
                         "each node",
@@ -271,8 +274,8 @@ add_cluster(struct report *report)
             &(struct problem){
                 .what = "corosync",
                 .text = "Corosync is not delivering messages on this node; the "
-                        "other nodes might have continued without it; no new "
-                        "operations start on this node",
+                        "other nodes might have formed a cluster without this "
+                        "node; no new operations start on this node",
                 .next = "musterd resumes automatically when Corosync recovers; "
                         "check Corosync with: systemctl status corosync; for "
                         "the current state, run \"muster status\" on another "
@@ -460,8 +463,8 @@ fencing_next(const struct report *report, const struct mu_state_fence *fence, bo
 
     if (is_entry) {
         return mu_text_make(report->arena,
-                            "%s; resources that require unfencing cannot start on the node "
-                            "until it succeeds",
+                            "%s; resources that require unfencing cannot start "
+                            "on the node until unfencing succeeds",
                             attempt);
     }
     if (!*fence->device) {
@@ -871,8 +874,8 @@ add_unplaced(struct report *report)
                     : one->nodes_count == 0 ? "stopped:"
                                             : "not in its target state:",
                     one->reason ? one->reason
-                                : "the cluster takes no further "
-                                  "action on it"),
+                                : "the cluster takes no further action on the "
+                                  "resource"),
                 .next = remedy_of(report, one),
                 .clear = one->is_blocked
                              ? mu_text_make(report->arena,
@@ -1012,10 +1015,10 @@ add_held(struct report *report)
                                      "%s is blocked by a safety check: "
                                      "%s",
                                      mu_plan_task_name(action->task), why.text),
-                .next = "waiting for the named node to report the resource's "
-                        "state or to be fenced; if the resource failed on that "
-                        "node, stop the resource manually and clean up the "
-                        "failure",
+                .next = "the action waits until the node named in this problem "
+                        "reports the resource's state or is fenced; if the "
+                        "resource failed on that node, stop the resource "
+                        "manually and clean up the failure",
                 .clear =
                     mu_text_make(report->arena, "muster resource cleanup %s",
                                  action->op.resource)});
@@ -1032,10 +1035,13 @@ add_warnings(struct report *report)
         add(report, &(struct problem){
                         .severity = WARNING,
                         .what = "configuration",
-                        .text = mu_text_make(
-                            report->arena, "%s is invalid in this version: %s",
-                            config->faults[i].names, config->faults[i].reason),
-                        .next = "to correct it, run: muster configure edit"});
+                        .text = mu_text_make(report->arena,
+                                             "%s is invalid in this version of "
+                                             "Muster: %s",
+                                             config->faults[i].names,
+                                             config->faults[i].reason),
+                        .next = "to correct the configuration, run: muster "
+                                "configure edit"});
     }
     for (uint32_t i = 0; i < plan->warnings_count; i++) {
         add(report, &(struct problem){.severity = NOTICE,

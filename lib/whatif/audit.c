@@ -335,7 +335,7 @@ fence_fault(const struct trial *trial, uint32_t node)
     const char *why = fault.fencing;
 
     if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node, NULL)) {
-        why = "no fence device is configured for it";
+        why = "no fence device is configured for the node";
     } else if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node,
                                       devices_stranded(trial))) {
         why = "no other node can run its fence device";
@@ -856,9 +856,11 @@ mu_audit_advice(struct mu_arena *arena, const struct mu_audit_outcome *outcome)
     return shifts->count == 0
                ? NULL
                : mu_text_make(arena,
-                              "%s: moved only to rebalance the cluster; set "
-                              "resource-stickiness=%d to keep %s in place",
-                              mu_rebalance_names(arena, shifts), shifts->stickiness,
+                              "%s: would be moved only to rebalance the "
+                              "cluster; set resource-stickiness=%d to keep %s "
+                              "in place",
+                              mu_rebalance_names(arena, shifts),
+                              shifts->stickiness,
                               shifts->services_count == 1 ? "it" : "them");
 }
 

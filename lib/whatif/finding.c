@@ -106,7 +106,7 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
         cover = mu_device_cover(findings->arena, &context, node);
         mu_finding_add(
             findings, MU_RISK_HIGH, node,
-            cover == MU_DEVICE_KNOWS ? "correct its fencing levels: run "
+            cover == MU_DEVICE_KNOWS ? "correct the node's fencing levels: run "
                                        "\"muster configure edit "
                                        "fencing_topology\""
             : cover == MU_DEVICE_MISSES
@@ -116,8 +116,8 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
                   "list the agents",
             "%s: if the node fails, its resources are not recovered",
             cover == MU_DEVICE_KNOWS
-                ? "each of its fencing levels has a device that cannot fence "
-                  "this node"
+                ? "every fencing level of this node contains a device that "
+                  "cannot fence the node"
                 : "no fence device can fence this node");
     }
 }
@@ -186,18 +186,18 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
     mu_finding_add(
         findings, MU_RISK_MEDIUM, "pcmk_delay_base",
         mu_text_make(findings->arena,
-                     "use a quorum device, or delay the fencing of %s by "
-                     "longer than a power-off takes: muster resource param %s "
-                     "set pcmk_delay_base %s:%llds",
+                     "use a quorum device, or delay the fencing of %s to give "
+                     "it time to power off the other node first: muster "
+                     "resource param %s set pcmk_delay_base %s:%llds",
                      names[first], delays[first].device, names[first],
                      (long long)(delays[first].ms / 1000 + HEAD_START_S)),
         "fence race: in a network split, each node fences the other; %s",
         delays[first].ms > 0
             ? "the fencing delay is the same for both nodes, so both might be "
               "powered off"
-            : "by default, one node waits only 5 s before it fences the other, "
-              "so both might be powered off if the fence device takes longer "
-              "than that");
+            : "by default, one node has a head start of only 5 s, so both "
+              "might be powered off if the fence device takes longer than 5 s "
+              "to power off a node");
 }
 
 /* Told once, for the node whose loss moves most. */
@@ -256,9 +256,9 @@ judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
         mu_finding_add(
             findings, MU_RISK_HIGH, id,
             mu_text_make(findings->arena, "muster resource clear %s", id),
-            "a move constraint pins the promoted role to %s permanently: if "
-            "that node fails and returns, its instance is promoted "
-            "immediately, possibly with stale data",
+            "a constraint left by a move pins the promoted role to %s "
+            "permanently: if that node fails and returns, the instance on that "
+            "node is promoted immediately, possibly with stale data",
             one->node);
     }
 }
@@ -665,8 +665,9 @@ judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
             findings, MU_RISK_MEDIUM, machine->node,
             "remove the quorum device, use the lms algorithm, or add a node",
             "the quorum device uses the ffsplit algorithm with an odd number "
-            "of nodes (%u): the cluster tolerates no additional node failure, "
-            "and one failure fewer while the device is unreachable",
+            "of nodes (%u): the cluster tolerates no more node failures than "
+            "without a quorum device, and one failure fewer while the quorum "
+            "device is unreachable",
             nodes_count);
     }
 }
@@ -818,7 +819,8 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
                 mu_text_make(findings->arena,
                              "set \"token: %u\" and \"token_coefficient: %u\" "
                              "in corosync.conf on all nodes, or remove the \"# "
-                             "failover\" line",
+                             "failover\" line, which names the profile, from "
+                             "that file",
                              pace.token_ms, pace.step_ms),
                 "the failover profile \"%s\" requires a token timeout of %lld "
                 "ms, but Corosync uses %lld ms",
@@ -857,8 +859,9 @@ judge_links(const struct mu_machine *machines, uint32_t count,
                 first->links[k].mtu > 0 && link->mtu != first->links[k].mtu) {
                 mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
                                "set the same MTU on all nodes",
-                               "link %lld has MTU %lld, but on %s it has MTU "
-                               "%lld: large messages might be dropped",
+                               "link %lld has MTU %lld on this node, but on %s "
+                               "it has MTU %lld: large messages might be "
+                               "dropped",
                                (long long)link->number, (long long)link->mtu,
                                first->node, (long long)first->links[k].mtu);
             }
@@ -971,7 +974,8 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
                 mu_text_make(findings->arena, "systemctl disable %s",
                              machine->units[k]),
                 "unit %s is managed by the cluster but also enabled in "
-                "systemd: after a reboot it can run on two nodes at once",
+                "systemd: after a reboot, the unit can run on two nodes at "
+                "once",
                 machine->units[k]);
         }
     }

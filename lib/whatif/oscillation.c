@@ -16,8 +16,8 @@ mu_oscillation_predict(struct mu_arena *arena, const struct mu_snapshot *snapsho
         if (plan->oscillating) {
             return mu_text_make(arena,
                                 "the constraints of resource \"%s\" contradict "
-                                "each other: it would be restarted endlessly, "
-                                "so the cluster will not act on it",
+                                "each other: the resource would be restarted "
+                                "endlessly, so the cluster will not act on it",
                                 plan->oscillating);
         }
     }
