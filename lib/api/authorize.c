@@ -190,7 +190,7 @@ config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct m
             mu_errbuf_set(err,
                           "permission denied: user \"%s\" cannot change the "
                           "configuration without a role that grants read "
-                          "access to it",
+                          "access to the configuration",
                           view->user.name);
             rc = -EACCES;
         }
@@ -289,9 +289,9 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
         return -EACCES;
     }
     if (permission == MU_NODE_PERMISSION_ROOT && client->who->uid != 0) {
-        mu_errbuf_set(err, "permission denied: only root can send this query "
-                           "to the nodes; for the output of your own job, use "
-                           "the request \"job-output\"");
+        mu_errbuf_set(err, "permission denied: only root can send this type of "
+                           "node query; to read the output of your own job, "
+                           "use the request \"job-output\"");
         return -EACCES;
     }
     if (view && permission == MU_NODE_PERMISSION_WRITE_NODES) {

@@ -272,8 +272,8 @@ submission_read(struct form *form, const struct mu_api_credentials *credentials,
     job->is_held = form_flag(form, "held");
     job->is_once = form_flag(form, "once");
     if (job->series[0] && credentials->uid != 0) {
-        form_refuse(form, "permission denied: only root can submit jobs for a "
-                          "schedule");
+        form_refuse(form, "permission denied: only root can submit jobs on "
+                          "behalf of a job schedule");
     }
     if (form->rc < 0) {
         return form->rc;

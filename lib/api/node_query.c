@@ -103,8 +103,9 @@ mu_node_query_parse(const char *wire, struct mu_node_query *ret_query, struct mu
     }
     mu_text_clean_to(shown, sizeof(shown), wire, MU_TEXT_LINE);
     mu_errbuf_set(err,
-                  "permission denied: node query \"%s\" is unknown or has an invalid "
-                  "argument; compare versions with \"muster version\"",
+                  "permission denied: node query \"%s\" is unknown or has an "
+                  "invalid argument; to check that all nodes run the same "
+                  "version, run \"muster version\"",
                   shown);
     return -EACCES;
 }

@@ -141,8 +141,8 @@ mu_request_kind_find(const json_t *request, const struct mu_request_kind **ret_k
         }
     }
     mu_errbuf_set(err,
-                  "unknown request \"%.64s\"; compare versions with "
-                  "\"muster version\"",
+                  "unknown request \"%.64s\"; the client might be newer than "
+                  "musterd; compare versions with \"muster version\"",
                   name);
     return -ENOSYS;
 }

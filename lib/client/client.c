@@ -122,8 +122,8 @@ muster_ask(struct muster *muster, const struct muster_value *request,
     }
     if (!request) {
         return fail(muster, -EINVAL,
-                    "the request is null; building it might "
-                    "have run out of memory");
+                    "the request is null; the program might have run out of "
+                    "memory while building the request");
     }
     error = mu_connection_ask(muster->ipc, json_of(request), timeout_ms, &answer, &err);
     if (error) {

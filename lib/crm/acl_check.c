@@ -99,8 +99,9 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
     } else if (!word && mu_doc_path_find(cib, xpath, report->arena, &found, &err) < 0) {
         mu_report_warning(report, NULL, role,
                           "role \"%s\": invalid XPath %s (%s); until the XPath "
-                          "is corrected, a read or write rule with it grants "
-                          "nothing, and a deny rule with it hides everything",
+                          "is corrected, a read or write rule that uses it "
+                          "grants nothing, and a deny rule that uses it hides "
+                          "everything",
                           role, xpath, err.text);
     }
 }

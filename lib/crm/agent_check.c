@@ -72,7 +72,7 @@ static void
 ignored_check(const struct mu_params_context *context, struct mu_report *report)
 {
     static const char held[] = "no other instance is promoted, because the "
-                               "failed one might still be promoted";
+                               "failed instance might still be promoted";
 
     if (mu_params_is_promotable(context->config, context->resource, context->now_ms)) {
         ignored_warn(context, "demote", held, report);

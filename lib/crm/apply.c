@@ -190,8 +190,9 @@ node_named(const struct mu_workspace *workspace, struct mu_doc_element *object)
         if (name && mu_text_casecmp(name, uname) == 0) {
             mu_report_warning(workspace->report, mu_doc_origin(object, "uname"),
                               name,
-                              "\"%.80s\" is treated as the existing node "
-                              "\"%.80s\"",
+                              "node name \"%.80s\" is treated as the existing "
+                              "node \"%.80s\", because node names are not "
+                              "case-sensitive",
                               uname, name);
             mu_doc_set(object, "uname", name);
             return node;
@@ -257,8 +258,9 @@ node_apply(struct mu_apply *apply, struct mu_doc_element *object)
     }
     if (old_id && id && strcmp(id, old_id) != 0) {
         mu_report_warning(workspace->report, mu_doc_origin(object, "id"), uname,
-                          "node \"%.80s\" keeps its existing id %.80s", uname,
-                          old_id);
+                          "node \"%.80s\" keeps its existing id %.80s; the id "
+                          "that you specified is ignored",
+                          uname, old_id);
     }
     mu_doc_set(object, "id", old_id ? old_id : id ? id : uname);
     if (old && apply->is_typed) {
@@ -339,7 +341,9 @@ member_check(struct mu_apply *apply, const struct mu_doc_element *container,
     }
     if (parent == container) {
         return mu_report_error(report, MU_REPORT_REASON_SYNTAX, word,
-                               "resource \"%.80s\" is already a member", id);
+                               "resource \"%.80s\" is already a member; list "
+                               "each member only once",
+                               id);
     }
     /* A file may bring another layout, but not two at once. */
     if (apply->is_typed || mu_doc_origin(parent, "id")) {

@@ -50,8 +50,9 @@ delete_run(struct command *command)
             return mu_report_error(
                 command->workspace->report, MU_REPORT_REASON_USED,
                 &command->words[i],
-                "\"%.80s\" is a node; use \"muster node delete\", or use "
-                "--force",
+                "\"%.80s\" is a node; use \"muster node delete\" to remove the "
+                "node from the cluster, or use --force to delete only its "
+                "configuration entry",
                 names[i]);
         }
     }
@@ -572,7 +573,7 @@ members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *cont
         mu_doc_set(pair, "name", "target-role");
         mu_doc_set(pair, "value", role);
         mu_report_info(workspace->report, id,
-                       "resource \"%.80s\" is kept and "
+                       "resource \"%.80s\" stays in the configuration and "
                        "remains stopped",
                        id);
     }

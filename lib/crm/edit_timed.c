@@ -59,7 +59,8 @@ property_free(struct mu_edit *edit, struct mu_doc_element *section)
     if (pair) {
         mu_report_info(edit->workspace.report, "maintenance-mode",
                        "removed the existing setting maintenance-mode=%s, "
-                       "because it would keep maintenance from expiring",
+                       "because it would override the time limit of "
+                       "maintenance mode",
                        mu_doc_get(pair, "value"));
         mu_workspace_drop(&edit->workspace, pair);
     }

@@ -529,8 +529,8 @@ word_judge(struct lexer *lexer, const struct source *source, size_t start,
     if (last == ';') {
         return lexer_fail(
             lexer, word->line, word->column,
-            "only one statement is allowed per line; move the rest to a new "
-            "line, or quote the separator if it is part of a value");
+            "only one statement is allowed per line; move the next statement "
+            "to a new line, or quote the separator if it is part of a value");
     }
     if (word->text[0] == ' ' && source->text.data[start] == '\\') {
         return lexer_fail(

@@ -44,7 +44,7 @@ colocations_check(const struct mu_config *config, struct mu_report *report)
                 report, NULL, one->id,
                 "constraints \"%.80s\" and \"%.80s\" conflict: one keeps "
                 "\"%.80s\" and \"%.80s\" on the same node, the other keeps "
-                "them apart; remove one of them",
+                "them apart; remove one of the constraints",
                 other->id, one->id, config->resources[one->dependent].id,
                 config->resources[one->primary].id);
         }
@@ -81,7 +81,7 @@ orders_check(const struct mu_config *config, struct mu_report *report)
             mu_report_warning(report, NULL, one->id,
                               "constraints \"%.80s\" and \"%.80s\" conflict: "
                               "\"%.80s\" and \"%.80s\" would wait for each "
-                              "other; remove one of them",
+                              "other; remove one of the constraints",
                               config->orders[other].id, one->id,
                               config->resources[one->first].id,
                               config->resources[one->then].id);

@@ -114,8 +114,8 @@ set_reference_check(struct mu_workspace *workspace,
     if (!target || target == element) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING,
                                word,
-                               "\"%.80s\" is not a set of type %s and "
-                               "does not contain one",
+                               "object \"%.80s\" is not a set of type %s and "
+                               "does not contain such a set",
                                id, mu_doc_name(element));
     }
     if (!mu_doc_get(target, "id")) {
@@ -520,7 +520,8 @@ mu_refs_remove_node(struct mu_workspace *workspace, struct mu_doc_element *node)
         if (mu_doc_is(object, "rsc_location") && named &&
             mu_text_casecmp(named, uname) == 0) {
             mu_report_info(workspace->report, id,
-                           "constraint \"%.80s\" is removed with its node",
+                           "constraint \"%.80s\" is removed, because it refers "
+                           "to a deleted node",
                            id ? id : "");
             mu_workspace_drop(workspace, object);
         } else if (level) {

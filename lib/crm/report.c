@@ -132,8 +132,9 @@ mu_report_suggest(struct mu_report *report, const char *word,
         code = code ? code : stranger_find(nearest);
         if (code) {
             message->text = mu_text_make(report->arena,
-                                         "%s; one of the two names contains a "
-                                         "non-ASCII letter (U+%04X)",
+                                         "%s; the name that you typed or the "
+                                         "suggested name contains a non-ASCII "
+                                         "letter (U+%04X)",
                                          message->text, (unsigned)code);
         }
     }

@@ -55,7 +55,7 @@ pair_check(struct mu_report *report, const struct mu_option *option,
     mu_report_warning(report, NULL, owner ? owner : loser.block->id,
                       "%s \"%.80s\": %s=%.80s has no effect, because "
                       "%s=%.80s%s%.80s sets the same option and takes "
-                      "precedence; remove one of them",
+                      "precedence; remove one of the two settings",
                       owner ? "resource" : set_noun(option->scope),
                       owner ? owner : loser.block->id, loser.pair->name,
                       loser.pair->value, winner.pair->name, winner.pair->value,

@@ -154,9 +154,9 @@ unfencing_check(struct verify *verify, const struct mu_config *config)
         if (agent && agent->is_automatic && !mu_device_unfences(&device) &&
             is_name_wanted(verify, resource->id)) {
             mu_report_warning(verify->report, NULL, resource->id,
-                              "fence device \"%.80s\" cuts off a node's access "
-                              "when it fences the node, but is not configured "
-                              "to restore that access; add \"meta "
+                              "fence device \"%.80s\" fences a node by cutting "
+                              "off its storage or network access, but is not "
+                              "configured to restore that access; add \"meta "
                               "provides=unfencing\"",
                               resource->id);
         }
@@ -314,8 +314,8 @@ clone_options_check(struct verify *verify, const struct mu_doc_element *object)
         if (option && option->is_for_clones) {
             mu_report_warning(verify->report, NULL, id,
                               "resource \"%.80s\": %.80s has no effect, "
-                              "because it applies only to clones; set it with "
-                              "\"clone ID %.80s meta ...\"",
+                              "because it applies only to clones; set it on a "
+                              "clone, as in \"clone ID %.80s meta ...\"",
                               id, name, id);
         }
     }
@@ -1013,8 +1013,8 @@ member_check(struct verify *verify, const struct mu_doc_element *constraint,
         !mu_doc_is(mu_doc_parent(resource), "bundle")) {
         mu_report_warning(verify->report, NULL, name,
                           "constraint \"%.80s\" refers to resource \"%.80s\", "
-                          "which is in %s \"%.80s\"; refer to the parent "
-                          "instead",
+                          "which is in %s \"%.80s\"; refer to that parent "
+                          "resource instead",
                           name, id, mu_doc_name(mu_doc_parent(resource)),
                           mu_doc_get(mu_doc_parent(resource), "id"));
     }

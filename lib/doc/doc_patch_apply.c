@@ -35,7 +35,8 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct step *step,
     }
     if (!path || mu_doc_path_find(doc, path, arena, &found, err) < 0) {
         mu_errbuf_set(err,
-                      "a change in the patch has a missing or invalid path");
+                      "a change in the patch has a missing or invalid \"path\" "
+                      "attribute");
         return -EBADMSG;
     }
     if (found.count == 0 &&

@@ -214,7 +214,8 @@ power_add(const struct mu_ability *ability, const struct mu_call_wish *wish,
     if (mu_ability_is_harmless(calls[0].action)) {
         mu_errbuf_set(err,
                       "pcmk_%s_action=%s would not fence the node; remove this "
-                      "parameter, or specify an action of %s that does",
+                      "parameter, or specify an action of %s that fences the "
+                      "node",
                       calls[0].name, calls[0].action, wish->type);
         return -ENOTSUP;
     }

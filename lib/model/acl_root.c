@@ -224,10 +224,10 @@ mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from,
         return 0;
     }
     mu_errbuf_set(err,
-                  "permission denied: user \"%s\" may not create an agent, a "
-                  "parameter, an alert or an ACL, because that amounts to root "
-                  "access; ask root to create the object first; see "
-                  "muster-security(7)",
+                  "permission denied: user \"%s\" may not create a resource "
+                  "that uses an agent, or create a parameter, an alert or an "
+                  "ACL, because that amounts to root access; ask root to "
+                  "create the object first; see muster-security(7)",
                   user->name);
     return -EACCES;
 }

@@ -154,8 +154,8 @@ account_line_make(struct mu_arena *arena, const struct mu_doc *cib,
     }
     line = line_make(arena, cib, account ? &account->user : user);
     if (strcmp(user->name, "root") == 0 || strcmp(user->name, "hacluster") == 0) {
-        limit = "has full access, because ACLs do not apply to this user; with "
-                "the roles alone";
+        limit = "has full access, because ACLs do not apply to this user; if "
+                "only the user's roles applied";
     } else if (!account) {
         limit = "user not found on this node; if the user existed";
     } else if (!account->may_read) {

@@ -368,7 +368,8 @@ mu_config_check_resolve(struct mu_config_reader *reader,
     }
     if (mu_doc_get(real, "id-ref")) {
         mu_config_reader_reject(reader, element, -EBADMSG,
-                                "id-ref: \"%s\" is itself a reference",
+                                "id-ref: \"%s\" is itself a reference; refer "
+                                "to the original element instead",
                                 reference);
         return NULL;
     }

@@ -170,7 +170,7 @@ mu_device_judge(struct mu_arena *arena, const char *name, const char *value)
          strcmp(name, "pcmk_off_action") == 0 || strcmp(name, "action") == 0) &&
         mu_ability_is_harmless(value)) {
         return "would not fence the node; remove this parameter, or specify an "
-               "action that does";
+               "action that fences the node";
     }
     if (!option) {
         return strncmp(name, "pcmk_", strlen("pcmk_")) == 0
@@ -253,7 +253,8 @@ mu_device_near_miss(struct mu_arena *arena,
         if (entry) {
             return mu_text_make(arena,
                                 "fence device \"%s\" has %s, but the node's "
-                                "name is \"%s\"; use that name",
+                                "name is \"%s\"; use that name in the device's "
+                                "parameter",
                                 context->config->resources[i].id, entry,
                                 target);
         }

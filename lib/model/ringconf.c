@@ -661,8 +661,9 @@ quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text,
     uint32_t total;
 
     if (after.of_nodes == 0) {
-        mu_errbuf_set(err, "no remaining node would have a vote; first set "
-                           "quorum_votes for one of them in corosync.conf");
+        mu_errbuf_set(err,
+                      "no remaining node would have a vote; first set "
+                      "quorum_votes for a remaining node in corosync.conf");
         return -ENOTSUP;
     }
     if (tie_breaker_fit(arena, &lines, &after, &edit, err)) {
@@ -764,8 +765,9 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
             arena,
             "the quorum device uses the ffsplit algorithm, which is designed "
             "for an even number of nodes, but the cluster now has %u: while "
-            "the device is down, the cluster tolerates one node failure fewer; "
-            "add or remove a node, or see \"lms\" in corosync-qdevice(8)",
+            "the quorum device is down, the cluster tolerates one less node "
+            "failure; add or remove a node, or see the \"lms\" algorithm in "
+            "corosync-qdevice(8)",
             votes.nodes_count);
     }
     if (is_on(&lines, "two_node") && is_off(&lines, "wait_for_all")) {
@@ -779,8 +781,9 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
     }
     if (is_on(&lines, "expected_votes_tracking") ||
         is_on(&lines, "allow_downscale")) {
-        return "Corosync keeps the highest number of expected votes; after you "
-               "remove a node, lower it with \"corosync-quorumtool -e VOTES\"";
+        return "Corosync does not lower the expected votes automatically; "
+               "after you remove a node, lower them with \"corosync-quorumtool "
+               "-e VOTES\"";
     }
     return NULL;
 }

@@ -30,7 +30,7 @@ static const struct field {
     [MU_RULE_YEARDAYS] = {"yeardays", 1, 366, ""},
     [MU_RULE_MONTHDAYS] = {"monthdays", 1, 31, ""},
     [MU_RULE_WEEKDAYS] = {"weekdays", 1, 7, " (1 is Monday, 7 is Sunday)"},
-    [MU_RULE_MOON] = {"moon", 0, 7, " (0 is new, 4 is full)"},
+    [MU_RULE_MOON] = {"moon", 0, 7, " (0 is new moon, 4 is full moon)"},
     [MU_RULE_HOURS] = {"hours", 0, 23, ""},
     [MU_RULE_MINUTES] = {"minutes", 0, 59, ""},
     [MU_RULE_SECONDS] = {"seconds", 0, 59, ""},
@@ -59,7 +59,9 @@ spec_doubt(struct mu_arena *arena, const struct mu_rule *rule)
         if (range->is_set &&
             (is_beyond(range->low, field) || is_beyond(range->high, field))) {
             return mu_text_make(
-                arena, "%s range from %lld to %lld%s; %lld never matches",
+                arena,
+                "values for %s range from %lld to %lld%s; %lld never "
+                "matches",
                 field->name, (long long)field->first, (long long)field->last,
                 field->help,
                 (long long)(is_beyond(range->low, field) ? range->low
@@ -79,8 +81,8 @@ spec_doubt(struct mu_arena *arena, const struct mu_rule *rule)
                  lengths[month - 1] >= days->low;
     }
     return is_day ? NULL
-                  : "the rule never matches: the specified months have "
-                    "no such day";
+                  : "the rule never matches: the specified day does not exist "
+                    "in the specified months";
 }
 
 /* The zone of dates may not be known yet, and is at most a day. */
