@@ -73,10 +73,14 @@ static const char metadata[] =
     "<?xml version=\"1.0\"?>\n"
     "<resource-agent name=\"schedule\" version=\"1.0\">\n"
     "<version>1.1</version>\n"
-    "<longdesc lang=\"en\">Runs a command on a schedule, like a cluster-wide cron. As a "
-    "primitive it runs the command once in the cluster, in a group on the node of that "
-    "group, and as a clone on every node. A run that is interrupted by a node failure is "
-    "restarted on another node. Set the meta attribute critical=false, so that a failed "
+    "<longdesc lang=\"en\">Runs a command on a schedule, like a cluster-wide "
+    "cron. As a "
+    "primitive it runs the command once in the cluster, in a group on the node "
+    "of that "
+    "group, and as a clone on every node. A run that is interrupted by a node "
+    "failure is "
+    "restarted on another node. Set the meta attribute critical=false, so that "
+    "a failed "
     "schedule does not move its group.</longdesc>\n"
     "<shortdesc lang=\"en\">Runs a command on a schedule</shortdesc>\n"
     "<parameters>\n"
@@ -85,34 +89,52 @@ static const char metadata[] =
     "</longdesc>\n<shortdesc lang=\"en\">" name "</shortdesc>\n<content type=\"" type \
     "\"" standard "/>\n</parameter>\n"
     PARAMETER("when", "string", "1", "",
-              "When to run the command, in crontab format (30 2 * * 1-5, @daily) or as a "
+              "When to run the command, in crontab format (30 2 * * 1-5, "
+              "@daily) or as a "
               "systemd calendar event (Mon..Fri 02:30, weekly)")
-    PARAMETER("command", "string", "1", "", "Command to run with /bin/sh")
-    PARAMETER("user", "string", "0", " default=\"root\"", "User that runs the command")
-    PARAMETER("timezone", "string", "0", "",
-              "Time zone of the schedule, such as Europe/Berlin (default: that of the node)")
-    PARAMETER("where", "string", "0", " default=\"here\"",
-              "Where to run the command: here (on the node of this resource, until the "
-              "resource stops) or best (on any node with free capacity)")
-    PARAMETER("missed", "string", "0", " default=\"once\"",
-              "How to handle missed runs: once (catch up with a single run) or skip")
-    PARAMETER("overlap", "string", "0", " default=\"skip\"",
-              "How to handle a run that is due while the previous one is still in progress: "
-              "skip or queue")
-    PARAMETER("limit", "string", "0", "",
-              "Time limit after which a run is terminated, such as 2h (default: no limit)")
-    PARAMETER("retries", "integer", "0", " default=\"0\"",
-              "Number of times to retry a failed run")
+        PARAMETER("command", "string", "1", "",
+                  "Command to run with /bin/sh") PARAMETER("user", "string",
+                                                           "0",
+                                                           " default=\"root\"",
+                                                           "User that runs the "
+                                                           "command")
+            PARAMETER("timezone", "string", "0", "",
+                      "Time zone of the schedule, such as Europe/Berlin "
+                      "(default: the "
+                      "node's time zone)")
+                PARAMETER("where", "string", "0", " default=\"here\"",
+                          "Where to run the command: here (on the node that "
+                          "runs this "
+                          "resource; the command stops when the resource "
+                          "stops) or best "
+                          "(on any node with free capacity)")
+                    PARAMETER("missed", "string", "0", " default=\"once\"",
+                              "How to handle missed runs: once (catch up with "
+                              "a single run) or skip")
+                        PARAMETER("overlap", "string", "0", " default=\"skip\"",
+                                  "How to handle a run that is due while the "
+                                  "previous one is still in progress: "
+                                  "skip or queue")
+                            PARAMETER(
+                                "limit", "string", "0", "",
+                                "Time limit after which a run is terminated, "
+                                "such as 2h (default: no limit)")
+                                PARAMETER(
+                                    "retries", "integer", "0", " default=\"0\"",
+                                    "Number of times to retry a failed run")
 #undef PARAMETER
-    "</parameters>\n"
-    "<actions>\n"
-    "<action name=\"start\" timeout=\"20s\"/>\n"
-    "<action name=\"stop\" timeout=\"60s\"/>\n"
-    "<action name=\"monitor\" timeout=\"20s\" interval=\"10s\" depth=\"0\"/>\n"
-    "<action name=\"validate-all\" timeout=\"20s\"/>\n"
-    "<action name=\"meta-data\" timeout=\"5s\"/>\n"
-    "</actions>\n"
-    "</resource-agent>\n";
+                                    "</parameters>\n"
+                                    "<actions>\n"
+                                    "<action name=\"start\" timeout=\"20s\"/>\n"
+                                    "<action name=\"stop\" timeout=\"60s\"/>\n"
+                                    "<action name=\"monitor\" timeout=\"20s\" "
+                                    "interval=\"10s\" depth=\"0\"/>\n"
+                                    "<action name=\"validate-all\" "
+                                    "timeout=\"20s\"/>\n"
+                                    "<action name=\"meta-data\" "
+                                    "timeout=\"5s\"/>\n"
+                                    "</actions>\n"
+                                    "</resource-agent>\n";
 
 /* ---- What it is to do ------------------------------------------------------------------ */
 

@@ -140,7 +140,7 @@ request_log(const struct mu_request *request)
         [MU_REQUEST_FENCE] = "fencing",
         [MU_REQUEST_CONFIRM] = "manual confirmation of the fencing",
         [MU_REQUEST_TICKET] = "a change of ticket",
-        [MU_REQUEST_FAIL] = "a failure",
+        [MU_REQUEST_FAIL] = "a simulated failure",
         [MU_REQUEST_FORCE_START] = "a forced start",
         [MU_REQUEST_WITHDRAW] = NULL,
     };
@@ -1007,8 +1007,8 @@ state_retire(struct mu_driver *driver, const char *why)
     static char path[PATH_MAX]; /* Too large for the stack. */
 
     if (mu_retire_state(driver->config.settings->state_folder, path, &err) < 0) {
-        mu_log(MU_TRACE_ERROR, "%s, and it cannot be moved aside: %s", why,
-               err.text);
+        mu_log(MU_TRACE_ERROR, "%s, and the state cannot be moved aside: %s",
+               why, err.text);
         driver_exit(driver, MU_DRIVER_EXIT_FAILED);
         return;
     }

@@ -147,8 +147,9 @@ mu_api_request(struct mu_api *api, uint64_t client,
     mu_arena_reset(&api->scratch);
     if (!json_is_object(request)) {
         mu_api_respond_error(api, client, -EBADMSG,
-                             "invalid request: expected a JSON object; compare "
-                             "versions with \"muster version\"");
+                             "invalid request: expected a JSON object; run "
+                             "\"muster version\" to check that the client and "
+                             "musterd have the same version");
     } else {
         answer_request(api, &(struct mu_api_call){client, credentials, request});
     }

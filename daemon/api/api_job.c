@@ -303,8 +303,8 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
         }
     }
     mu_api_access_refuse(api, call->client, -EBUSY,
-                         "too many clients are waiting for jobs; poll with the request "
-                         "\"jobs\"");
+                         "too many clients are waiting for jobs; instead of "
+                         "waiting, poll with the API request \"jobs\"");
 }
 
 /* Returns false, and refuses the request, if a waiting client may no longer send it. */

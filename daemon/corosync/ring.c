@@ -152,7 +152,7 @@ on_confchg(cpg_handle_t handle, const struct cpg_name *name,
     /* Corosync removes a member that it believes dead, even if it is us. */
     if (ring->view.has_ring &&
         !mu_ring_view_has(&ring->view, ring->node_id, (uint32_t)getpid())) {
-        ring->lost = "Corosync removed this daemon from the group";
+        ring->lost = "Corosync removed this daemon from the process group";
     }
 }
 

@@ -77,7 +77,8 @@ on_metadata(void *user, const struct mu_exec_result *result)
         agent->until = mu_instant_after(mu_clock_now(), AGAIN_MS);
         mu_log(MU_TRACE_WARNING,
                "cannot determine the reloadable parameters of agent \"%s\", so "
-               "any parameter change will restart its resources: %s",
+               "any parameter change will restart the resources that use this "
+               "agent: %s",
                agent->name, err.text);
     }
     for (struct mu_exec_queue *queue = agent->exec->queues; queue;

@@ -120,8 +120,9 @@ failure_record(const struct transfer *transfer, const char *cause)
 
     if (is_direct_usable(transfers, transfer->source_id)) {
         mu_log(MU_TRACE_INFO,
-               "cannot transfer job output directly between this node and node \"%s\": %.200s; "
-               "using the Corosync ring for %d s; see transfer_port in muster.conf(5)",
+               "cannot transfer job output directly between this node and node "
+               "\"%s\": %.200s; sending job output through Corosync for the "
+               "next %d s; see transfer_port in muster.conf(5)",
                transfer->fetch.query.node, cause, RETRY_MS / 1000);
     }
     transfers->failures[transfer->source_id % PEERS_COUNT_MAX] =

@@ -123,7 +123,7 @@ check_holders(const struct mu_doc *cib, struct mu_report *report)
             mu_report_warning(report, NULL, mu_doc_get(one, "id"),
                               "%s \"%s%s\" does not exist on this node, so its "
                               "roles have no effect; check the spelling, or "
-                              "create it",
+                              "create the account",
                               *user.name ? "user" : "group", user.name,
                               user.groups);
         }

@@ -350,8 +350,8 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
         path = mu_text_make(arena, FENCE_DIR "/%s", name->type);
     } else {
         mu_errbuf_set(err,
-                      "agents of class \"%s\" have no metadata; configure the "
-                      "service in its own files",
+                      "agents of class \"%s\" have no metadata or parameters; "
+                      "configure the service in its own configuration files",
                       name->class_name);
         return -ENOTSUP;
     }

@@ -14,19 +14,27 @@
 
 /* Those without help matter to few commands, whose rows describe them. */
 const struct mu_tool_option mu_arguments_common[] = {
-    VALUE("--format", NULL, KEYWORD, "text|json", output, "output format (default: text)"),
+    VALUE("--format", NULL, KEYWORD, "text|json", output,
+          "output format (default: text)"),
     VALUE("--file", NULL, TEXT, "FILE", file,
-          "use a CIB file instead of the cluster (CIB_file)"),
-    FLAG("--dry-run", NULL, is_dry_run, "show the effects of a change without making it"),
-    FLAG("--force", "-F", is_forced, "proceed even if a safety check fails"),
+          "work on a CIB file (or set CIB_file)"),
+    FLAG("--dry-run", NULL, is_dry_run,
+         "show the effects of a change without making it"),
+    FLAG("--force", "-F", is_forced,
+         "proceed even if the change is considered "
+         "risky"),
     FLAG("--yes", "-y", is_yes, "do not ask for confirmation"),
     FLAG("--wait", "-w", is_waiting, "wait until the cluster is idle"),
-    VALUE("--message", "-m", TEXT, "TEXT", message, "record a reason for the change"),
-    {"--timeout", NULL, MU_ARGUMENT_DURATION, "TIME", "maximum time to wait", 0},
+    VALUE("--message", "-m", TEXT, "TEXT", message,
+          "record a reason for the change"),
+    {"--timeout", NULL, MU_ARGUMENT_DURATION, "TIME", "maximum time to wait",
+     0},
     FLAG("--full", "-v", is_full, "show all details"),
     FLAG("--quiet", "-q", is_quiet, "print results only"),
     VALUE("--run", "-f", TEXT, "FILE", script, "run the commands in FILE"),
-    VALUE("--shadow", "-c", TEXT, "NAME", shadow, "use a shadow copy (CIB_shadow)"),
+    VALUE("--shadow", "-c", TEXT, "NAME", shadow,
+          "use a shadow copy (or set "
+          "CIB_shadow)"),
     VALUE("--display", "-D", KEYWORD, "plain|color|color-always", display,
           "color mode (default: color, on terminals only)"),
     FLAG("--version", NULL, has_version, "print the version"),
@@ -133,7 +141,9 @@ convert(struct mu_tool *tool, size_t first)
             return mu_tool_usage(tool, "option \"%s\" needs a value", given->option->name);
         }
         if (kind == MU_ARGUMENT_FLAG && given->text) {
-            return mu_tool_usage(tool, "option \"%s\" takes no value; omit it to turn it off",
+            return mu_tool_usage(tool,
+                                 "option \"%s\" takes no value; to turn "
+                                 "the option off, omit it",
                                  given->option->name);
         }
         if (kind == MU_ARGUMENT_NUMBER && mu_text_parse_int64(given->text, &given->number)) {

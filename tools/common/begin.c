@@ -107,7 +107,7 @@ mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
     if (is_new) {
         mu_tool_say(edit->tool,
                     "new cluster: added rsc_defaults resource-stickiness=1, so "
-                    "that resources stay where they are running; set it to 0 "
-                    "to allow rebalancing");
+                    "that resources stay where they are running; set "
+                    "resource-stickiness=0 to allow rebalancing");
     }
 }

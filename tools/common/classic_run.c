@@ -142,7 +142,8 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
     if (!json_is_string(xml)) {
         json_decref(answer);
         return mu_tool_fail(tool, "musterd did not return a configuration; run "
-                                  "\"muster version\" to compare versions");
+                                  "\"muster version\" to check that muster and "
+                                  "musterd have the same version");
     }
     tool->is_status_hidden = json_is_true(json_object_get(answer, "status_hidden"));
     mu_snapshot_warn_hidden(tool);

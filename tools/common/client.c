@@ -123,7 +123,8 @@ read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
     json_decref(json);
     if (!answer->result) {
         return mu_tool_fail(tool, "unexpected reply from musterd; run \"muster "
-                                  "version\" to compare versions");
+                                  "version\" to check that muster and musterd "
+                                  "have the same version");
     }
     return MU_TOOL_OK;
 }

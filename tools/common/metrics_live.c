@@ -140,11 +140,13 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     const json_t *device = json_object_get(cluster, "quorum_device");
     const char *revision = mu_field_text(cluster, "revision");
 
-    add_gauge(text, "muster_health", "0 healthy, 1 degraded, 2 outage",
+    add_gauge(text, "muster_health",
+              "Cluster health: 0 healthy, 1 degraded, 2 "
+              "outage",
               mu_muster_status_exit(status));
     if (json_is_integer(json_object_get(cluster, "tolerates"))) {
         add_gauge(text, "muster_tolerated_node_failures",
-                  "Node failures that the cluster tolerates",
+                  "Number of node failures that the cluster tolerates",
                   mu_field_number(cluster, "tolerates"));
     }
     if (json_is_object(device)) {
@@ -271,8 +273,8 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         {"failover", "muster_failover_seconds",
          "Time from a failure until the cluster is idle again"},
         {"plan", "muster_plan_seconds",
-         "Time that this node took to run the "
-         "scheduler for the status"},
+         "Duration of the scheduler run that this node used to report the "
+         "status"},
     };
     const json_t *outlook = json_object_get(counts, "outlook");
     const json_t *row;
@@ -297,7 +299,8 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
                   "resource outage",
                   number(outlook, "lost_nodes"));
         add_gauge(text, "muster_node_pairs_needed",
-                  "Pairs of nodes whose failure would cause a resource outage",
+                  "Pairs of nodes whose joint failure would cause a resource "
+                  "outage",
                   number(outlook, "lost_pairs"));
     }
 }

@@ -229,8 +229,9 @@ values_scrub(struct mu_scrub *scrub, const char *file, const char *what, size_t 
     mu_text_buffer_append(text, from, (size_t)(end - from));
     if (values + names > 0) {
         note(scrub, mu_text_make(scrub->arena,
-                                 "%s: %u values whose name suggests a secret, "
-                                 "or that match a known secret",
+                                 "%s: %u values that have a name which "
+                                 "suggests a secret, or that match a known "
+                                 "secret",
                                  file, values + names));
     }
 }

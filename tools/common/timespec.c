@@ -40,9 +40,8 @@ mu_timespec_after(struct mu_tool *tool, const char *name, const char *text,
         when_ms - mu_tool_now_ms() < SOONEST_MS) {
         return mu_tool_usage(
             tool,
-            "invalid value \"%s\" for %s: it would expire "
-            "immediately; specify a longer duration or a later "
-            "date",
+            "invalid value \"%s\" for %s: the change would expire immediately; "
+            "specify a longer duration or a later date",
             text, name);
     }
     return MU_TOOL_OK;

@@ -433,8 +433,8 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
     }
     code = background_begin(&admit);
     if (!code) {
-        mu_output_format("To add a node, run this command on it within %lld "
-                         "minutes:\n"
+        mu_output_format("To add a node, run this command on the new node "
+                         "within %lld minutes:\n"
                          "    %s\n",
                          (long long)((open_ms + 59999) / 60000),
                          command_of(&admit));
@@ -457,8 +457,9 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (argc > 0) {
         return mu_tool_usage(tool,
-                             "unexpected argument \"%s\"; a new node "
-                             "joins under its own host name",
+                             "unexpected argument \"%s\"; this command takes "
+                             "no node name, because a new node joins under its "
+                             "own host name",
                              argv[0]);
     }
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {

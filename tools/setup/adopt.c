@@ -166,7 +166,8 @@ nodes_check(const struct adopt *adopt, const struct mu_doc *cib)
             return mu_tool_fail(adopt->tool,
                                 "cannot hand over the cluster: remote node "
                                 "\"%s\" is not supported during a handover; "
-                                "remove it from the configuration first",
+                                "remove the remote node from the configuration "
+                                "first",
                                 name);
         }
         if (!mu_ringconf_find(&adopt->machine.conf, name)) {
@@ -194,7 +195,7 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
     if (!mu_setup_manager_is_installed(tool, &adopt->to.manager)) {
         return mu_tool_fail(tool,
                             "%s is not installed on this node; install its "
-                            "package, but do not start it",
+                            "package, but do not start the service",
                             adopt->to.manager.name);
     }
     if (mu_setup_machine_run(
@@ -210,7 +211,7 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
         if (is_down(&adopt->machine.conf.nodes[i])) {
             return mu_tool_fail(tool,
                                 "node \"%s\" is down, but the handover "
-                                "requires all nodes; boot it first",
+                                "requires all nodes; boot that node first",
                                 adopt->machine.conf.nodes[i].name);
         }
     }
@@ -218,8 +219,10 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
     if (!is_member(cib, adopt->machine.name)) {
         return mu_tool_fail(tool,
                             "%s is still starting on this node; try again when "
-                            "it shows the node as online",
-                            adopt->from.manager.name);
+                            "\"%s\" shows this node as online",
+                            adopt->from.manager.name,
+                            adopt->from.manager.is_ours ? "muster status"
+                                                        : "crm_mon -1");
     }
     if (mu_handover_is_marked(cib)) {
         return MU_TOOL_OK;
@@ -227,7 +230,8 @@ check(const struct adopt *adopt, const struct mu_doc *cib)
     return *absent
                ? mu_tool_fail(tool,
                               "%s is not running on %s; start it on those "
-                              "nodes, or remove them from the cluster first",
+                              "nodes, or remove those nodes from the cluster "
+                              "first",
                               adopt->from.manager.name, absent)
                : mu_handover_check(tool, &adopt->to.manager, cib);
 }
@@ -471,7 +475,7 @@ remedy_print(const struct adopt *adopt)
     mu_tool_warn(adopt->tool,
                  "the cluster is still in maintenance mode, so failed "
                  "resources are not recovered; to continue with %s, run \"%s\" "
-                 "on this node again and then on each node that the command "
+                 "on this node again and then on each node that its output "
                  "lists; to return to %s, run \"%s\" in the same way",
                  adopt->to.manager.name, adopt->to.command,
                  adopt->from.manager.name, adopt->from.command);

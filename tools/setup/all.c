@@ -226,10 +226,10 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     if (!others_run(tool, &machine.conf, "true", has_failed) &&
         !tool->is_forced) {
         return mu_tool_fail(tool,
-                            "no node was started, because the started nodes "
-                            "might gain quorum and fence the unreachable "
-                            "nodes; use --force to start only the reachable "
-                            "nodes");
+                            "no node was started: some nodes are unreachable, "
+                            "and the others might gain quorum and fence the "
+                            "unreachable nodes; use --force to start only the "
+                            "reachable nodes");
     }
     if (tool->is_dry_run) {
         mu_output_format("On each node: %s\n", command);

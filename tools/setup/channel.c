@@ -110,7 +110,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
         mu_errbuf_set(err,
                       "the node at %s rejected the join code; a code is valid "
                       "only once and for a limited time; run \"muster cluster "
-                      "add\" on that node to get a new one",
+                      "add\" on that node to get a new code",
                       address);
     }
     return error;

@@ -278,7 +278,7 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
                : mu_tool_fail(tool,
                               "%s would take the actions above; wait until the "
                               "cluster is idle, remove the cause of the "
-                              "actions, or accept them with --force",
+                              "actions, or use --force to allow the actions",
                               manager->name);
 }
 

@@ -90,13 +90,15 @@ look(struct mu_tool *tool, struct init *init)
          strcmp(init->failover, found.pace.name) != 0) ||
         (init->device && (!found.device_host ||
                           strcmp(init->device, found.device_host) != 0))) {
-        return mu_tool_fail(tool,
-                            "this machine is already a node of cluster \"%s\", "
-                            "which has different settings; to change them, "
-                            "edit " MU_SETUP_CONF " on all nodes and run "
-                            "\"corosync-cfgtool -R\"; to create a new cluster, "
-                            "run \"muster cluster destroy\" first",
-                            found.cluster_name);
+        return mu_tool_fail(
+            tool,
+            "this machine is already a node of cluster \"%s\", "
+            "whose settings differ from those that you "
+            "specified; to change the settings, edit " MU_SETUP_CONF
+            " on all nodes and run "
+            "\"corosync-cfgtool -R\"; to create a new cluster, "
+            "run \"muster cluster destroy\" first",
+            found.cluster_name);
     }
     if (!init->machine.files[1].before) {
         return mu_tool_fail(tool,

@@ -42,8 +42,9 @@ look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
                    ? mu_tool_fail(tool,
                                   "this machine already has its own cluster, "
                                   "whose resource configuration would be "
-                                  "discarded; save it with \"muster configure "
-                                  "save FILE\", then use --force")
+                                  "discarded; save that configuration with "
+                                  "\"muster configure save FILE\", then use "
+                                  "--force")
                    : MU_TOOL_OK;
     }
     code = mu_setup_machine_check_ours(&join->machine, &conf);
@@ -177,8 +178,8 @@ finish(struct join *join, int code)
     if (next) {
         mu_output_format("%s\n    %s\n",
                          code ? "To try again:"
-                              : "To add another node, run this "
-                                "command on it:",
+                              : "To add another node, run this command on the "
+                                "new node:",
                          next);
     }
     json_decref(message);

@@ -58,8 +58,8 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
     if (*unmanaged) {
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it runs unmanaged "
-                            "resources, which cannot move: %s; make them "
-                            "managed first",
+                            "resources, which cannot move: %s; run \"muster "
+                            "resource manage\" for these resources first",
                             name, unmanaged);
     }
     if (*services && !is_moving) {
@@ -119,8 +119,8 @@ ring_leave(struct mu_tool *tool, const struct removal *removal,
         return 0;
     }
     mu_errbuf_set(err,
-                  "Corosync is still running on node \"%s\"; stop it, then run "
-                  "this command again",
+                  "Corosync is still running on node \"%s\"; stop Corosync on "
+                  "that node, then run this command again",
                   removal->name);
     return -EIO;
 }
@@ -186,8 +186,8 @@ edit_check(struct mu_tool *tool, struct removal *removal)
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": the other nodes would "
                             "lose quorum until Corosync has reloaded, so "
-                            "resources might restart; use --force to remove it "
-                            "anyway",
+                            "resources might restart; use --force to remove "
+                            "the node anyway",
                             removal->name);
     }
     removal->warning = mu_ringconf_warning(&tool->arena, after);
@@ -236,7 +236,7 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
     mu_output_line(
         removal->is_retired
-            ? "The node is stopping Corosync and archiving its state, "
+            ? "The removed node is stopping Corosync and archiving its state, "
               "corosync.conf and key."
             : "The node still has the cluster's state, corosync.conf and key. "
               "Run \"muster cluster destroy\" on the removed node as soon as "

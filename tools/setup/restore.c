@@ -161,7 +161,7 @@ plan_print(const struct restore *restore)
         "  enable and start corosync and musterd\n"
         "  load the configuration when all nodes are online, unless the "
         "cluster already has resources\n"
-        "If the cluster is still running on machines that this one cannot "
+        "If the cluster is still running on machines that this machine cannot "
         "reach, its resources will run twice.");
 }
 
@@ -318,7 +318,8 @@ finish(struct mu_tool *tool, struct restore *restore)
         return mu_tool_fail(tool,
                             "cannot load the configuration while nodes are "
                             "offline: %s; restore or start those nodes, or use "
-                            "--force, after which the cluster might fence them",
+                            "--force, after which the cluster might fence the "
+                            "offline nodes",
                             missing);
     }
     return configuration_load(tool, restore);

@@ -455,7 +455,8 @@ mu_complete_statement(const struct mu_complete *complete, const char *keyword)
                (strcmp(keyword, "rename") == 0 && count == 0)) {
         (void)mu_complete_offer_kind(complete, "ID");
     } else if (strcmp(keyword, "erase") == 0) {
-        mu_complete_offer(complete, "nodes", "also erase the nodes");
+        mu_complete_offer(complete, "nodes",
+                          "also delete the node definitions");
     } else if (count >= 1 && (strcmp(keyword, "acl_target") == 0 ||
                               strcmp(keyword, "acl_group") == 0)) {
         (void)mu_complete_offer_kind(complete, "ROLE");

@@ -72,7 +72,7 @@ mu_session_set(struct mu_tool *tool, const char *name, const char *text)
     if (!tool->session) {
         return mu_tool_fail(tool,
                             "this command works only in the interactive shell; "
-                            "start it with \"%s\"",
+                            "start the shell with \"%s\"",
                             tool->program);
     }
     if (!text) {
