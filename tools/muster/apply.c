@@ -334,9 +334,9 @@ tell_text(struct mu_tool *tool, const struct report *report)
         mu_table_write(&other, &text);
     }
     if (report->has_settled && !report->is_complete) {
-        mu_text_buffer_add(&text, "cannot report all results, because the "
-                                  "event history of this node is incomplete; "
-                                  "run \"muster status\"\n");
+        mu_text_buffer_add(&text, "cannot report the results of all actions, "
+                                  "because the event history of this node is "
+                                  "incomplete; run \"muster status\"\n");
     }
     mu_output_print(text.data);
 }
@@ -370,8 +370,9 @@ tell(struct apply *apply, const struct report *report)
     return is_good ? MU_TOOL_OK
                    : mu_tool_fail(tool,
                                   "revision %s was applied, but the result "
-                                  "differs from the plan; run \"muster "
-                                  "rollback -1\" to undo it",
+                                  "differs from the plan; to restore the "
+                                  "previous configuration, run \"muster "
+                                  "rollback -1\"",
                                   report->revision);
 }
 

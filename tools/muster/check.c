@@ -281,8 +281,8 @@ write_findings(const struct check *check)
         answered += check->machines[i].has_answered ? 1 : 0;
     }
     if (check->tool->file) {
-        mu_output_format("%zu findings; nodes are not checked when a file is "
-                         "used\n",
+        mu_output_format("%zu findings; only the configuration in the file was "
+                         "checked, not the nodes\n",
                          findings->list.count);
     } else {
         mu_output_format("%zu findings; %u of %u nodes responded\n",

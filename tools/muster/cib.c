@@ -259,9 +259,10 @@ mu_muster_cib_import(struct mu_tool *tool, int argc, char **argv)
 
     if (argv[0][strspn(argv[0], "0123456789")] == '\0') {
         return mu_tool_fail(tool,
-                            "cannot import \"%s\": numbered scheduler inputs "
-                            "are not supported; run \"%s cibstatus save FILE\" "
-                            "to save the cluster state",
+                            "cannot import \"%s\": importing a scheduler input "
+                            "(pe-input) by number is not supported; specify a "
+                            "CIB file, which you can create with \"%s "
+                            "cibstatus save FILE\"",
                             argv[0], tool->program);
     }
     if (argc == 2) {

@@ -40,8 +40,8 @@ mu_muster_cibstatus_load(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (argc != 1) {
-        return mu_tool_usage(tool, "expected one argument: a CIB file, "
-                                   "shadow:NAME or live");
+        return mu_tool_usage(tool, "invalid arguments: expected one argument: "
+                                   "a CIB file, shadow:NAME or live");
     }
     if (strcmp(source, "live") == 0) {
         source = NULL;
@@ -159,8 +159,8 @@ add_event(struct mu_tool *tool, const char *event)
     }
     if (count >= EVENTS_COUNT_MAX) {
         return mu_tool_fail(tool,
-                            "too many events (%zu); run \"load live\" to start "
-                            "again",
+                            "too many simulated events (%zu); run \"load "
+                            "live\" to discard them and start a new simulation",
                             count);
     }
     return code ? code
@@ -175,7 +175,8 @@ mu_muster_cibstatus_quorum(struct mu_tool *tool, int argc, char **argv)
     bool flag;
 
     if (argc != 1 || mu_text_parse_bool(argv[0], &flag)) {
-        return mu_tool_usage(tool, "expected one argument: true or false");
+        return mu_tool_usage(tool, "invalid arguments: expected one argument: "
+                                   "true or false");
     }
     return add_event(tool, flag ? "quorum=yes" : "quorum=no");
 }
@@ -190,8 +191,8 @@ mu_muster_cibstatus_node(struct mu_tool *tool, int argc, char **argv)
                                                           : NULL;
 
     if (!event) {
-        return mu_tool_usage(tool, "expected a node name followed by online, "
-                                   "offline or unclean");
+        return mu_tool_usage(tool, "invalid arguments: expected a node name "
+                                   "followed by online, offline or unclean");
     }
     return add_event(tool, mu_text_make(&tool->arena, "%s=%s", event, argv[0]));
 }
@@ -209,8 +210,8 @@ mu_muster_cibstatus_op(struct mu_tool *tool, int argc, char **argv)
     if (result == 0) {
         return mu_tool_fail(tool,
                             "invalid value \"%s\" for RESULT: expected a "
-                            "nonzero exit code, because the simulation already "
-                            "assumes success",
+                            "nonzero exit code, because only failed operations "
+                            "can be simulated",
                             argv[2]);
     }
     return add_event(tool,
@@ -230,8 +231,9 @@ mu_muster_cibstatus_ticket(struct mu_tool *tool, int argc, char **argv)
         is_known = is_known || strcmp(argv[1], verbs[i]) == 0;
     }
     if (!is_known) {
-        return mu_tool_usage(tool, "expected a ticket name followed by grant, "
-                                   "revoke, activate or standby");
+        return mu_tool_usage(tool, "invalid arguments: expected a ticket name "
+                                   "followed by grant, revoke, activate or "
+                                   "standby");
     }
     return add_event(
         tool, mu_text_make(&tool->arena, "ticket %s %s", argv[0], argv[1]));

@@ -146,8 +146,8 @@ show_tickets(struct mu_tool *tool, const char *ticket)
     mu_snapshot_warn_hidden(tool);
     if (tool->is_status_hidden) {
         return mu_tool_fail(tool,
-                            "permission denied: your roles hide the "
-                            "state of ticket \"%s\"",
+                            "permission denied: your roles hide the state of "
+                            "ticket \"%s\"",
                             ticket);
     }
     return mu_tool_fail(tool,
@@ -167,8 +167,9 @@ mu_muster_cluster_ticket(struct mu_tool *tool, int argc, char **argv)
         is_known = is_known || strcmp(argv[0], verbs[i]) == 0;
     }
     if (argc != 2 || !is_known) {
-        return mu_tool_usage(tool, "expected grant, revoke, standby, activate "
-                                   "or show, followed by a ticket name");
+        return mu_tool_usage(tool, "invalid arguments: expected grant, revoke, "
+                                   "standby, activate or show, followed by a "
+                                   "ticket name");
     }
     if (strcmp(argv[0], "show") == 0) {
         return show_tickets(tool, argv[1]);

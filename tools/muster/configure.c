@@ -75,8 +75,9 @@ warn_of_nodes(const struct mu_cib_edit *edit)
         if (name && !(type && strcmp(type, "remote") == 0) &&
             mu_index_add(&names, name, 0)) {
             mu_tool_warn(edit->tool,
-                         "node \"%s\" is not a member of this cluster; its "
-                         "configuration has no effect until it joins",
+                         "node \"%s\" is not a member of this cluster; the "
+                         "settings for this node name have no effect until "
+                         "such a node joins",
                          name);
         }
     }
@@ -250,8 +251,9 @@ mu_muster_configure_load(struct mu_tool *tool, int argc, char **argv)
     }
     if (argc != 1 || !is_known) {
         return mu_tool_usage(tool,
-                             "expected replace, update or push, followed "
-                             "by a file name or \"-\" for standard input");
+                             "invalid arguments: expected replace, update or "
+                             "push, followed by a file name or \"-\" for "
+                             "standard input");
     }
     code = mu_tool_read_text(tool, argv[0], &text, &load.size);
     if (code) {
@@ -487,7 +489,8 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
         return mu_tool_fail(
             edit->tool,
             "%s is empty, and loading it would erase the configuration; "
-            "nothing was changed; to erase it, run \"muster configure erase\"",
+            "nothing was changed; to erase the configuration on purpose, run "
+            "\"muster configure erase\"",
             thing);
     } else {
         options.mode = strcmp(mode, "replace") == 0 ? MU_CRM_REPLACE

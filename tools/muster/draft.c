@@ -226,8 +226,9 @@ mu_muster_draft_expand(struct mu_tool *tool, const char *const **words,
         }
         code = tool->draft ? read_draft(tool, &draft, &is_open) : MU_TOOL_OK;
         if (!code && !is_open) {
-            return mu_tool_fail(tool, "no objects match \"changed\": there are "
-                                      "no uncommitted changes");
+            return mu_tool_fail(tool, "the filter \"changed\" selects no "
+                                      "objects, because there are no "
+                                      "uncommitted changes");
         }
         if (!code) {
             const char **names = changed_names(tool, &draft);

@@ -76,9 +76,10 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
         mu_tool_warn(
             tool,
             "the quorum device is not voting, and is disabled on this node "
-            "until all nodes have rejoined; if \"muster status\" then does not "
-            "show the device as voting, run \"corosync-cfgtool -R\" and "
-            "\"systemctl restart corosync-qdevice\" on this node");
+            "until all nodes have rejoined; after they have rejoined, check "
+            "\"muster status\": if the quorum device is still not voting, run "
+            "\"corosync-cfgtool -R\" and \"systemctl restart "
+            "corosync-qdevice\" on this node");
     }
     return mu_client_settle(tool);
 }

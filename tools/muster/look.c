@@ -140,8 +140,8 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
     for (int i = 0; i < argc; i++) {
         if (strcmp(argv[i], "full") != 0 && strcmp(argv[i], "detail") != 0) {
             return mu_tool_usage(tool,
-                                 "unexpected argument \"%s\"; the arguments of "
-                                 "\"crm status\" require --classic",
+                                 "unexpected argument \"%s\"; to use the "
+                                 "arguments of \"crm status\", add --classic",
                                  argv[i]);
         }
         tool->is_full = true;
@@ -149,8 +149,9 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
     if (tool->file) {
         return no_status(
             tool, mu_tool_fail(tool,
-                               "cannot show \"%s\" with %s, which requires a "
-                               "running cluster; use --format text or xml",
+                               "cannot show the status of \"%s\" with %s: this "
+                               "output format requires a running cluster; use "
+                               "--format text or xml",
                                tool->shadow ? tool->shadow : tool->file,
                                tool->is_json ? "--format json" : "--watch"));
     }

@@ -174,8 +174,9 @@ static const char *
 promoted_note(struct mu_tool *tool, const struct place *place)
 {
     return mu_text_make(&tool->arena,
-                        "a temporary constraint keeps the promoted role on %s "
-                        "and is removed when no longer needed; to remove it "
+                        "a temporary constraint keeps the promoted role on %s; "
+                        "the cluster removes the constraint once the role "
+                        "would stay there without it; to remove the constraint "
                         "earlier, run \"muster resource clear %s\"",
                         place->node, place->resource);
 }
@@ -205,8 +206,8 @@ judge(struct mu_cib_edit *edit, struct place *place)
                 place->is_promoted ? "on" : "to", place->node, why ? ": " : "",
                 why ? why : "", place->resource, place->node);
         }
-        place->note = "the resource would not run on the target node, and the "
-                      "move would be cancelled";
+        place->note = "the resource cannot run on the target node, so the "
+                      "cluster would cancel the move";
         return MU_TOOL_OK;
     }
     if (!place->is_once) {

@@ -233,7 +233,9 @@ warn_of_ignored_options(struct mu_tool *tool, const struct mu_tool_command *comm
             continue;
         }
         if (!one->help) { /* It works only where a row declares it. */
-            mu_tool_warn(tool, "option \"%s\" has no effect on this command; use it with %s",
+            mu_tool_warn(tool,
+                         "option \"%s\" has no effect on this command; "
+                         "use it with %s",
                          one->name, list_commands_with(tool, one->name));
         } else if (mu_names_is_among(one->name, ignored)) {
             mu_tool_warn(tool, "option \"%s\" has no effect on \"%s\"; omit it", one->name,

@@ -146,7 +146,10 @@ node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
 
     *ret_count = 0;
     if (is_all && argc > 0) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\" with --all", argv[0]);
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\": node names "
+                             "cannot be combined with --all",
+                             argv[0]);
     }
     if (!is_all && argc == 0) {
         *ret_count = 1;
@@ -319,8 +322,8 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (is_transient && span) {
-        return mu_tool_usage(tool, "cannot combine \"reboot\" with --for; "
-                                   "specify only one of them");
+        return mu_tool_usage(tool, "cannot combine the lifetime \"reboot\" "
+                                   "with --for; specify only one of them");
     }
     if (is_transient && !tool->file) {
         code = set_transient(tool, names, count, "standby", value);
@@ -469,8 +472,9 @@ mu_muster_node_attribute(struct mu_tool *tool, int argc, char **argv)
         change.value = argc == 4 ? argv[3] : NULL;
         return mu_cib_edit_run(tool, change_nodes, &change);
     }
-    return mu_tool_usage(tool, "expected \"NODE set NAME VALUE\", \"NODE "
-                               "delete NAME\" or \"NODE show NAME\"");
+    return mu_tool_usage(tool, "invalid arguments: expected \"NODE set NAME "
+                               "VALUE\", \"NODE delete NAME\" or \"NODE show "
+                               "NAME\"");
 }
 
 static int
@@ -507,6 +511,7 @@ mu_muster_node_status_attr(struct mu_tool *tool, int argc, char **argv)
     if (argc == 3 && strcmp(argv[1], "show") == 0) {
         return show_transient(tool, argv[0], argv[2]);
     }
-    return mu_tool_usage(tool, "expected \"NODE set NAME VALUE\", \"NODE "
-                               "delete NAME\" or \"NODE show NAME\"");
+    return mu_tool_usage(tool, "invalid arguments: expected \"NODE set NAME "
+                               "VALUE\", \"NODE delete NAME\" or \"NODE show "
+                               "NAME\"");
 }

@@ -157,13 +157,14 @@ mu_muster_objects_schema(struct mu_tool *tool, int argc, char **argv)
 
     if (argc > 1 ||
         (schema.name && strncmp(schema.name, "pacemaker-", 10) != 0)) {
-        return mu_tool_usage(
-            tool, "expected one schema name, such as " SCHEMA_NEWEST);
+        return mu_tool_usage(tool, "invalid arguments: expected one schema "
+                                   "name, such as " SCHEMA_NEWEST);
     }
     if (schema.name && !tool->file) {
         return mu_tool_fail(
-            tool, "the schema can be set only in a file; the "
-                  "cluster accepts every schema up to " SCHEMA_NEWEST);
+            tool, "cannot set the schema version of a running cluster, only of "
+                  "a CIB file; the cluster accepts every schema up "
+                  "to " SCHEMA_NEWEST);
     }
     if (schema.name) {
         return mu_cib_edit_run(tool, change_schema, &schema);
@@ -412,8 +413,8 @@ change_template(struct mu_cib_edit *edit, void *context)
             if (!one || !mu_doc_is(one, "primitive") ||
                 strcmp(ours ? ours : "", theirs ? theirs : "") != 0) {
                 return mu_tool_fail(edit->tool,
-                                    "\"%s\" is not a primitive with the same "
-                                    "agent as \"%s\"",
+                                    "cannot create a template: \"%s\" is not a "
+                                    "primitive with the same agent as \"%s\"",
                                     names->items[i], names->items[0]);
             }
         }

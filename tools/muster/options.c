@@ -220,8 +220,8 @@ mu_muster_options_set(struct mu_tool *tool, int argc, char **argv)
     if (!tool->session) {
         return mu_tool_fail(tool,
                             "options can be set only in the interactive shell; "
-                            "start it with \"%s\", and run \"options save\" in "
-                            "it to make them permanent",
+                            "run \"%s\" to start the shell, set the options, "
+                            "then run \"options save\" to make them permanent",
                             tool->program);
     }
     mu_text_buffer_init(&text, &tool->arena);

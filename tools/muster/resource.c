@@ -147,8 +147,8 @@ mu_muster_resource_maintenance(struct mu_tool *tool, int argc, char **argv)
     } else if (argc < 1 || argc > 2 ||
                (argc == 2 && strcmp(argv[1], "on") != 0 &&
                 strcmp(argv[1], "true") != 0)) {
-        return mu_tool_usage(tool, "expected a resource, optionally followed "
-                                   "by \"on\" or \"off\"");
+        return mu_tool_usage(tool, "invalid arguments: expected a resource, "
+                                   "optionally followed by \"on\" or \"off\"");
     }
     return run(tool, &change);
 }
@@ -358,9 +358,9 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         return run(tool, &change);
     }
     if (argc != 3 || strcmp(argv[1], "show") != 0) {
-        return mu_tool_usage(tool, "expected \"RESOURCE set NAME VALUE\", "
-                                   "\"RESOURCE delete NAME\" or \"RESOURCE "
-                                   "show NAME\"");
+        return mu_tool_usage(tool, "invalid arguments: expected \"RESOURCE set "
+                                   "NAME VALUE\", \"RESOURCE delete NAME\" or "
+                                   "\"RESOURCE show NAME\"");
     }
     code = mu_cib_edit_open(tool, false, &edit);
     if (code) {
@@ -446,10 +446,10 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
     int own = is_set ? 4 : 3; /* Words before the operation. */
 
     if (argc < own || argc > own + 2) {
-        return mu_tool_usage(tool, "expected \"RESOURCE show NODE\", "
-                                   "\"RESOURCE delete NODE\" or \"RESOURCE set "
-                                   "NODE NUMBER\", optionally followed by an "
-                                   "operation and its interval");
+        return mu_tool_usage(tool, "invalid arguments: expected \"RESOURCE "
+                                   "show NODE\", \"RESOURCE delete NODE\" or "
+                                   "\"RESOURCE set NODE NUMBER\", optionally "
+                                   "followed by an operation and its interval");
     }
     count.resource = argv[0];
     count.node = argv[2];

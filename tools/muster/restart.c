@@ -223,9 +223,9 @@ mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (tool->file || tool->draft) {
-        return mu_tool_usage(tool, "restart requires a running cluster; it "
-                                   "cannot be used on a file or with "
-                                   "uncommitted changes");
+        return mu_tool_usage(tool, "cannot restart resources in a CIB file or "
+                                   "while there are uncommitted changes: a "
+                                   "restart acts on the running cluster");
     }
     restart.until = mu_moment_text(tool, mu_tool_now_ms() + RESTART_LIMIT_MS);
     if (tool->is_dry_run) {

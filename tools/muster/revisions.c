@@ -181,8 +181,9 @@ mu_muster_revisions_diff(struct mu_tool *tool, int argc, char **argv)
     if (!code && argc == 1 && is_from_conflict(from.json)) {
         /* It was never in force, so there is no change since then to show. */
         if (!tool->is_json) {
-            mu_output_format("revision %s was saved from a conflict and is not "
-                             "applied;\n"
+            mu_output_format("revision %s is not applied: it conflicted with "
+                             "another configuration, and was saved for "
+                             "review;\n"
                              "\"muster rollback %s\" would make these "
                              "changes:\n",
                              from.name, from.name);
@@ -277,8 +278,9 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (tool->file) {
-        return mu_tool_usage(tool, "a file has no revisions; omit --file and "
-                                   "unset CIB_file");
+        return mu_tool_usage(tool, "cannot roll back a CIB file: only a "
+                                   "running cluster keeps revisions; omit "
+                                   "--file and unset CIB_file");
     }
     tool->draft = NULL;
     code = fetch(tool, argv[0], &told);

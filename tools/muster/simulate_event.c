@@ -192,8 +192,9 @@ mu_muster_simulate_assume(struct mu_simulation *simulation, const char *word)
     if (strcmp(words[0], "node-down") != 0 &&
         strcmp(words[0], "node-up") != 0) {
         return mu_tool_usage(tool,
-                             "\"%s\" cannot set the initial state; use the "
-                             "event \"%s %s\"",
+                             "cannot use \"%s\": only node-down, node-up and "
+                             "quorum can be written with \"=\"; use the event "
+                             "\"%s %s\"",
                              word, words[0], kind->usage);
     }
     if (node_find(simulation, words[1], &node)) {
@@ -332,16 +333,17 @@ place_find(struct mu_simulation *simulation, const char *word,
     }
     if (simulation->snapshot->config->resources[ret_place->primitive].kind !=
         MU_RESOURCE_PRIMITIVE) {
-        return mu_tool_fail(tool,
-                            "cannot fail resource \"%s\": it is a group "
-                            "or clone; specify one of its primitives",
-                            id);
+        return mu_tool_fail(
+            tool,
+            "cannot simulate a failure of resource \"%s\": it "
+            "is a group or clone; specify one of its primitives",
+            id);
     }
     if (simulation->snapshot->status->nodes_count == 0) {
         return mu_tool_fail(tool,
-                            "cannot fail resource \"%s\": the CIB has no "
-                            "nodes; use a CIB that contains nodes and "
-                            "their status",
+                            "cannot simulate a failure of resource \"%s\": the "
+                            "CIB has no nodes; use a CIB that contains nodes "
+                            "and their status",
                             id);
     }
     ret_place->history = id;
@@ -358,8 +360,9 @@ place_find(struct mu_simulation *simulation, const char *word,
     }
     if (!at && active != 1 && !simulation->is_check) {
         return mu_tool_fail(tool,
-                            "cannot fail resource \"%s\": it is active on %u "
-                            "nodes; specify the node with \"fail %s@NODE\"",
+                            "cannot simulate a failure of resource \"%s\": it "
+                            "is active on %u nodes; specify the node with "
+                            "\"fail %s@NODE\"",
                             word, (unsigned)active, id);
     }
     if (!at) {
@@ -385,9 +388,10 @@ fail_happen(struct mu_simulation *simulation, char **words, int count)
     if (strcmp(op, "monitor") == 0) {
         if (!place.placement && !simulation->is_check) {
             return mu_tool_fail(tool,
-                                "cannot fail the monitor of \"%s\": the "
-                                "resource is not active on that node; use "
-                                "\"fail %s start\"",
+                                "cannot simulate a monitor failure of resource "
+                                "\"%s\": it is not active on the selected "
+                                "node; to simulate a failed start, use \"fail "
+                                "%s start\"",
                                 words[1], words[1]);
         }
         simulation->snapshot = mu_inject_resource_failed(

@@ -496,7 +496,8 @@ answer_node(struct answer *answer, uint32_t node)
     if (count == 0) {
         mu_text_buffer_add(&answer->text, "  no fencing has been recorded%s\n",
                            mu_snapshot_is_confirmed_off(answer->tool, name)
-                               ? "; the node was confirmed off manually or by a forced start"
+                               ? "; the node was confirmed off manually or by "
+                                 "\"muster cluster force-start\""
                                : "");
     } else if (!cause) {
         cause = mu_field_text(json_array_get(fencings, count - 1), "cause");
