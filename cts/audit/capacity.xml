@@ -40,8 +40,8 @@ Resources go down if
     c: no node can run it
       on n2, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
-    a: moved only to rebalance the cluster; set resource-stickiness=1 to keep it
-      in place
+    a: would be moved only to rebalance the cluster; set resource-stickiness=1
+      to keep it in place
   node n2 fails: 1 down, 2 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4

@@ -37,11 +37,11 @@ cannot tolerate a node failure: web is already down
 
 Recovery is not guaranteed if
   node n1 fails
-    not tolerated: n1 cannot be fenced (no fence device is configured for it)
+    not tolerated: n1 cannot be fenced (no fence device is configured for the node)
   node n2 fails
-    not tolerated: n2 cannot be fenced (no fence device is configured for it)
+    not tolerated: n2 cannot be fenced (no fence device is configured for the node)
   node n3 fails
-    not tolerated: n3 cannot be fenced (no fence device is configured for it)
+    not tolerated: n3 cannot be fenced (no fence device is configured for the node)
 
 These events would cause no additional resource outage:
   node n1 is put in standby

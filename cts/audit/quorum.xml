@@ -47,8 +47,8 @@ The cluster is degraded if
 
 All resources remain available if
   node n1 fails: 1 moved
-    web: moved only to rebalance the cluster; set resource-stickiness=1 to keep
-      it in place
+    web: would be moved only to rebalance the cluster; set resource-stickiness=1
+      to keep it in place
   node n2 fails: 1 moved
   node n1 is put in standby: 1 moved
   node n2 is put in standby: 1 moved

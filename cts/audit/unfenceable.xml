@@ -33,11 +33,11 @@
   </status>
 </cib>
 <!-- what is said:
-cannot tolerate a node failure: n3 cannot be fenced (no fence device is configured for it)
+cannot tolerate a node failure: n3 cannot be fenced (no fence device is configured for the node)
 
 Resources go down if
   node n3 fails: 1 down
-    web: n3 cannot be fenced (no fence device is configured for it)
+    web: n3 cannot be fenced (no fence device is configured for the node)
   nodes n1 and n2 fail: 2 down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
 
