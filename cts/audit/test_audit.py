@@ -70,7 +70,7 @@ def advice_test(paths):
     wrong = []
     with tempfile.TemporaryDirectory(prefix="muster-audit-") as folder:
         for path in paths:
-            found = re.search(r"^ +([\w-]+)[^:\n]*: moved only to.*?"
+            found = re.search(r"^ +([\w-]+)[^:\n]*: would be moved only to.*?"
                               r"resource-stickiness=(\d+)",
                               said_of(path), re.S | re.M)
             if not found:
