@@ -198,8 +198,8 @@ class Access(Users):
         self.assertIn('user "stranger" not found', as_root("stranger", query).stderr)
         self.assertIn("requires root", self.run_as("bert", "env", "CIB_user=anna", *query).stderr)
         self.assertEqual(self.run_as("bert", "env", "CIB_user=bert", *query).returncode, 0)
-        self.assertRegex(as_root("stranger", [f"{pcmk}/crm_mon",
-                         "-1"]).stderr, "^crm_mon: user \"stranger\" not found; unset CIB_user")
+        self.assertRegex(as_root("stranger", [f"{pcmk}/crm_mon", "-1"]).stderr,
+                         '^crm_mon: user "stranger" not found; unset CIB_user')
 
     def test_operator_undoes_what_he_may_do(self):
         self.good("configure", "load", "replace", "-", text=CONFIGURATION + OPERATOR)
