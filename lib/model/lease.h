@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_LEASE_H
+#define MU_MODEL_LEASE_H
+
+/* Lease: what the configuration asks of self-fencing, and what each node reports about it.
+ *
+ * Each daemon publishes the report of its guard in transient attributes of its node, so
+ * the scheduler, the audit and the status see the same, also in a saved CIB. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/arena.h"
+#include "model/params.h"
+#include "model/status.h"
+
+/* The name of the lease step in a fencing topology and in the fencing history. */
+#define MU_LEASE_DEVICE "watchdog"
+
+/* Transient attributes; a node on which self-fencing is off has none of them. */
+#define MU_LEASE_ATTRIBUTE "#lease" /* "STATE OUTAGE_MS WAIT_MS". */
+#define MU_LEASE_ATTRIBUTE_PROBLEM "#lease-problem"
+#define MU_LEASE_ATTRIBUTE_MISSING "#lease-missing"
+#define MU_LEASE_ATTRIBUTE_WATCHDOG "#lease-watchdog"
+#define MU_LEASE_ATTRIBUTE_RESET "#lease-reset"
+#define MU_LEASE_ATTRIBUTE_TEST "#lease-test"
+
+enum { MU_LEASE_DISKS_MAX = 3 };
+
+struct mu_lease_policy {
+    bool is_on;          /* Fencing is enabled, and a property or a device asks for leases. */
+    int64_t outage_ms;   /* self-fencing-outage; 0: the default. */
+    int64_t least_ms;    /* fencing-watchdog-timeout; -1: twice SBD_WATCHDOG_TIMEOUT; 0: none. */
+    const char *witness; /* self-fencing-witness, "ADDRESS[:PORT]"; or null. */
+    uint32_t disk_device; /* Index of the enabled SBD device resource, or MU_CONFIG_NONE. */
+    const char *disks[MU_LEASE_DISKS_MAX]; /* Its devices; none: each node's SBD_DEVICE. */
+    uint32_t disks_count;
+};
+
+/* The strings are on 'arena' or in 'config'. */
+struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena,
+                                            const struct mu_config *config, int64_t now_ms);
+
+/* Tells whether resource 'index' stands for the lease step: fence_watchdog, fence_sbd or
+ * external/sbd. */
+bool mu_lease_is_device(const struct mu_config *config, uint32_t index);
+
+/* Tells whether a fencing of the node of 'context' includes the lease step, so that the
+ * node is to be armed. Of the context, the resource does not count. */
+bool mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context);
+
+enum mu_lease_state {
+    MU_LEASE_UNKNOWN,  /* The node has not reported. */
+    MU_LEASE_UNARMED,  /* "unarmed": it cannot be fenced by lease. */
+    MU_LEASE_LAPSED,   /* "no-lease": armed and empty, but it cannot start anything. */
+    MU_LEASE_DEGRADED, /* "degraded": armed, but no expiry could be proven now. */
+    MU_LEASE_ARMED,    /* "armed" */
+};
+
+/* The strings are never null; see struct mu_guard_report for their meaning. */
+struct mu_lease_status {
+    enum mu_lease_state state;
+    int64_t outage_ms;
+    int64_t wait_ms;
+    const char *problem;
+    const char *missing;
+    const char *watchdog;
+    const char *last_reset;
+    const char *last_test;
+};
+
+/* The strings are borrowed from 'node'. */
+struct mu_lease_status mu_lease_read_status(const struct mu_status_node *node);
+
+/* Returns the value of MU_LEASE_ATTRIBUTE on 'arena'. */
+const char *mu_lease_format(struct mu_arena *arena, const struct mu_lease_status *status);
+
+/* Returns the name of 'state' in that attribute and in JSON; "unknown" if unknown. */
+const char *mu_lease_state_name(enum mu_lease_state state);
+
+#endif /* MU_MODEL_LEASE_H */
