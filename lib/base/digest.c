@@ -34,8 +34,16 @@ static const uint32_t md5_table[64] = { /* RFC 1321, section 3.4. */
 struct mu_digest
 mu_digest_of(const void *data, size_t size)
 {
-    const uint64_t key_0 = UINT64_C(0x6d75737465722d31);
-    const uint64_t key_1 = UINT64_C(0x7374617465206f66);
+    const struct mu_digest key = {UINT64_C(0x6d75737465722d31), UINT64_C(0x7374617465206f66)};
+
+    return mu_digest_keyed(key, data, size);
+}
+
+struct mu_digest
+mu_digest_keyed(struct mu_digest key, const void *data, size_t size)
+{
+    const uint64_t key_0 = key.high;
+    const uint64_t key_1 = key.low;
     const unsigned char *bytes = data;
     struct sip sip = {key_0 ^ UINT64_C(0x736f6d6570736575),
                       key_1 ^ UINT64_C(0x646f72616e646f6d) ^ 0xee,

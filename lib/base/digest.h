@@ -22,6 +22,9 @@ enum { MU_DIGEST_TEXT_SIZE = 33 };
 /* Returns the digest of 'size' bytes at 'data'. */
 struct mu_digest mu_digest_of(const void *data, size_t size);
 
+/* The same with a secret key: SipHash as a message authentication code. */
+struct mu_digest mu_digest_keyed(struct mu_digest key, const void *data, size_t size);
+
 /* Returns the digest of a sequence that was 'former' and goes on with 'next'; it begins
  * with zeros. So a long sequence costs only the members that have changed. */
 struct mu_digest mu_digest_join(struct mu_digest former, struct mu_digest next);

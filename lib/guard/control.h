@@ -43,8 +43,10 @@ struct mu_guard_revocation {
 };
 
 struct mu_guard_order {
+    uint64_t number; /* The report that answers this order echoes it. */
+
     /* False while musterd has no quorate view: the guard then keeps the fields from here
-     * to 'may_drop' as it was told before. */
+     * to 'action' as it was told before, and 'may_drop' counts as false. */
     bool has_policy;
     struct mu_guard_terms terms; /* Without voters: self-fencing is off. */
     bool is_wanted;              /* This node is to be armed. If not, it still votes. */
@@ -80,6 +82,7 @@ struct mu_guard_proof {
 };
 
 struct mu_guard_report {
+    uint64_t order_number; /* Of the newest order on this connection; or 0. */
     enum mu_guard_state state;
     bool is_bound;     /* The node may run work only under a lease. */
     bool is_holding;   /* The guard has accepted WORK_SOME; only then may work start. */

@@ -24,7 +24,7 @@ enum {
     MU_GUARD_PORT = 5415, /* UDP. */
 
     MU_GUARD_PERIOD_MS = 400, /* Between two renewals. */
-    MU_GUARD_RETRY_MS = 100,  /* The same while a renewal or a revocation is outstanding. */
+    MU_GUARD_RETRY_MS = 50,   /* The same while a renewal or a revocation is outstanding. */
     MU_GUARD_BLOCK_MS = 500,  /* One request to revoke stops a voter's grants for so long. */
     MU_GUARD_LATE_MS = 200,   /* By so much the watchdog may fire after the lease. */
     MU_GUARD_OUTAGE_MS_MAX = 3600 * 1000,
@@ -101,7 +101,14 @@ uint64_t mu_guard_set_id(const struct mu_guard_terms *terms);
 /* Tells whether two terms say the same. */
 bool mu_guard_terms_equal(const struct mu_guard_terms *a, const struct mu_guard_terms *b);
 
-/* Encodes or decodes 'terms'; see wire/archive.h. */
+/* Copies only the part that is in use, so that unused pages stay unmapped. */
+void mu_guard_copy_terms(struct mu_guard_terms *to, const struct mu_guard_terms *from);
+
+/* Encodes or decodes the length of an array; more than 'count_max' fails the reader. */
+void mu_guard_visit_count(struct mu_archive *archive, uint32_t *count, uint32_t count_max);
+
+/* Encodes or decodes 'terms'; see wire/archive.h. Terms with voters fail the reader unless
+ * this node is among them and the outage is within its limits. */
 void mu_guard_visit_terms(struct mu_archive *archive, struct mu_guard_terms *terms);
 
 #endif /* MU_GUARD_TERMS_H */

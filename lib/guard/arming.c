@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Arming: binds this node by the terms of a lease, and releases it.
+ *
+ * Invariant: a binding is on this node's disk before it is announced, and it holds until so
+ * many voters or disks know of its release that its expiry can no longer be proven. Terms
+ * change only while the node is free, so there is never more than one set of voters. */
+
+#include <string.h>
+
+#include "guard/guard_private.h"
+
+/* Without their third voter, the loss of either of two nodes would reset the other. */
+static const int64_t THIRD_LOST_MS = 10000;
+
+struct mu_guard_binding
+mu_guard_arming_announcement(const struct mu_guard *guard)
+{
+    return guard->arming.phase == MU_GUARD_BOUND ? guard->arming.binding
+                                                 : (struct mu_guard_binding){0};
+}
+
+int64_t
+mu_guard_arming_asked_ms(const struct mu_guard *guard)
+{
+    const struct mu_guard_policy *policy = &guard->policy;
+    int64_t header_ms = 0;
+
+    if (!policy->is_outage_default || guard->arming.terms.disks_count == 0) {
+        return policy->terms.outage_ms;
+    }
+    for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
+        header_ms = guard->disks[i].watchdog_ms > header_ms ? guard->disks[i].watchdog_ms
+                                                            : header_ms;
+    }
+    if (header_ms == 0) {
+        return mu_guard_is_bound(guard) ? guard->arming.asked_ms : policy->terms.outage_ms;
+    }
+    return header_ms < MU_GUARD_OUTAGE_MS_MAX ? header_ms : MU_GUARD_OUTAGE_MS_MAX;
+}
+
+bool
+mu_guard_arming_is_wanted(const struct mu_guard *guard)
+{
+    return guard->policy.is_wanted && mu_guard_has_third_voter(&guard->policy.terms) &&
+           !guard->arming.is_suspended;
+}
+
+int64_t
+mu_guard_arming_third_ms(const struct mu_guard *guard)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    int witness = mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID);
+    int64_t witness_ms = witness < 0 ? 0 : guard->holder.links[witness].granted_ms;
+    int64_t disks_ms = mu_guard_disks_granted_ms(guard);
+
+    if (terms->voters_count - (witness >= 0) > 2) {
+        return guard->now_ms;
+    }
+    return witness_ms > disks_ms ? witness_ms : disks_ms;
+}
+
+static int64_t
+outage_ms(const struct mu_guard *guard)
+{
+    int64_t asked_ms = mu_guard_arming_asked_ms(guard);
+
+    return guard->device.timeout_ms > asked_ms ? guard->device.timeout_ms : asked_ms;
+}
+
+static int64_t
+wait_ms(const struct mu_guard *guard)
+{
+    const struct mu_guard_device *device = &guard->device;
+
+    return mu_guard_wait_ms(outage_ms(guard)) +
+           (device->is_unkept ? device->timeout_ms + device->timeout_ms / 8 : 0);
+}
+
+/* The paths count, so that a heartbeat on a disk that the node has given up proves nothing. */
+static struct mu_guard_binding
+binding_make(const struct mu_guard *guard)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    struct mu_guard_binding binding = {.set_id = mu_guard_set_id(terms), .wait_ms = wait_ms(guard)};
+    struct mu_digest digest = {binding.set_id, (uint64_t)binding.wait_ms};
+
+    for (uint32_t i = 0; i < terms->disks_count; i++) {
+        digest = mu_digest_keyed(digest, terms->disks[i], strlen(terms->disks[i]));
+    }
+    binding.id = mu_digest_keyed(digest, "", 0).low | 1;
+    return binding;
+}
+
+static void
+announce(struct mu_guard *guard, enum mu_guard_phase phase)
+{
+    guard->arming.phase = phase;
+    guard->arming.announced_ms = guard->holder.stamp_ms + 1;
+    mu_guard_holder_hurry(guard);
+}
+
+static void
+unbind(struct mu_guard *guard)
+{
+    guard->arming.phase = MU_GUARD_FREE;
+    guard->memory.deadline_ms = INT64_MAX;
+    (void)mu_guard_record_touch(guard);
+    mu_guard_holder_hurry(guard);
+}
+
+static void
+terms_follow(struct mu_guard *guard)
+{
+    if (mu_guard_terms_equal(&guard->arming.terms, &guard->policy.terms)) {
+        return;
+    }
+    mu_guard_disks_forget(guard, &guard->policy.terms);
+    mu_guard_revoker_forget(guard);
+    memset(guard->holder.links, 0, sizeof(guard->holder.links));
+    mu_guard_copy_terms(&guard->arming.terms, &guard->policy.terms);
+    (void)mu_guard_record_touch(guard);
+    mu_guard_holder_hurry(guard);
+}
+
+/* musterd starts work without asking while the node is free and the guard is not connected,
+ * so only a connected musterd can say whether the node holds any. */
+static bool
+may_bind(const struct mu_guard *guard)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    int64_t deadline_ms = mu_guard_holder_granted_ms(guard) + mu_guard_lease_ms(outage_ms(guard));
+
+    return mu_guard_arming_is_wanted(guard) && guard->policy.is_connected && guard->leave_ms == 0 &&
+           (guard->memory.is_holding || guard->policy.work == MU_GUARD_WORK_NONE) &&
+           guard->device.test == MU_GUARD_NO_TEST &&
+           guard->device.asked_ms == mu_guard_arming_asked_ms(guard) &&
+           mu_guard_watchdog_fits(guard, deadline_ms) && mu_guard_holder_is_viable(guard, 0) &&
+           mu_guard_is_fresh(guard, mu_guard_arming_third_ms(guard)) &&
+           (terms->disks_count == 0 || mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard)));
+}
+
+static bool
+has_leaver(const struct mu_guard *guard)
+{
+    for (uint32_t i = 0; i < guard->arming.terms.voters_count; i++) {
+        const struct mu_guard_link *link = &guard->holder.links[i];
+
+        if (link->is_leaving && mu_guard_is_fresh(guard, link->replied_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns why the binding is to end, or null. A mere lack of grants is no reason: a node
+ * that cannot hear its voters would tell them that it cannot be fenced. */
+static const char *
+release_cause(const struct mu_guard *guard)
+{
+    const struct mu_guard_arming *arming = &guard->arming;
+    int64_t third_ms = mu_guard_arming_third_ms(guard);
+
+    if (!mu_guard_arming_is_wanted(guard)) {
+        return "self-fencing is not wanted on this node now";
+    }
+    if (guard->device.state == MU_GUARD_BROKEN) {
+        return guard->device.fault;
+    }
+    if (!mu_guard_terms_equal(&arming->terms, &guard->policy.terms) ||
+        arming->asked_ms != mu_guard_arming_asked_ms(guard) ||
+        (guard->device.state == MU_GUARD_OPEN && arming->binding.wait_ms != wait_ms(guard))) {
+        return "the voters, the disks or the timeouts have changed";
+    }
+    if (guard->memory.is_holding && has_leaver(guard) && !mu_guard_holder_is_viable(guard, 0)) {
+        return "a voter that its lease depends on is shutting down";
+    }
+    third_ms = third_ms > guard->started_ms ? third_ms : guard->started_ms;
+    if (guard->now_ms - third_ms > THIRD_LOST_MS &&
+        mu_guard_is_fresh(guard, mu_guard_holder_peers_ms(guard))) {
+        return "the third voter does not answer, so the loss of the other node would reset it";
+    }
+    return NULL;
+}
+
+static bool
+is_release_known(const struct mu_guard *guard)
+{
+    const struct mu_guard_arming *arming = &guard->arming;
+    bool marks[MU_GUARD_VOTERS_MAX];
+
+    for (uint32_t i = 0; i < arming->terms.voters_count; i++) {
+        marks[i] = guard->holder.links[i].recorded_ms >= arming->announced_ms;
+    }
+    return mu_guard_is_majority(&arming->terms, marks) ||
+           mu_guard_disks_granted_ms(guard) >= arming->announced_ms;
+}
+
+static void
+bound_consider(struct mu_guard *guard)
+{
+    struct mu_guard_arming *arming = &guard->arming;
+    const char *cause = arming->phase == MU_GUARD_BOUND ? release_cause(guard) : NULL;
+
+    if (cause) {
+        mu_guard_trace(guard, MU_TRACE_INFO, "disarming this node: %s", cause);
+        announce(guard, MU_GUARD_RELEASING);
+    }
+    if ((arming->phase == MU_GUARD_RELEASING && is_release_known(guard)) ||
+        (guard->policy.may_drop && !guard->memory.is_holding && !mu_guard_has_lease(guard))) {
+        unbind(guard);
+        mu_guard_trace(guard, MU_TRACE_INFO, "this node is disarmed");
+    }
+}
+
+static void
+binding_consider(struct mu_guard *guard)
+{
+    struct mu_guard_arming *arming = &guard->arming;
+
+    if (release_cause(guard) || guard->store.fault[0] != '\0' || !guard->policy.is_connected) {
+        unbind(guard);
+    } else if (guard->store.stored >= arming->version && may_bind(guard)) {
+        announce(guard, MU_GUARD_BOUND);
+        guard->memory.deadline_ms = 0;
+        mu_guard_holder_extend(guard);
+        mu_guard_trace(guard, MU_TRACE_INFO,
+                       "this node is armed: if it runs resources, it resets after a network "
+                       "outage of %lld s",
+                       (long long)(arming->outage_ms / 1000));
+    }
+}
+
+void
+mu_guard_arming_consider(struct mu_guard *guard)
+{
+    struct mu_guard_arming *arming = &guard->arming;
+
+    if (mu_guard_is_bound(guard)) {
+        bound_consider(guard);
+    } else if (arming->phase == MU_GUARD_BINDING) {
+        binding_consider(guard);
+    }
+    if (arming->phase != MU_GUARD_FREE) {
+        return;
+    }
+    terms_follow(guard);
+    if (guard->store.fault[0] == '\0' && may_bind(guard)) {
+        arming->phase = MU_GUARD_BINDING;
+        arming->asked_ms = mu_guard_arming_asked_ms(guard);
+        arming->outage_ms = outage_ms(guard);
+        arming->binding = binding_make(guard);
+        arming->version = mu_guard_record_touch(guard);
+    }
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Holder: renews this node's lease, and acts when it runs out.
+ *
+ * Invariant: a deadline counts from when the request was sent, and one that has passed is
+ * acted on before any grant can extend it. */
+
+#include <string.h>
+
+#include "base/text.h"
+#include "guard/guard_private.h"
+
+static const int64_t HURRY_MS = 1000;
+/* Without a grant for so long, the cause is stored for the next boot. */
+static const int64_t DANGER_MS = MU_GUARD_PERIOD_MS + 300;
+
+static int64_t
+lease_ms(const struct mu_guard *guard)
+{
+    return mu_guard_lease_ms(guard->arming.outage_ms);
+}
+
+int64_t
+mu_guard_holder_peers_ms(const struct mu_guard *guard)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    const struct mu_guard_link *links = guard->holder.links;
+    bool marks[MU_GUARD_VOTERS_MAX];
+    int64_t best_ms = 0;
+    int64_t failed_ms = INT64_MAX;
+
+    for (uint32_t i = 0; i < terms->voters_count; i++) {
+        int64_t at_ms = links[i].granted_ms;
+
+        if (at_ms <= best_ms || at_ms >= failed_ms) {
+            continue;
+        }
+        for (uint32_t k = 0; k < terms->voters_count; k++) {
+            marks[k] = links[k].granted_ms >= at_ms;
+        }
+        *(mu_guard_is_majority(terms, marks) ? &best_ms : &failed_ms) = at_ms;
+    }
+    return best_ms;
+}
+
+int64_t
+mu_guard_holder_granted_ms(const struct mu_guard *guard)
+{
+    int64_t peers_ms = mu_guard_holder_peers_ms(guard);
+    int64_t disks_ms = mu_guard_disks_granted_ms(guard);
+
+    return peers_ms > disks_ms ? peers_ms : disks_ms;
+}
+
+bool
+mu_guard_holder_is_viable(const struct mu_guard *guard, uint32_t absent_id)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    bool marks[MU_GUARD_VOTERS_MAX];
+
+    for (uint32_t i = 0; i < terms->voters_count; i++) {
+        const struct mu_guard_link *link = &guard->holder.links[i];
+
+        marks[i] = mu_guard_is_fresh(guard, link->granted_ms) && !link->is_leaving &&
+                   terms->voters[i].id != absent_id;
+    }
+    return mu_guard_is_majority(terms, marks) ||
+           mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard));
+}
+
+static const char *
+danger_describe(struct mu_guard *guard)
+{
+    int64_t since_ms = guard->memory.deadline_ms - lease_ms(guard) + 1;
+
+    return mu_text_make(&guard->scratch,
+                        "its lease of %lld ms (self-fencing-outage + 0.5 s) was not renewed: %s",
+                        (long long)lease_ms(guard),
+                        guard->now_ms - guard->holder.stamp_ms > DANGER_MS
+                            ? "muster-guard or the whole machine was stalled"
+                            : mu_guard_list_missing(guard, since_ms, "; ", &guard->scratch));
+}
+
+static enum mu_guard_action
+action_choose(const struct mu_guard *guard)
+{
+    for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
+        if (guard->disks[i].pill == MU_GUARD_PILL_OFF) {
+            return MU_GUARD_OFF;
+        }
+    }
+    return guard->policy.action;
+}
+
+static void
+lease_end(struct mu_guard *guard, const char *cause)
+{
+    struct mu_guard_memory *memory = &guard->memory;
+
+    if (memory->is_holding) {
+        mu_guard_reset(guard, action_choose(guard), cause);
+        return;
+    }
+    memory->deadline_ms = 0;
+    memory->lease_id = memory->lease_id == UINT64_MAX ? 1 : memory->lease_id + 1;
+    memory->has_lapsed = true;
+    mu_guard_trace(guard, MU_TRACE_WARNING,
+                   "this node has lost its lease, and is not reset because it runs nothing; %s",
+                   cause);
+}
+
+void
+mu_guard_holder_check(struct mu_guard *guard)
+{
+    if (guard->memory.deadline_ms != 0 && !mu_guard_has_lease(guard)) {
+        lease_end(guard, danger_describe(guard));
+    }
+}
+
+void
+mu_guard_holder_extend(struct mu_guard *guard)
+{
+    int64_t granted_ms = mu_guard_holder_granted_ms(guard);
+    int64_t deadline_ms = granted_ms + lease_ms(guard);
+
+    if (mu_guard_is_bound(guard) && granted_ms > 0 && deadline_ms > guard->now_ms &&
+        deadline_ms > guard->memory.deadline_ms) {
+        guard->memory.deadline_ms = deadline_ms;
+    }
+}
+
+/* musterd has checked under this lease that the node was not fenced. Since the lease has not
+ * lapsed, no later fencing can have been proven either. */
+void
+mu_guard_holder_take_work(struct mu_guard *guard)
+{
+    struct mu_guard_memory *memory = &guard->memory;
+    bool is_confirmed = guard->policy.lease_id == memory->lease_id && mu_guard_has_lease(guard);
+
+    if (is_confirmed) {
+        memory->has_lapsed = false;
+    }
+    if (guard->policy.work == MU_GUARD_WORK_NONE) {
+        memory->is_holding = false;
+    } else if (guard->policy.work == MU_GUARD_WORK_SOME && is_confirmed && guard->leave_ms == 0 &&
+               guard->device.test == MU_GUARD_NO_TEST && !mu_guard_disks_refuse_start(guard) &&
+               (!mu_guard_is_bound(guard) ||
+                (mu_guard_watchdog_fits(guard, memory->deadline_ms) &&
+                 mu_guard_holder_is_viable(guard, 0)))) {
+        memory->is_holding = true;
+    }
+}
+
+static void
+link_update(struct mu_guard *guard, struct mu_guard_link *link, const struct mu_guard_packet *reply)
+{
+    if (reply->grant == MU_GUARD_GRANTED && reply->stamp_ms > link->granted_ms) {
+        link->granted_ms = reply->stamp_ms;
+    }
+    if (reply->is_recorded && reply->stamp_ms > link->recorded_ms) {
+        link->recorded_ms = reply->stamp_ms;
+    }
+    if (reply->stamp_ms < link->replied_ms) {
+        return;
+    }
+    if (reply->grant == MU_GUARD_CHALLENGED && reply->challenge != link->challenge) {
+        link->challenge = reply->challenge;
+        mu_guard_holder_hurry(guard);
+    } else if (reply->is_leaving && !link->is_leaving) {
+        mu_guard_holder_hurry(guard);
+    }
+    link->replied_ms = reply->stamp_ms;
+    link->grant = reply->grant;
+    link->blocker_id = reply->blocker_id;
+    link->is_leaving = reply->is_leaving;
+}
+
+void
+mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    int voter = mu_guard_find_voter(terms, reply->voter_id);
+
+    if (voter < 0 || reply->voter_id == terms->self_id || reply->holder_id != terms->self_id ||
+        reply->session != guard->session || reply->stamp_ms > guard->holder.stamp_ms ||
+        reply->key_id != mu_guard_key_id(terms->key)) {
+        return;
+    }
+    if (reply->type == MU_GUARD_WRONG_KEY) {
+        guard->holder.links[voter].wrong_key_ms = reply->stamp_ms;
+        return;
+    }
+    link_update(guard, &guard->holder.links[voter], reply);
+    mu_guard_revoker_reply(guard, (uint32_t)voter, reply);
+    /* Only a machine whose clock has stood still can get this answer. */
+    if (reply->grant == MU_GUARD_FENCED && reply->lease_id == guard->memory.lease_id &&
+        mu_guard_is_bound(guard)) {
+        lease_end(guard, "the other nodes fenced it while its clock stood still, as in a paused "
+                         "virtual machine");
+    }
+}
+
+void
+mu_guard_holder_hurry(struct mu_guard *guard)
+{
+    guard->holder.due_ms = guard->now_ms;
+    guard->holder.hurry_ms = guard->now_ms + HURRY_MS;
+}
+
+int64_t
+mu_guard_holder_due_ms(const struct mu_guard *guard)
+{
+    const struct mu_guard_holder *holder = &guard->holder;
+    bool is_unanswered = mu_guard_is_bound(guard) && mu_guard_has_lease(guard) &&
+                         guard->memory.deadline_ms < holder->stamp_ms + lease_ms(guard);
+    bool is_urgent = is_unanswered || holder->stamp_ms < holder->hurry_ms;
+
+    if (guard->arming.terms.voters_count == 0 || guard->is_witness) {
+        return INT64_MAX;
+    }
+    if (holder->due_ms != 0) {
+        return holder->stamp_ms + 1;
+    }
+    return holder->stamp_ms + (is_urgent ? MU_GUARD_RETRY_MS : MU_GUARD_PERIOD_MS);
+}
+
+static void
+round_send(struct mu_guard *guard)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    bool is_bound = mu_guard_is_bound(guard);
+    bool needs_leavers =
+        is_bound && guard->memory.is_holding && !mu_guard_holder_is_viable(guard, 0);
+    struct mu_guard_packet renew = {
+        .type = MU_GUARD_RENEW,
+        .holder_id = terms->self_id,
+        .session = guard->session,
+        .stamp_ms = guard->now_ms,
+        .lease_id = is_bound && mu_guard_has_lease(guard) ? guard->memory.lease_id : 0,
+        .binding = mu_guard_arming_announcement(guard),
+        .set_id = mu_guard_set_id(terms)};
+
+    guard->holder.stamp_ms = guard->now_ms;
+    guard->holder.due_ms = 0;
+    mu_guard_revoker_ask(guard, &renew);
+    for (uint32_t i = 0; i < terms->voters_count; i++) {
+        const struct mu_guard_voter *voter = &terms->voters[i];
+        struct mu_guard_link *link = &guard->holder.links[i];
+        struct mu_span bytes;
+
+        if (voter->id == terms->self_id) {
+            link->granted_ms = link->recorded_ms = link->replied_ms = guard->now_ms;
+            continue;
+        }
+        renew.voter_id = voter->id;
+        renew.challenge = link->challenge;
+        renew.may_leave = link->is_leaving && !needs_leavers;
+        bytes = mu_guard_encode_packet(&renew, terms->key, &guard->scratch);
+        for (uint32_t k = 0; k < voter->addresses_count; k++) {
+            mu_guard_add(guard, MU_GUARD_EFFECT_SEND)->send =
+                (struct mu_guard_datagram){bytes, voter->addresses[k]};
+        }
+    }
+    mu_guard_disks_submit(guard);
+}
+
+static void
+danger_consider(struct mu_guard *guard)
+{
+    struct mu_guard_holder *holder = &guard->holder;
+    bool is_in_danger = mu_guard_is_bound(guard) && guard->memory.is_holding &&
+                        guard->memory.deadline_ms - guard->now_ms < lease_ms(guard) - DANGER_MS;
+    const char *text = is_in_danger ? danger_describe(guard) : NULL;
+    uint64_t id = text ? mu_digest_of(text, strlen(text)).low | 1 : 0;
+
+    if (id != holder->danger_id) {
+        mu_guard_add(guard, MU_GUARD_EFFECT_DANGER)->text = text;
+    }
+    if (is_in_danger && !holder->is_in_danger) {
+        mu_guard_trace(guard, MU_TRACE_WARNING,
+                       "cannot renew the lease of this node; it resets in %lld ms unless enough "
+                       "voters answer",
+                       (long long)(guard->memory.deadline_ms - guard->now_ms));
+    } else if (!is_in_danger && holder->is_in_danger) {
+        mu_guard_trace(guard, MU_TRACE_INFO, "this node is no longer about to reset");
+    }
+    holder->danger_id = id;
+    holder->is_in_danger = is_in_danger;
+}
+
+void
+mu_guard_holder_consider(struct mu_guard *guard)
+{
+    danger_consider(guard);
+    if (mu_guard_holder_due_ms(guard) <= guard->now_ms) {
+        round_send(guard);
+    }
+}
