@@ -53,7 +53,7 @@ struct mu_guard_order {
     bool is_outage_default;      /* The header of a disk overrides terms.outage_ms. */
     bool is_start_clean;         /* SBD_STARTMODE=clean: a user clears a pill found at boot. */
     enum mu_guard_action action;
-    bool may_drop; /* No other node can be fencing this one; see DISARMING. */
+    bool may_drop; /* No other node can be fencing this one; see muster-protocol(7). */
 
     enum mu_guard_work work;
     uint64_t lease_id; /* Under which musterd has confirmed its view; 0: none. */
