@@ -317,6 +317,9 @@ struct mu_config_options {
     int64_t fencing_check_interval_ms;
     int64_t fencing_watchdog_timeout_ms;
     bool have_watchdog; /* Nodes watch themselves, as sbd makes them do. */
+    bool self_fencing;  /* Not the only way to enable it; see model/lease.h. */
+    int64_t self_fencing_outage_ms;
+    const char *self_fencing_witness; /* Null when not set. */
     int64_t priority_fencing_delay_ms;
     bool startup_fencing;
     bool concurrent_fencing;

@@ -45,9 +45,39 @@ struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena,
  * external/sbd. */
 bool mu_lease_is_device(const struct mu_config *config, uint32_t index);
 
+enum mu_lease_agent {
+    MU_LEASE_AGENT_NONE,
+    MU_LEASE_AGENT_WATCHDOG, /* fence_watchdog */
+    MU_LEASE_AGENT_SBD,      /* fence_sbd, external/sbd */
+};
+
+/* Classifies the type of a resource of class stonith. */
+enum mu_lease_agent mu_lease_classify(const char *type);
+
+/* Returns how many disks the SBD device resource of the context names, on 'arena'. That can
+ * be more than MU_LEASE_DISKS_MAX. */
+uint32_t mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_context *device,
+                             const char ***ret_disks);
+
+/* Tells whether self-fencing is on and no pcmk_host_list excludes 'target', whatever the
+ * topology says. '*ret_device' is the lease device that is responsible, or MU_CONFIG_NONE.
+ * Of the context, the node and the resource do not count. */
+bool mu_lease_knows(struct mu_arena *arena, const struct mu_params_context *context,
+                    const char *target, uint32_t *ret_device);
+
+/* Tells whether 'name', a device of a topology level, stands for the lease step. */
+bool mu_lease_is_named(const struct mu_config *config, const char *name);
+
+/* As mu_device_level_works(), for a level that can also name MU_LEASE_DEVICE. */
+bool mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *context,
+                          const struct mu_config_level *level, const char *target);
+
 /* Tells whether a fencing of the node of 'context' includes the lease step, so that the
  * node is to be armed. Of the context, the resource does not count. */
 bool mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context);
+
+/* Tells whether 'name' is MU_LEASE_ATTRIBUTE or one of the attributes that go with it. */
+bool mu_lease_is_attribute(const char *name);
 
 enum mu_lease_state {
     MU_LEASE_UNKNOWN,  /* The node has not reported. */

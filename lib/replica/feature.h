@@ -46,6 +46,8 @@ enum {
     MU_FEATURE_CLEANUP_REMOVED = 8,
     /* A cleanup keeps the history of what might run on an unclean node. */
     MU_FEATURE_UNCLEAN_HISTORY = 8,
+    /* A fencing can end by the expiry of the target's lease. */
+    MU_FEATURE_LEASE = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

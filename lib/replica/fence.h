@@ -76,7 +76,10 @@ struct mu_fence_way {
     uint32_t level;       /* All devices of a level are needed, and one level. */
     const char *port;     /* What the device calls the node. */
     uint32_t executor_id; /* Who would run the agent first; 0: nobody may. */
-    bool is_started;      /* It has answered where it was asked last. */
+    bool is_started;      /* It has answered where it was asked last. For the lease
+                             step: the target reports that it is armed. */
+    bool is_lease;        /* The lease step: 'device' is a lease device, or
+                             MU_CONFIG_NONE, and no agent is to be asked. */
 };
 
 /* Returns how many ways there are to end 'target_id' now, in the order in which
@@ -95,6 +98,10 @@ struct mu_fence_attempt {
     int64_t answer_ms;     /* How long the executor may take: an agent that
                               cannot reboot gets the time of an "off". */
     bool is_return;        /* "on" after all devices were off. */
+    bool is_lease;         /* The lease step (fence_lease.h): no agent is run, and
+                              'device' can be MU_CONFIG_NONE. */
+    bool is_sbd;           /* The lease step of an SBD device: an executor on which
+                              sbd runs is to run the agent all the same. */
 };
 
 /* Describes the current attempt on 'arena'; false when the configuration has

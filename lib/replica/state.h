@@ -168,6 +168,9 @@ struct mu_state_fence {
     const char *reason;    /* Of the newest failure; empty when none. */
     const char *cause;     /* Why the node is fenced; empty when unknown. */
     uint32_t action_index; /* Of the current plan, or MU_PLAN_NONE. */
+    uint32_t lease_attempt; /* Counts the requests to a guard that have ended. */
+    int64_t lease_due_ms;   /* Cluster time of the next such request; 0: it stands. */
+    bool is_by_lease;       /* DONE, and proven by the target's lease alone. */
 };
 
 enum {

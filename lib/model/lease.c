@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/lease.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/device.h"
+
+static const char *const state_names[] = {
+    [MU_LEASE_UNKNOWN] = "unknown",   [MU_LEASE_UNARMED] = "unarmed",
+    [MU_LEASE_LAPSED] = "no-lease",   [MU_LEASE_DEGRADED] = "degraded",
+    [MU_LEASE_ARMED] = "armed",
+};
+
+enum mu_lease_agent
+mu_lease_classify(const char *type)
+{
+    if (strcmp(type, "fence_watchdog") == 0) {
+        return MU_LEASE_AGENT_WATCHDOG;
+    }
+    return strcmp(type, "fence_sbd") == 0 || strcmp(type, "external/sbd") == 0
+               ? MU_LEASE_AGENT_SBD
+               : MU_LEASE_AGENT_NONE;
+}
+
+bool
+mu_lease_is_device(const struct mu_config *config, uint32_t index)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class == MU_AGENT_FENCE &&
+           mu_lease_classify(resource->type) != MU_LEASE_AGENT_NONE;
+}
+
+static bool
+is_enabled_device(const struct mu_config *config, uint32_t index)
+{
+    return mu_lease_is_device(config, index) && mu_device_is_enabled(config, index);
+}
+
+uint32_t
+mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_context *device,
+                    const char ***ret_disks)
+{
+    static const char separators[] = ",; \t\n";
+    const char *list = mu_device_param(device, "devices");
+    MU_VEC(const char *) disks = {0};
+
+    list = list ? list : mu_device_param(device, "sbd_device");
+    while (list && *(list += strspn(list, separators))) {
+        size_t length = strcspn(list, separators);
+
+        *mu_vec_add(arena, &disks) = mu_arena_strndup(arena, list, length);
+        list += length;
+    }
+    *ret_disks = disks.items;
+    return (uint32_t)disks.count;
+}
+
+struct mu_lease_policy
+mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int64_t now_ms)
+{
+    struct mu_lease_policy policy = {.disk_device = MU_CONFIG_NONE};
+    struct mu_config_options options;
+
+    mu_config_options_at(config, now_ms, &options, NULL);
+    /* A watchdog counts seconds, and the outage is a promise: it is rounded up. */
+    policy.outage_ms = (options.self_fencing_outage_ms + 999) / 1000 * 1000;
+    policy.least_ms =
+        options.fencing_watchdog_timeout_ms < 0 ? -1 : options.fencing_watchdog_timeout_ms;
+    if (options.self_fencing_witness && *options.self_fencing_witness) {
+        policy.witness = options.self_fencing_witness;
+    }
+    policy.is_on = options.self_fencing || policy.least_ms != 0;
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_params_context device = {.config = config, .resource = i, .now_ms = now_ms};
+        const char **disks;
+        uint32_t count;
+
+        if (!is_enabled_device(config, i)) {
+            continue;
+        }
+        policy.is_on = true;
+        if (policy.disk_device != MU_CONFIG_NONE ||
+            mu_lease_classify(config->resources[i].type) != MU_LEASE_AGENT_SBD) {
+            continue;
+        }
+        policy.disk_device = i;
+        count = mu_lease_list_disks(arena, &device, &disks);
+        for (uint32_t k = 0; k < count && k < MU_LEASE_DISKS_MAX; k++) {
+            policy.disks[policy.disks_count++] = disks[k];
+        }
+    }
+    policy.is_on &= options.fencing_enabled;
+    return policy;
+}
+
+bool
+mu_lease_knows(struct mu_arena *arena, const struct mu_params_context *context,
+               const char *target, uint32_t *ret_device)
+{
+    const struct mu_lease_policy policy =
+        mu_lease_read_policy(arena, context->config, context->now_ms);
+    struct mu_params_context device = *context;
+    bool has_device = false;
+
+    *ret_device = MU_CONFIG_NONE;
+    for (uint32_t i = 0; policy.is_on && i < context->config->resources_count; i++) {
+        if (!is_enabled_device(context->config, i)) {
+            continue;
+        }
+        has_device = true;
+        device.resource = i;
+        if ((*ret_device == MU_CONFIG_NONE || i == policy.disk_device) &&
+            mu_device_knows(arena, &device, target, NULL)) {
+            *ret_device = i;
+        }
+    }
+    return policy.is_on && (!has_device || *ret_device != MU_CONFIG_NONE);
+}
+
+bool
+mu_lease_is_named(const struct mu_config *config, const char *name)
+{
+    uint32_t index = mu_config_find_resource(config, name);
+
+    if (index != MU_CONFIG_NONE && config->resources[index].kind == MU_RESOURCE_PRIMITIVE &&
+        config->resources[index].agent_class == MU_AGENT_FENCE) {
+        return mu_lease_is_device(config, index);
+    }
+    return strcmp(name, MU_LEASE_DEVICE) == 0;
+}
+
+bool
+mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *context,
+                     const struct mu_config_level *level, const char *target)
+{
+    for (uint32_t i = 0; i < level->devices_count; i++) {
+        const struct mu_config_level one = {.devices = &level->devices[i], .devices_count = 1};
+        uint32_t index = mu_config_find_resource(context->config, level->devices[i]);
+        bool is_builtin = mu_lease_is_named(context->config, level->devices[i]) &&
+                          (index == MU_CONFIG_NONE || !mu_lease_is_device(context->config, index));
+
+        if (is_builtin ? !mu_lease_knows(arena, context, target, &index)
+                       : !mu_device_level_works(arena, context, &one, target)) {
+            return false;
+        }
+    }
+    return level->devices_count > 0;
+}
+
+bool
+mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context)
+{
+    const struct mu_config *config = context->config;
+    const struct mu_config_level *first = mu_device_topology_find(context);
+    uint32_t device;
+
+    if (!mu_lease_knows(arena, context, context->node->name, &device)) {
+        return false;
+    }
+    for (uint32_t i = 0; first && i < config->levels_count; i++) {
+        const struct mu_config_level *level = &config->levels[i];
+
+        for (uint32_t k = 0; k < level->devices_count; k++) {
+            if (mu_lease_is_named(config, level->devices[k]) &&
+                mu_device_level_belongs(level, first) &&
+                mu_lease_level_works(arena, context, level, context->node->name)) {
+                return true;
+            }
+        }
+    }
+    return !first;
+}
+
+bool
+mu_lease_is_attribute(const char *name)
+{
+    size_t length = strlen(MU_LEASE_ATTRIBUTE);
+
+    return strncmp(name, MU_LEASE_ATTRIBUTE, length) == 0 &&
+           (name[length] == '\0' || name[length] == '-');
+}
+
+static const char *
+attribute_get(const struct mu_status_node *node, const char *name)
+{
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        if (mu_text_equal(node->attributes[i].name, name) && node->attributes[i].value) {
+            return node->attributes[i].value;
+        }
+    }
+    return "";
+}
+
+/* Reads the next number at '*at'; 0 if there is none, or if it is absurd. */
+static int64_t
+number_take(const char **at)
+{
+    char *end;
+    long long number = strtoll(*at, &end, 10);
+
+    *at = end;
+    return number > 0 && number <= INT32_MAX ? number : 0;
+}
+
+struct mu_lease_status
+mu_lease_read_status(const struct mu_status_node *node)
+{
+    const char *text = attribute_get(node, MU_LEASE_ATTRIBUTE);
+    size_t length = strcspn(text, " ");
+    struct mu_lease_status status = {
+        .problem = attribute_get(node, MU_LEASE_ATTRIBUTE_PROBLEM),
+        .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
+        .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
+        .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
+        .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};
+
+    for (unsigned i = 0; i <= MU_LEASE_ARMED; i++) {
+        if (strlen(state_names[i]) == length && strncmp(text, state_names[i], length) == 0) {
+            status.state = (enum mu_lease_state)i;
+        }
+    }
+    text += length;
+    status.outage_ms = number_take(&text);
+    status.wait_ms = number_take(&text);
+    return status;
+}
+
+const char *
+mu_lease_format(struct mu_arena *arena, const struct mu_lease_status *status)
+{
+    return mu_text_make(arena, "%s %" PRId64 " %" PRId64, mu_lease_state_name(status->state),
+                        status->outage_ms, status->wait_ms);
+}
+
+const char *
+mu_lease_state_name(enum mu_lease_state state)
+{
+    return state_names[state];
+}
