@@ -138,3 +138,18 @@ mu_votes_keep_quorum(const struct mu_votes *votes, const bool *lost)
            (total == votes->expected / 2 && departed < quorum &&
             has_tie_breaker(votes, lost));
 }
+
+uint32_t
+mu_votes_lease_weight(const struct mu_votes *votes, uint32_t index, bool has_witness)
+{
+    uint32_t id = votes->nodes[index].id;
+    uint32_t rank = tie_rank(votes, id);
+    bool breaks_ties = !has_witness && votes->nodes_count >= 3;
+
+    for (uint32_t i = 0; breaks_ties && i < votes->nodes_count; i++) {
+        uint32_t other = tie_rank(votes, votes->nodes[i].id);
+
+        breaks_ties = rank < other || (rank == other && id <= votes->nodes[i].id);
+    }
+    return 2 * votes->nodes[index].votes + breaks_ties;
+}

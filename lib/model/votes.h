@@ -73,4 +73,11 @@ uint32_t mu_votes_total(const struct mu_votes *votes, const bool *lost);
 /* Returns whether these members are quorate. */
 bool mu_votes_keep_quorum(const struct mu_votes *votes, const bool *lost);
 
+enum { MU_VOTES_WITNESS_WEIGHT = 1 }; /* So the witness only breaks ties. */
+
+/* Returns the weight of node 'index' as a voter on leases: twice its votes, and one more for
+ * the tie breaker of three or more nodes without a witness. That is Corosync's
+ * auto_tie_breaker_node among the whole nodelist, or else the node with the lowest id. */
+uint32_t mu_votes_lease_weight(const struct mu_votes *votes, uint32_t index, bool has_witness);
+
 #endif /* MU_MODEL_VOTES_H */
