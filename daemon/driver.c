@@ -327,6 +327,8 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_JOB_TAKEN:
         mu_job_link_perform(driver->jobs, effect, own_name(driver));
         break;
+    case MU_EFFECT_GUARD_ORDER:
+        break;
     case MU_EFFECT_UNBLOCK_QUORUM:
         mu_ring_unblock(driver->node_id, &driver->device_votes);
         break;

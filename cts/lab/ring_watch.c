@@ -112,6 +112,9 @@ on_event(void *context, struct mu_event *event)
     case MU_EVENT_SHUTDOWN:
     case MU_EVENT_JOB:
     case MU_EVENT_JOB_END:
+    case MU_EVENT_SITE:
+    case MU_EVENT_GUARD_LINK:
+    case MU_EVENT_GUARD_REPORT:
         printf("unexpected event %d", (int)event->type);
         break;
     }

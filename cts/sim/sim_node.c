@@ -449,6 +449,8 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_WATCHDOG:
         perform_watchdog(sim, node, effect->watchdog_feed);
         break;
+    case MU_EFFECT_GUARD_ORDER:
+        break; /* No guard is connected. */
     case MU_EFFECT_UNBLOCK_QUORUM:
         mu_sim_story_tell(sim, node, "asks Corosync for quorum");
         mu_sim_votes_unblock(sim, node);
@@ -565,6 +567,9 @@ note_event(struct mu_sim *sim, uint32_t node, const struct mu_event *event)
     case MU_EVENT_SHUTDOWN:
     case MU_EVENT_JOB:
     case MU_EVENT_JOB_END:
+    case MU_EVENT_SITE:
+    case MU_EVENT_GUARD_LINK:
+    case MU_EVENT_GUARD_REPORT:
         break;
     }
 }

@@ -151,6 +151,9 @@ mu_sim_story_event(struct mu_sim *sim, uint32_t node,
     case MU_EVENT_NODELIST:
     case MU_EVENT_JOB:
     case MU_EVENT_JOB_END:
+    case MU_EVENT_SITE:
+    case MU_EVENT_GUARD_LINK:
+    case MU_EVENT_GUARD_REPORT:
         break; /* Told by those who caused it. */
     }
 }

@@ -166,6 +166,10 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_JOB_END:
         mu_jobs_ended(core, &event->job_end);
         break;
+    case MU_EVENT_SITE:
+    case MU_EVENT_GUARD_LINK:
+    case MU_EVENT_GUARD_REPORT:
+        break;
     case MU_EVENT_SHUTDOWN:
         if (event->is_cluster_shutdown) {
             core->cluster_shutdown = core->now;

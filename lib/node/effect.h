@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "base/span.h"
+#include "guard/control.h"
 #include "job/job.h"
 #include "model/config.h"
 #include "model/exec_request.h"
@@ -40,6 +41,8 @@ enum mu_effect_type {
     MU_EFFECT_JOB_STOP,  /* End a run; JOB_END comes as of any other. */
     MU_EFFECT_JOB_TAKEN, /* The end of a run is known for good: forget it. */
     MU_EFFECT_UNBLOCK_QUORUM, /* Make Corosync quorate with the nodes in the ring. */
+    MU_EFFECT_GUARD_ORDER, /* Send it to the connected guard. It replaces an older order
+                              that could not be sent yet. */
 };
 
 /* Sends with a higher priority overtake waiting ones of a lower priority. */
@@ -121,6 +124,7 @@ struct mu_effect {
         bool watchdog_feed;
         uint32_t evict_node_id;
         struct mu_effect_job job;
+        const struct mu_guard_order *guard_order;
         int exit_code;
     };
 };

@@ -21,6 +21,7 @@
 #include "model/exec_request.h"
 #include "model/op.h"
 #include "model/zone.h"
+#include "node/site.h"
 #include "replica/request.h"
 
 enum mu_event_type {
@@ -40,6 +41,9 @@ enum mu_event_type {
     MU_EVENT_SHUTDOWN,    /* The daemon was asked to stop. */
     MU_EVENT_JOB,         /* A client submits a job, or wants something of one. */
     MU_EVENT_JOB_END,     /* A run of a job has ended here. */
+    MU_EVENT_SITE,        /* The facts of the site, at first and when they change. */
+    MU_EVENT_GUARD_LINK,  /* The connection to the guard was made, is lost or has failed. */
+    MU_EVENT_GUARD_REPORT, /* From the connected guard. */
 };
 
 struct mu_node_id_name {
@@ -149,6 +153,14 @@ struct mu_event_job_end {
     const char *text; /* Why it could not be begun, or null. */
 };
 
+/* Until the first of these, no guard is connected and the node is not bound. So it must
+ * follow BOOT at once if the record is bound. */
+struct mu_event_guard_link {
+    bool is_connected;    /* A new connection, on which no order has been sent. */
+    bool is_record_bound; /* Read after the former connection has ended. */
+    const char *fault;    /* Not connected: cause and remedy; or null. */
+};
+
 struct mu_event {
     enum mu_event_type type;
     struct mu_instant now; /* Never earlier than in the event before it. */
@@ -170,6 +182,9 @@ struct mu_event {
         struct mu_event_nodelist nodelist;
         struct mu_event_job job;
         struct mu_event_job_end job_end;
+        const struct mu_site *site;
+        struct mu_event_guard_link guard_link;
+        const struct mu_guard_report *guard_report;
     };
 };
 
