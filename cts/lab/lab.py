@@ -75,7 +75,7 @@ exit 0
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, TOOLS)
-from muster_lab import client, kernel, life, place  # noqa: E402
+from muster_lab import arming, client, kernel, life, place  # noqa: E402
 from muster_lab.place import LabError  # noqa: E402
 
 
@@ -133,7 +133,7 @@ class Lab:
         target = f"{folder}/{self.name}" if folder else \
             tempfile.mkdtemp(prefix="muster-lab-logs.")
         shutil.copytree(self.places.run, target, dirs_exist_ok=True,
-                        ignore=lambda *_: ["power", "control"])
+                        ignore=lambda *_: ["power", "control", "devices"])
         life.keep_logs(self.places, target)
         print(f"logs of lab {self.name}: {target}", file=sys.stderr)
 
@@ -173,7 +173,26 @@ class Lab:
     def fence_mode(self, mode, delay_ms=0, node=None):
         self.ask("power-mode", node, mode=mode, ms=delay_ms)
 
+    def disk_mode(self, mode, disk=None, node=None):
+        self.ask("disk-mode", node, mode=mode, disk=disk)
+
+    def watchdog_mode(self, node, mode):
+        self.ask("watchdog-mode", node, mode=mode)
+
     # -- looking
+
+    def resets(self, since=0.0):
+        """The nodes whose watchdog stand-in has cut the power, in that order."""
+        return [event["node"] for event in self.events("reset") if event["at"] >= since]
+
+    def lease_states(self, by):
+        """{name: state of its lease}, as the daemon of 'by' tells; {} without one."""
+        try:
+            leases = arming.read_leases(self.name, by)
+        except LabError:
+            return {}
+        return {name: lease.get("#lease", "unknown").split()[0]
+                for name, lease in leases.items()}
 
     def node(self, name):
         """What the keeper knows of a node, now."""
@@ -379,6 +398,10 @@ class Lab:
         for name in nodes:
             self.wait(lambda n=name: self.online(n) == nodes,
                       f"{name} sees {nodes} online {when}")
+
+    def wait_armed(self, by="node1"):
+        self.wait(lambda: self.lease_states(by) == dict.fromkeys(self.nodes, "armed"),
+                  "all nodes are armed")
 
     def wait_settled(self, by="node1"):
         """Until the daemon of 'by' says that nothing is left to be done."""

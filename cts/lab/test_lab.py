@@ -435,6 +435,90 @@ class ManyLabs(unittest.TestCase):
             self.assertEqual(len(done.stderr.splitlines()), 1)
 
 
+class Devices(LabTest):
+    """The watchdog stand-in and the shared disks, without a guard."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, "--disks", "1", "--no-arm", "--no-wait", "--boot-delay", "100",
+                   daemon=False)
+
+    def connect(self, node):
+        client.ready_node(self.lab.name, node)
+        watchdog = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self.addCleanup(watchdog.close)
+        watchdog.settimeout(DEADLINE_S)
+        watchdog.connect(f"{self.lab.root(node)}/dev/watchdog")
+        return watchdog
+
+    @staticmethod
+    def ask(watchdog, *commands):
+        answers = []
+        for command in commands:
+            watchdog.send(command.encode() + b"\n")
+            answers.append(watchdog.recv(256).decode().strip())
+        return answers
+
+    def wait_reset(self, node, since):
+        self.lab.wait(lambda: node in self.lab.resets(since), f"{node} is reset")
+        self.lab.wait(lambda: self.lab.node(node)["ready"], f"{node} boots")
+        return [event for event in self.lab.events("reset") if event["node"] == node][-1]
+
+    def test_watchdog_resets_a_frozen_node_whose_client_has_gone(self):
+        since = time.monotonic()
+        first = self.connect("node1")
+        self.assertEqual(self.ask(self.connect("node1"), "get"), ["error busy"])
+        self.assertEqual(self.ask(first, "timeout 1", "get", "timeout 0"),
+                         ["ok 1", "ok 1", "error invalid command"])
+        self.lab.freeze("node1")
+        self.ask(first, "feed")
+        first.close()
+        reset = self.wait_reset("node1", since)
+        self.assertEqual(reset["cause"], "timeout")
+        self.assertGreaterEqual(reset["at"], reset["due"])
+        self.assertEqual(self.lab.shell("node1", "stat -c %t:%T /proc/sysrq-trigger"
+                                        " 2>/dev/null || echo 1:3"), "1:3\n")
+
+    def test_watchdog_that_is_stopped_paused_or_broken_does_not_fire(self):
+        """node2's watchdog is fed later, and so tells when node1's would have fired."""
+        lab = self.lab
+        watchdog = self.connect("node1")
+
+        def outlasts_node2(*commands):
+            since = time.monotonic()
+            self.ask(watchdog, *commands)
+            self.ask(self.connect("node2"), "timeout 1", "feed")
+            self.wait_reset("node2", since)
+            self.assertEqual(lab.resets(since), ["node2"])
+        lab.watchdog_mode("node1", "never")
+        outlasts_node2("timeout 1", "feed")
+        self.ask(watchdog, "stop")
+        lab.watchdog_mode("node1", "ok")
+        outlasts_node2()
+        lab.ask("pause", "node1")
+        outlasts_node2("feed")
+        since = time.monotonic()
+        lab.ask("resume", "node1")
+        self.wait_reset("node1", since)
+
+    def test_disk_is_shared_and_fails_or_hangs_for_one_node(self):
+        lab = self.lab
+        read = "dd if=/dev/sbd1 iflag=direct bs=512 skip=9 count=1 status=none | head -c 5"
+        lab.shell("node1", "printf hello | dd of=/dev/sbd1 oflag=direct conv=sync,notrunc seek=9")
+        self.assertEqual(lab.shell("node2", read), "hello")
+        lab.disk_mode("fail", node="node2")
+        self.assertEqual([lab.shell(node, read) for node in lab.nodes], ["hello", ""])
+        lab.disk_mode("hang", node="node2")
+        lab.shell("node2", "setsid -f dd if=/dev/sbd1 of=/dev/null >/dev/null 2>&1")
+        lab.wait(lambda: lab.processes("node2", "^dd "), "the reader waits")
+        self.assertEqual(lab.shell("node1", read), "hello")
+        self.assertTrue(lab.processes("node2", "^dd "))
+        lab.cut("node2")
+        lab.disk_mode("ok")
+        lab.boot("node2")
+        self.assertEqual(lab.shell("node2", read), "hello")
+
+
 class QuorumDevice(LabTest):
     @classmethod
     def make_lab(cls):

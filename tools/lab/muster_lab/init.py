@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import signal
 import socket
 import stat
@@ -10,20 +11,20 @@ import subprocess
 import time
 import uuid
 
+from muster_lab import guard
+from muster_lab.guard import CRASH_SIGNALS, RESTART_S
 from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
     read_text, set_priority, set_process_name, write_text)
 from muster_lab.place import (
-    CLIENT, QNETD, Places, address_of, corosync_conf, machine_names,
-    node_environment)
+    CLIENT, QNETD, WATCHDOG, WITNESS, Places, address_of, corosync_conf,
+    disk_paths, has_watchdog, machine_names, node_environment)
 
 # Written by nodes, so each has its own layer over the machine's.
 LAYERS = ("etc", "usr", "var/lib", "var/cache", "var/spool", "opt", "srv")
 # What the machine's own cluster knows, its passwords among it, is not the lab's.
 OWN_CLUSTER = {"var/lib": ("corosync", "muster", "pacemaker")}
-# systemd's default pause before it starts a failed service again.
-RESTART_S = 0.1
-CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGABRT)
+RESTART_COROSYNC_SIGNAL = signal.SIGRTMIN + 2
 # A real one runs in real time: other work never keeps its token waiting.
 CLOSE_TO_REAL_TIME = -20
 # corosync-qdevice exits if Corosync does not answer yet.
@@ -51,12 +52,17 @@ class NodeInit:
         self.wants_musterd = options["daemon"] or node == QNETD
         self.is_stopping = False   # the daemon was asked to stop
         self.is_halting = False
+        self.is_restarting = False  # Corosync, and with it the daemon
+        self.guard = guard.GuardUnit(self.start_guard)
         self.restart_at = None     # when a daemon that died comes again
         self.environment = node_environment(options, boot_id)
         # What the keeper asks for, by a signal each.
         self.orders = {signal.SIGTERM: self.on_halt,
                        signal.SIGUSR1: self.on_daemon_stop,
-                       signal.SIGUSR2: self.on_daemon_start}
+                       signal.SIGUSR2: self.on_daemon_start,
+                       guard.STOP_SIGNAL: self.guard.stop,
+                       guard.START_SIGNAL: self.guard.start,
+                       RESTART_COROSYNC_SIGNAL: self.on_corosync_restart}
 
     def run(self):
         set_process_name(f"lab:{self.node}")
@@ -72,6 +78,11 @@ class NodeInit:
         self.set_up_identity()
         self.set_up_network()
         self.say_ready()
+        if self.options["daemon"] and (
+                self.node == WITNESS or has_watchdog(self.options, self.node)):
+            self.guard.start()
+        if self.node == WITNESS:
+            self.reap()
         if self.node != QNETD:
             self.start_corosync()
         if self.wants_musterd:
@@ -92,6 +103,8 @@ class NodeInit:
             self.mount_layer(name)
         self.mount_log()
         self.mount_tmp()
+        if has_watchdog(self.options, self.node):
+            self.set_up_self_fencing()
         mount("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755")
         mount("tmpfs", "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777")
         mount("sysfs", "/sys", "sysfs", MS_NOSUID | MS_NODEV | MS_NOEXEC)
@@ -100,6 +113,15 @@ class NodeInit:
         mount(f"{shared}/power", self.places.power, None, MS_BIND)
         self.make_run_folders()
         self.hide_machine()
+
+    def set_up_self_fencing(self):
+        devices = {path: self.places.shared_disk(self.node, number)
+                   for number, path in enumerate(disk_paths(self.options), 1)}
+        devices[WATCHDOG] = self.places.watchdog(self.node)
+        guard.mount_devices(f"{self.disk}/.dev", devices)
+        if not os.path.exists(f"{self.disk}/machine-id"):  # The first boot.
+            os.makedirs("/etc/corosync", exist_ok=True)
+            shutil.copy(self.places.authkey, "/etc/corosync/authkey")
 
     def mount_layer(self, name):
         target = f"/{name}"
@@ -180,7 +202,8 @@ class NodeInit:
             f"/dev/{name}" for name in os.listdir("/dev")
             if name.startswith("watchdog")]
         for path in dangerous:
-            if os.path.exists(path):
+            # A socket is the stand-in.
+            if os.path.exists(path) and not stat.S_ISSOCK(os.stat(path).st_mode):
                 mount("/dev/null", path, None, MS_BIND)
 
     def set_up_identity(self):
@@ -239,6 +262,11 @@ class NodeInit:
             self.qdevice_pid = self.start(["sh", "-c", QDEVICE], "qdevice.log",
                                           CLOSE_TO_REAL_TIME)
 
+    def start_guard(self):
+        options = ["--witness"] if self.node == WITNESS else []
+        return self.start(["muster-guard", *options], "muster-guard.log",
+                          CLOSE_TO_REAL_TIME)
+
     def start_musterd(self):
         """Or, on the quorum server, the daemon that takes its place."""
         if self.node == QNETD:
@@ -257,11 +285,16 @@ class NodeInit:
 
     def on_daemon_start(self):
         self.wants_musterd = True
-        if not self.musterd_pid:
+        if not self.musterd_pid and not self.is_restarting:
             self.start_musterd()
 
+    def on_corosync_restart(self):
+        """As "systemctl restart corosync": musterd stops first."""
+        self.is_restarting = True
+        self.halt_next()
+
     def on_halt(self):
-        """An orderly shutdown: musterd first, then Corosync."""
+        """An orderly shutdown: musterd first, then Corosync, then the guard."""
         self.is_halting = True
         self.wants_musterd = False
         self.halt_next()
@@ -273,6 +306,13 @@ class NodeInit:
             os.kill(self.qdevice_pid, signal.SIGTERM)
         elif self.corosync_pid:
             os.kill(self.corosync_pid, signal.SIGTERM)
+        elif not self.is_halting:
+            self.is_restarting = False
+            self.start_corosync()
+            if self.wants_musterd:
+                self.start_musterd()
+        elif self.guard.pid:
+            self.guard.stop()
         else:
             os._exit(0)
 
@@ -291,13 +331,15 @@ class NodeInit:
             self.qdevice_pid = None
         if pid == self.corosync_pid:
             self.corosync_pid = None
-        if self.is_halting:
+        if pid == self.guard.pid:
+            self.guard.on_exit(status)
+        if self.is_halting or self.is_restarting:
             self.halt_next()
 
     def reap(self):
         """Whoever has ended, and whatever is asked for, for ever."""
         while True:
-            if self.restart_at is None:
+            if self.restart_at is None and self.guard.restart_at is None:
                 number = signal.sigwait({signal.SIGCHLD, *self.orders})
             else:
                 number = self.wait_or_restart()
@@ -308,13 +350,16 @@ class NodeInit:
 
     def wait_or_restart(self):
         """A signal, or the daemon that was to be started again by now."""
-        pause_s = max(0, self.restart_at - time.monotonic())
+        due = min(at for at in (self.restart_at, self.guard.restart_at) if at is not None)
+        pause_s = max(0, due - time.monotonic())
         info = signal.sigtimedwait({signal.SIGCHLD, *self.orders}, pause_s)
         if info:
             return info.si_signo
-        self.restart_at = None
-        if self.wants_musterd and not self.musterd_pid:
-            self.start_musterd()
+        self.guard.restart_if_due()
+        if due == self.restart_at:
+            self.restart_at = None
+            if self.wants_musterd and not self.musterd_pid and not self.is_restarting:
+                self.start_musterd()
         return None
 
     def reap_one(self):

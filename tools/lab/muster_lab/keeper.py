@@ -4,6 +4,7 @@
 A single thread: a request is a function, a wait is an event.
 """
 
+import contextlib
 import json
 import os
 import shutil
@@ -11,15 +12,21 @@ import signal
 import socket
 import struct
 
-from muster_lab import kernel
+from muster_lab import guard, kernel
+from muster_lab.disks import Disks
+from muster_lab.init import RESTART_COROSYNC_SIGNAL
 from muster_lab.loop import Journal, Loop
 from muster_lab.machines import Machines
-from muster_lab.place import OTHER_HOSTS, LabError, Places
+from muster_lab.place import (
+    OTHER_HOSTS, WITNESS, LabError, Places, has_watchdog, node_names)
 from muster_lab.switch import PowerSwitch
 from muster_lab.trace import AgentTrace
 
 STOP_LOOK_MS = 20
 STOP_LOOKS_COUNT = 50
+# A guard that stops waits some seconds for the other nodes to disarm.
+GUARD_LOOKS_COUNT = 1500
+GUARD_REQUESTS = ("stop-guard", "start-guard", "restart-guard", "kill-guard")
 KEEPER_NICENESS = -10
 
 
@@ -34,6 +41,8 @@ class Keeper:
         self.machines = Machines(options, self.places, self.loop,
                                  self.journal)
         self.switch = PowerSwitch(self.machines, self.loop, self.journal)
+        self.disks = Disks(self.places, node_names(options["count"]),
+                           options["disks"], self.journal.log)
         self.trace = None
 
     def run(self):
@@ -45,6 +54,8 @@ class Keeper:
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET)
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)
         self.set_up_disk()
+        if self.options["watchdog"]:
+            self.set_up_self_fencing()
         self.machines.set_up_bridge()
         self.watch_signals()
         if self.options["owner"]:
@@ -57,9 +68,17 @@ class Keeper:
         self.listen(f"{self.places.power}/socket", self.switch.on_request)
         self.loop.run()
         self.machines.end_all()
+        self.disks.stop()
         if self.options["owner"]:
             # Nobody is left to ask for it.
             self.places.remove()
+
+    def set_up_self_fencing(self):
+        with open(self.places.authkey, "wb") as file:
+            os.fchmod(file.fileno(), 0o400)
+            file.write(os.urandom(256))
+        os.makedirs(self.places.devices)
+        self.disks.start()
 
     def start_trace(self):
         try:
@@ -190,13 +209,18 @@ class Keeper:
                                  int(request.get("ms") or 0),
                                  request.get("node"))
             reply(ok=True)
+        elif op == "disk-mode":
+            self.disks.set_mode(request["mode"], request.get("disk"),
+                                request.get("node"))
+            reply(ok=True)
         else:
             self.on_node_request(op, self.machines.find(request.get("node")),
                                  request, reply)
 
     def describe(self, node):
         return {**self.machines.describe(node),
-                "power_mode": self.switch.mode_of(node)}
+                "power_mode": self.switch.mode_of(node),
+                "disks": self.disks.modes_of(node.name)}
 
     def on_node_request(self, op, node, request, reply):
         if op == "cut":
@@ -210,6 +234,8 @@ class Keeper:
             return
         if op in ("isolate", "rejoin"):
             self.machines.set_isolated(node, op == "isolate")
+        elif op == "watchdog-mode":
+            self.machines.set_watchdog_mode(node, request["mode"])
         elif not node.pid:
             raise LabError(f'node "{node.name}" is off; run'
                            f' "muster-lab boot {node.name}"')
@@ -222,6 +248,16 @@ class Keeper:
         elif op in ("freeze", "thaw"):
             self.machines.set_frozen(node, op == "freeze",
                                      request.get("process") or "all")
+        elif op in ("pause", "resume"):
+            self.machines.set_paused(node, op == "pause")
+        elif op in GUARD_REQUESTS or (node.name == WITNESS and op.endswith("-daemon")):
+            self.on_guard_request(op.replace("-daemon", "-guard"), node, reply)
+            return
+        elif op == "restart-corosync":
+            if node.name in OTHER_HOSTS:
+                raise LabError(f'"{node.name}" is not a cluster node, and runs no Corosync')
+            os.kill(node.pid, RESTART_COROSYNC_SIGNAL)
+            self.journal.log(op, node=node.name)
         elif op in ("stop-daemon", "start-daemon"):
             os.kill(node.pid, signal.SIGUSR1 if op == "stop-daemon"
                     else signal.SIGUSR2)
@@ -232,6 +268,32 @@ class Keeper:
         else:
             raise LabError(f'unknown request "{op}"')
         reply(ok=True, node=self.describe(node))
+
+    def on_guard_request(self, op, node, reply):
+        if node.name != WITNESS and not has_watchdog(self.options, node.name):
+            raise LabError(f'node "{node.name}" runs no guard; only the cluster nodes'
+                           ' of a lab created with "--watchdog" and its witness do')
+        old = [] if op == "start-guard" else [
+            pid for pid in kernel.pids_in(node.namespace)
+            if kernel.read_text(f"/proc/{pid}/comm").strip() == "muster-guard"]
+        self.journal.log(op, node=node.name)
+        if op in ("stop-guard", "restart-guard"):
+            os.kill(node.pid, guard.STOP_SIGNAL)
+        if op in ("start-guard", "restart-guard"):
+            os.kill(node.pid, guard.START_SIGNAL)
+        for pid in old if op == "kill-guard" else ():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+
+        def reply_when_gone(looks_count):
+            if not any(os.path.exists(f"/proc/{pid}") for pid in old):
+                reply(ok=True, node=self.describe(node))
+            elif looks_count:
+                self.loop.after(STOP_LOOK_MS, lambda: reply_when_gone(looks_count - 1))
+            else:
+                reply(ok=False, error=f'muster-guard on node "{node.name}" has not'
+                      f' exited; run "muster-lab logs {node.name}"')
+        reply_when_gone(GUARD_LOOKS_COUNT)
 
     def reply_when_stopped(self, node, reply, looks_count):
         """It may be moving its services away: that is not waited for."""

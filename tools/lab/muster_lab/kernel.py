@@ -4,6 +4,7 @@
 import ctypes
 import errno
 import os
+import signal
 import socket
 import struct
 
@@ -53,6 +54,24 @@ def close_all_but(*kept):
                 os.close(int(name))
             except OSError:
                 pass               # the descriptor of this listing
+
+
+def fork_helper(name, function, *kept):
+    """Run 'function' in a child that has only the descriptors 'kept', and
+    dies with its parent. Return its pid."""
+    pid = os.fork()
+    if pid:
+        return pid
+    try:
+        die_with_parent()
+        set_process_name(name)
+        signal.set_wakeup_fd(-1)
+        close_all_but(0, 1, 2, *kept)
+        function()
+    except BaseException as error:  # pylint: disable=broad-except
+        os.write(2, f"muster-lab: {name}: {error!r}\n".encode())
+    finally:
+        os._exit(0)
 
 
 def set_priority(niceness):

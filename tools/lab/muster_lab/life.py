@@ -9,12 +9,12 @@ import shutil
 import signal
 import subprocess
 
-from muster_lab import kernel
+from muster_lab import arming, kernel
 from muster_lab.client import (
     exec_command, keeper_pid, ready_node, request, wait_until)
 from muster_lab.keeper import Keeper
 from muster_lab.place import (
-    DISK_DIR, NODES_MAX, PATH, LabError, Places, node_names)
+    DISK_DIR, DISKS_MAX, NODES_MAX, PATH, LabError, Places, node_names)
 
 # A slow machine may need it; one that is well never does.
 QUORUM_S = 120
@@ -23,6 +23,7 @@ QUORUM_S = 120
 def up(arguments):
     places = Places(arguments.name)
     arguments.tree = arguments.tree or own_tree(arguments)
+    check_self_fencing(arguments)
     check_can_up(arguments, places)
     places.remove()
     os.makedirs(places.power)
@@ -36,6 +37,8 @@ def up(arguments):
             # The peer would never answer muster.
             if options["daemon"] and os.path.basename(arguments.musterd or "") != "pacemakerd":
                 wait_answered(arguments.name, options["count"])
+        if options["watchdog"] and not arguments.no_arm:
+            arming.arm(options)
     except BaseException:
         # What went wrong first is what people have to hear.
         with contextlib.suppress(LabError):
@@ -54,6 +57,23 @@ def own_tree(arguments):
     if has_other or not os.path.exists(f"{tree}/usr/sbin/musterd"):
         return None
     return tree
+
+
+def check_self_fencing(arguments):
+    if not 0 <= arguments.disks <= DISKS_MAX:
+        raise LabError(f'invalid value "{arguments.disks}" for --disks: expected'
+                       f" 0 to {DISKS_MAX}")
+    if arguments.disks and not os.path.exists("/dev/fuse"):
+        raise LabError('--disks requires /dev/fuse; run "modprobe fuse"')
+    arguments.watchdog = bool(arguments.watchdog or arguments.witness or arguments.disks)
+    if (arguments.no_arm or arguments.outage) and not arguments.watchdog:
+        raise LabError("--no-arm and --outage require --watchdog")
+    if arguments.no_arm and arguments.outage:
+        raise LabError("--no-arm configures nothing; omit --outage, and set the"
+                       " property self-fencing-outage yourself")
+    if arguments.watchdog and (arguments.no_wait or arguments.no_daemon) \
+            and not arguments.no_arm:
+        raise LabError("cannot arm the nodes with --no-wait or --no-daemon; add --no-arm")
 
 
 def check_can_up(arguments, places):
@@ -101,6 +121,8 @@ def prepare_options(arguments, places):
         "network": arguments.network, "token_ms": arguments.token,
         "wait_for_all": arguments.wait_for_all,
         "quorum_device": arguments.quorum_device,
+        "watchdog": arguments.watchdog, "witness": arguments.witness,
+        "disks": arguments.disks, "outage": arguments.outage,
         "boot_delay_ms": arguments.boot_delay, "trace": arguments.trace,
         "owner": arguments.owner}
 

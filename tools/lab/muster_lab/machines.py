@@ -8,10 +8,12 @@ import signal
 import subprocess
 import uuid
 
-from muster_lab import kernel
+from muster_lab import kernel, watchdog
 from muster_lab.init import NodeInit
 from muster_lab.place import (
-    KEEPER_HOST, LabError, address_of, machine_names, node_environment)
+    KEEPER_HOST, LabError, address_of, has_watchdog, machine_names,
+    node_environment)
+from muster_lab.reset_line import ResetLine
 
 
 class Node:
@@ -33,6 +35,10 @@ class Node:
         self.off_waiters = []      # called when its last process is gone
         self.switched_count = 0    # a later switch overrides a planned boot
         self.is_to_boot = False    # one is planned
+        self.is_paused = False     # frozen with its watchdog and its network
+        self.reset_line = None     # while it is on, if it has a watchdog
+        self.watchdog_mode = "ok"
+        self.resets_count = 0
 
 
 class Machines:
@@ -84,6 +90,8 @@ class Machines:
         node.boots_count += 1
         node.boot_id = str(uuid.uuid4())
         node.port = f"p{node.number}b{node.boots_count}"
+        stand_in = has_watchdog(self.options, node.name) and \
+            watchdog.listen(self.places.watchdog(node.name))
         ready_read, ready_write = os.pipe()
         go_read, go_write = os.pipe()
         kernel.unshare(kernel.CLONE_NEWPID)
@@ -98,6 +106,8 @@ class Machines:
         try:
             os.read(ready_read, 1)
             self.plug_in(node)
+            if stand_in:
+                node.reset_line = ResetLine(stand_in, pid, node.port, node.watchdog_mode)
         finally:
             os.close(go_write)
         boots_count = node.boots_count
@@ -177,7 +187,7 @@ class Machines:
             then()
             return
         node.off_waiters.append(then)
-        if not node.is_isolated:
+        if not node.is_isolated and not node.is_paused:
             kernel.close_port(node.port)
         os.kill(node.pid, signal.SIGKILL)
         self.journal.log("power-off", node=node.name, cause=cause)
@@ -193,7 +203,12 @@ class Machines:
     def on_gone(self, node, status):
         """The kernel ends a first process only after all others."""
         node.pid = node.namespace = None
-        node.is_frozen = node.is_ready = False
+        node.is_frozen = node.is_ready = node.is_paused = False
+        reset = node.reset_line and node.reset_line.close()
+        node.reset_line = None
+        if reset:
+            node.resets_count += 1
+            self.journal.log("reset", node=node.name, **reset)
         self.journal.log("off", node=node.name)
         waiters, node.off_waiters = node.off_waiters, []
         for then in waiters:
@@ -201,6 +216,9 @@ class Machines:
         # What reboot(2) inside the node leaves: it reset itself.
         if os.WIFSIGNALED(status) and os.WTERMSIG(status) == signal.SIGHUP:
             self.journal.log("reset-by-itself", node=node.name)
+            self.boot_later(node)
+        # Unless the power switch was faster: then it decides.
+        elif reset and reset["cause"] != "off" and not waiters:
             self.boot_later(node)
 
     def end_all(self):
@@ -215,14 +233,43 @@ class Machines:
         if node.is_isolated == is_isolated:
             return
         node.is_isolated = is_isolated
-        if node.pid and is_isolated:
-            # Closed it drops at once, but opens with the next carrier.
-            kernel.close_port(node.port)
-            kernel.set_port_bridge(node.port, None)
-        elif node.pid:
-            kernel.set_port_bridge(node.port, self.bridge)
+        if node.pid and not node.is_paused:
+            self.set_plugged(node, not is_isolated)
         self.journal.log("isolate" if is_isolated else "rejoin",
                          node=node.name)
+
+    def set_plugged(self, node, is_plugged):
+        if not is_plugged:
+            # Closed it drops at once, but opens with the next carrier.
+            kernel.close_port(node.port)
+        kernel.set_port_bridge(node.port, self.bridge if is_plugged else None)
+
+    def set_paused(self, node, is_paused):
+        """As a virtual machine: its watchdog and its network stop too."""
+        if node.is_paused == is_paused:
+            return
+        node.is_paused = is_paused
+        if is_paused:
+            self.set_frozen(node, True, "all")
+        if node.reset_line:
+            node.reset_line.send(watchdog.PAUSE if is_paused else watchdog.RESUME)
+        if not node.is_isolated:
+            self.set_plugged(node, not is_paused)
+        self.journal.log("pause" if is_paused else "resume", node=node.name)
+        if not is_paused:
+            self.set_frozen(node, False, "all")
+
+    def set_watchdog_mode(self, node, mode):
+        if mode not in watchdog.MODES:
+            raise LabError(f'unknown mode "{mode}": expected one of '
+                           + ", ".join(watchdog.MODES))
+        if not has_watchdog(self.options, node.name):
+            raise LabError(f'node "{node.name}" has no watchdog; only the cluster'
+                           ' nodes of a lab created with "--watchdog" have one')
+        node.watchdog_mode = mode
+        if node.reset_line:
+            node.reset_line.send(mode)
+        self.journal.log("watchdog-mode", node=node.name, mode=mode)
 
     def set_frozen(self, node, is_frozen, process):
         """Stop processes by name, or 'all', or let them go on."""
@@ -250,7 +297,10 @@ class Machines:
             "network": "cut" if node.is_isolated else "up",
             "frozen": node.is_frozen, "pid": node.pid,
             "pid_namespace": node.namespace, "boot_id": node.boot_id,
-            "boots": node.boots_count,
+            "boots": node.boots_count, "paused": node.is_paused,
+            "resets": node.resets_count,
+            "watchdog": node.watchdog_mode
+            if has_watchdog(self.options, node.name) else None,
             "log_dir": self.places.log_dir(node.name),
             "environment": node_environment(self.options,
                                             node.boot_id or "")}

@@ -10,7 +10,10 @@ RUN_DIR = "/run/muster-lab"
 DISK_DIR = "/var/tmp/muster-lab"
 CLIENT = "client"
 QNETD = "qnetd"
-OTHER_HOSTS = {CLIENT: 200, QNETD: 201}
+WITNESS = "witness"
+OTHER_HOSTS = {CLIENT: 200, QNETD: 201, WITNESS: 202}
+WATCHDOG = "/dev/watchdog"
+DISKS_MAX = 3
 KEEPER_HOST = 254
 NODES_MAX = 32
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -36,6 +39,14 @@ class Places:
         self.identity = f"{self.run}/keeper.json"
         self.events = f"{self.run}/events.jsonl"
         self.keeper_log = f"{self.run}/keeper.log"
+        self.devices = f"{self.run}/devices"
+        self.authkey = f"{self.disk}/authkey"
+
+    def watchdog(self, node):
+        return f"{self.devices}/{node}-watchdog"
+
+    def shared_disk(self, node, number):
+        return f"{self.devices}/{node}-sbd{number}"
 
     def log_dir(self, node):
         return f"{self.disk}/{node}/log"
@@ -58,7 +69,17 @@ def node_names(count):
 def machine_names(options):
     """The nodes, and the machines that are not in the cluster."""
     return node_names(options["count"]) + [CLIENT] + \
-        ([QNETD] if options["quorum_device"] else [])
+        ([QNETD] if options["quorum_device"] else []) + \
+        ([WITNESS] if options["witness"] else [])
+
+
+def has_watchdog(options, node):
+    return options["watchdog"] and node not in OTHER_HOSTS
+
+
+def disk_paths(options):
+    """The shared disks, as the nodes name them."""
+    return [f"/dev/sbd{number}" for number in range(1, options["disks"] + 1)]
 
 
 def address_of(options, node):
@@ -75,9 +96,10 @@ def quorum_device_lines(options):
 
 
 def corosync_conf(options):
+    cipher, digest = ("aes256", "sha256") if options["watchdog"] else ("none", "none")
     lines = [
         "totem {", " version: 2", f" cluster_name: {options['lab']}",
-        " transport: knet", " crypto_cipher: none", " crypto_hash: none",
+        " transport: knet", f" crypto_cipher: {cipher}", f" crypto_hash: {digest}",
         f" token: {options['token_ms']}", " token_coefficient: 0", "}",
         "nodelist {"]
     for number, node in enumerate(node_names(options["count"]), 1):

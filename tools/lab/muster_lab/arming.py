@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Turns self-fencing on in a new lab, with the commands that a user would run."""
+
+import re
+import subprocess
+from typing import Any
+
+from muster_lab.client import exec_command, ready_node, request, wait_until
+from muster_lab.place import WITNESS, LabError, address_of, disk_paths, node_names
+
+# A slow machine may need it; one that is well never does.
+ARMED_S = 120
+WITNESS_KEYS = "/etc/muster/witness"
+
+
+def run(lab: str, name: str, *command: str, text: str = "") -> str:
+    node = ready_node(lab, name)
+    try:
+        done = subprocess.run(exec_command(node, command), env=node["environment"], input=text,
+                              capture_output=True, text=True, check=False, timeout=ARMED_S)
+    except subprocess.TimeoutExpired as error:
+        raise LabError(f'"{" ".join(command)}" timed out after {ARMED_S} s'
+                       f' on node "{name}"') from error
+    if done.returncode:
+        raise LabError(f'"{" ".join(command)}" failed on node "{name}": {done.stderr.strip()}')
+    return done.stdout
+
+
+def install_witness_key(lab: str, key: str) -> None:
+    run(lab, WITNESS, "sh", "-c", f"umask 077 && mkdir -p {WITNESS_KEYS}"
+        f" && cat >{WITNESS_KEYS}/{lab}.key", text=key)
+    request(lab, op="restart-guard", node=WITNESS)
+
+
+def arm(options: dict[str, Any]) -> None:
+    """Return when every node is armed, or has reported that it cannot be."""
+    lab = options["lab"]
+    lines = ["property self-fencing=true"]
+    if options["outage"]:
+        lines.append(f"property self-fencing-outage={options['outage']}")
+    if options["witness"]:
+        install_witness_key(lab, run(lab, "node1", "muster", "fence", "witness-key"))
+        lines.append(f"property self-fencing-witness={address_of(options, WITNESS)}")
+    paths = disk_paths(options)
+    for path in paths:
+        run(lab, "node1", "muster", "--yes", "fence", "disk", "create", path)
+    if paths:
+        lines.append(f'primitive sbd stonith:fence_sbd params devices="{",".join(paths)}"')
+    run(lab, "node1", "muster", "configure", "load", "update", "-", text="\n".join(lines) + "\n")
+    count = options["count"]
+    has_third_voter = count > 2 or (count == 2 and (options["witness"] or paths))
+    wait_leases(lab, count, "armed" if has_third_voter else "unarmed")
+
+
+def read_leases(lab: str, by: str) -> dict[str, dict[str, str]]:
+    """Return the lease attributes of each node, as the daemon of node 'by' has them."""
+    cib = run(lab, by, "cibadmin", "--query", "--scope", "status")
+    return {name: dict(re.findall(r'name="(#lease[^"]*)" value="([^"]*)"', state))
+            for name, state in re.findall(r'<node_state [^>]*?uname="([^"]+)"(.*?)'
+                                          r"(?=<node_state |\Z)", cib, re.S)}
+
+
+def wait_leases(lab: str, count: int, state: str) -> None:
+    waiting: dict[str, str] = {}
+
+    def have_all() -> bool:
+        leases = read_leases(lab, "node1")
+        waiting.clear()
+        for name in node_names(count):
+            lease = leases.get(name, {})
+            if lease.get("#lease", "").partition(" ")[0] != state:
+                waiting[name] = lease.get("#lease-problem", "it has not reported")
+        return not waiting
+    if not wait_until(have_all, ARMED_S):
+        name, problem = next(iter(waiting.items()))
+        raise LabError(f'timed out after {ARMED_S} s waiting for node "{name}" to be {state}:'
+                       f" {problem}")
