@@ -346,7 +346,11 @@ mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *bo
     const struct mu_state_fence *fence = mu_state_get_fence(state, body->op_id);
     uint32_t node_id = flight ? flight->node_id : fence ? fence->executor_id : 0;
 
-    if (is_from_executor(apply, node_id) || mu_state_level(state) < MU_FEATURE_EXECUTOR) {
+    if (fence && mu_fence_is_lease_result(state, body)) {
+        if (is_from_executor(apply, apply->sender_id)) {
+            mu_fence_lease_result(apply, body);
+        }
+    } else if (is_from_executor(apply, node_id) || mu_state_level(state) < MU_FEATURE_EXECUTOR) {
         mu_apply_result(apply, body);
     }
 }

@@ -225,6 +225,13 @@ level_settle(struct mu_state *state)
             state->fences[i].cause = "";
         }
     }
+    if (mu_state_level(state) < MU_FEATURE_LEASE) {
+        for (uint32_t i = 0; i < state->fences_count; i++) {
+            state->fences[i].lease_attempt = 0;
+            state->fences[i].lease_due_ms = 0;
+            state->fences[i].is_by_lease = false;
+        }
+    }
 }
 
 /* A node that was asked to store the proposal and has left may have decided it. */

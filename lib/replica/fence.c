@@ -9,7 +9,9 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
+#include "model/lease.h"
 #include "model/params.h"
+#include "replica/fence_private.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -22,21 +24,23 @@ static const int64_t LATE_MS = 10000;
 enum { TRIES_DEFAULT = 2 };
 
 struct step {
-    uint32_t device; /* Index into config->resources. */
+    uint32_t device; /* Index into config->resources; the lease step may have none. */
     uint32_t level;  /* Devices of one level must all succeed. */
     const char *action;
     bool may_fail;   /* Switching on again after all were off. */
+    bool is_lease;
 };
 
 struct steps {
     struct step *items;
     uint32_t count;
+    bool has_topology;
 };
 
 /* Without quorum nobody is shot: the others may have it. Only the policies
  * that say so are exceptions: to go on as if, or to end this partition. */
 static bool
-may_shoot(struct mu_state *state, const struct mu_state_fence *fence)
+may_shoot(const struct mu_state *state, const struct mu_state_fence *fence)
 {
     enum mu_quorum_policy policy = state->config
                                        ? state->config->options.quorum_policy
@@ -44,7 +48,7 @@ may_shoot(struct mu_state *state, const struct mu_state_fence *fence)
 
     return state->is_quorate || policy == MU_QUORUM_IGNORE ||
            (policy == MU_QUORUM_FENCE &&
-            mu_state_get_member(state, fence->target_id));
+            mu_state_find_member(state, fence->target_id));
 }
 
 /* What this partition has asked for waits for quorum, or for the news that
@@ -64,6 +68,9 @@ attempt_hold(struct mu_apply *apply, struct mu_state_fence *fence)
                        fence->action, about.node);
     }
     fence->attempt++;
+    if (mu_state_level(apply->state) >= MU_FEATURE_LEASE) {
+        fence->lease_attempt++; /* A proof that is on its way is void. */
+    }
     fence->state = MU_FENCE_PAUSING;
     fence->executor_id = 0;
     fence->due_ms = INT64_MAX;
@@ -145,14 +152,30 @@ may_execute(const struct mu_state *state, const struct mu_state_fence *fence,
            (node->id == fence->target_id && mu_state_find_member(state, node->id));
 }
 
+static bool
+is_sbd(const struct mu_state *state, const struct step *step)
+{
+    return step->is_lease && step->device != MU_CONFIG_NONE &&
+           mu_lease_classify(state->config->resources[step->device].type) == MU_LEASE_AGENT_SBD;
+}
+
+/* An SBD device runs its agent on an executor that has a real sbd. */
+static bool
+may_run_agent(const struct mu_state *state, const struct step *step)
+{
+    return !step->is_lease || is_sbd(state, step);
+}
+
 /* Returns how often a device is tried in a round. */
 static uint32_t
 tries_max(const struct mu_state *state, const struct step *step,
           struct mu_arena *arena)
 {
     const struct mu_params_context device = device_of(state, step->device);
-    const char *text = mu_device_param(
-        &device, mu_text_make(arena, "pcmk_%s_retries", step->action));
+    const char *text = step->device == MU_CONFIG_NONE
+                           ? NULL
+                           : mu_device_param(&device, mu_text_make(arena, "pcmk_%s_retries",
+                                                                   step->action));
     int64_t tries = TRIES_DEFAULT;
 
     if (text && mu_text_parse_int64(text, &tries) < 0) {
@@ -175,9 +198,13 @@ executor_choose(const struct mu_state *state,
     uint32_t device = step->device;
     uint64_t before; /* Tries in earlier rounds. */
     uint32_t count = 0;
-    const char *id = state->config->resources[device].id;
+    const char *id;
     uint32_t self = 0;
 
+    if (!may_run_agent(state, step)) {
+        return mu_fence_lease_choose_executor(state, fence, device, arena);
+    }
+    id = state->config->resources[device].id;
     for (uint32_t i = 0; strcmp(fence->action, "on") == 0; i++) {
         if (i == state->members_count) {
             return 0;
@@ -224,7 +251,7 @@ unfence_steps_make(const struct mu_state *state,
         if (mu_device_is_enabled(state->config, i) &&
             mu_device_unfences(&device) &&
             mu_device_knows(arena, &device, target->name, NULL)) {
-            steps->items[steps->count++] = (struct step){i, 1, "on", false};
+            steps->items[steps->count++] = (struct step){i, 1, "on", false, false};
         }
     }
 }
@@ -257,24 +284,44 @@ levels_find(const struct mu_state *state, const struct mu_state_node *target,
 /* Several devices switch a machine with several supplies: a reboot is all of
  * them off, and only then on. */
 static void
-level_add(const struct mu_config *config, const struct mu_config_level *level,
-          const char *action, struct steps *steps)
+level_add(const struct mu_state *state, const struct mu_config_level *level,
+          const char *action, uint32_t lease_device, struct steps *steps)
 {
+    const struct mu_config *config = state->config;
     bool is_split = level->devices_count > 1 && strcmp(action, "reboot") == 0;
     unsigned rounds = is_split ? 2 : 1;
 
     for (unsigned round = 0; round < rounds; round++) {
         for (uint32_t i = 0; i < level->devices_count; i++) {
             const char *step_action = action;
+            uint32_t device = mu_config_find_resource(config, level->devices[i]);
+            bool is_lease = mu_state_level(state) >= MU_FEATURE_LEASE &&
+                            mu_lease_is_named(config, level->devices[i]);
 
-            if (is_split) {
+            if (is_lease && (device == MU_CONFIG_NONE || !mu_lease_is_device(config, device))) {
+                device = lease_device;
+            }
+            if (is_split && !is_lease) {
                 step_action = round == 0 ? "off" : "on";
             }
-            steps->items[steps->count++] = (struct step){
-                mu_config_find_resource(config, level->devices[i]),
-                level->level, step_action, round == 1};
+            if (round == 0 || !is_lease) {
+                steps->items[steps->count++] =
+                    (struct step){device, level->level, step_action, round == 1, is_lease};
+            }
         }
     }
+}
+
+/* A level that names the lease is of no use while self-fencing is off. */
+static bool
+level_works(const struct mu_state *state, const struct mu_config_level *level,
+            const char *target, struct mu_arena *arena)
+{
+    const struct mu_params_context context = device_of(state, MU_CONFIG_NONE);
+
+    return mu_state_level(state) >= MU_FEATURE_LEASE
+               ? mu_lease_level_works(arena, &context, level, target)
+               : mu_device_level_works(arena, &context, level, target);
 }
 
 /* The whole list for a fencing, in the order in which it is gone through. */
@@ -286,7 +333,9 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     const struct mu_params_context context = device_of(state, MU_CONFIG_NONE);
     const struct mu_state_node *target =
         mu_state_find_node(state, fence->target_id);
-    struct steps steps = {NULL, 0};
+    struct steps steps = {NULL, 0, false};
+    uint32_t lease_device = MU_CONFIG_NONE;
+    bool has_lease;
     const struct mu_config_level **levels;
     uint32_t levels_count;
     uint32_t most = 0;
@@ -306,21 +355,29 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     levels = mu_arena_new(arena, const struct mu_config_level *,
                           config->levels_count + 1);
     levels_count = levels_find(state, target, arena, levels);
+    steps.has_topology = levels_count > 0;
+    has_lease = mu_state_level(state) >= MU_FEATURE_LEASE &&
+                mu_lease_knows(arena, &context, target->name, &lease_device);
     for (uint32_t i = 0; i < levels_count; i++) {
-        if (mu_device_level_works(arena, &context, levels[i], target->name)) {
-            level_add(config, levels[i], fence->action, &steps);
+        if (level_works(state, levels[i], target->name, arena)) {
+            level_add(state, levels[i], fence->action, lease_device, &steps);
         }
     }
     for (uint32_t i = 0; levels_count == 0 && i < config->resources_count;
          i++) {
         const struct mu_params_context device = device_of(state, i);
 
-        if (mu_device_is_enabled(config, i) &&
+        if (mu_device_is_enabled(config, i) && !(has_lease && mu_lease_is_device(config, i)) &&
             mu_device_knows(arena, &device, target->name, NULL)) {
             steps.items[steps.count] =
-                (struct step){i, steps.count, fence->action, false};
+                (struct step){i, steps.count, fence->action, false, false};
             steps.count++;
         }
+    }
+    if (levels_count == 0 && has_lease) {
+        steps.items[steps.count] =
+            (struct step){lease_device, steps.count, fence->action, false, true};
+        steps.count++;
     }
     return steps;
 }
@@ -345,7 +402,7 @@ static int64_t
 attempt_wait_ms(const struct mu_state *state,
                 const struct mu_state_fence *fence, uint32_t index)
 {
-    uint32_t limit = mu_fence_limit(state, index);
+    uint32_t limit = index == MU_CONFIG_NONE ? UINT32_MAX : mu_fence_limit(state, index);
     uint32_t others = 0;
     int64_t busy_ms = 0;
 
@@ -380,12 +437,27 @@ flights_delay(struct mu_state *state, const struct mu_state_fence *fence)
     }
 }
 
+/* Explains a round that ends at a lease step which cannot be tried. The failure of a device
+ * before it is at least as likely to lead to the remedy. */
+static const char *
+lease_explain(const struct mu_state_fence *fence, const struct steps *steps,
+              const char *obstacle, struct mu_arena *arena)
+{
+    /* Frozen: see base/phrase.h. */
+    const char *own = obstacle ? obstacle : "no other member can confirm that its lease expires";
+
+    return steps->count > 1 && *fence->reason && !strstr(fence->reason, own)
+               ? mu_text_make(arena, "%s; and %s", fence->reason, own)
+               : own;
+}
+
 static void
 attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
 {
     struct mu_state *state = apply->state;
     struct mu_fence_attempt attempt;
-    struct mu_outcome *outcome;
+    struct step step;
+    const char *obstacle = NULL;
     const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
@@ -399,21 +471,26 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
         attempt_pause(apply, fence, "no fence device can switch it");
         return;
     }
-    fence->executor_id =
-        executor_choose(state, fence,
-                        &(struct step){.device = attempt.device,
-                                       .action = attempt.action},
-                        apply->scratch);
-    fence->device =
-        mu_state_text(state, state->config->resources[attempt.device].id);
-    if (fence->executor_id == 0) {
+    step = (struct step){
+        .device = attempt.device, .action = attempt.action, .is_lease = attempt.is_lease};
+    fence->executor_id = executor_choose(state, fence, &step, apply->scratch);
+    fence->device = mu_state_text(state, attempt.device == MU_CONFIG_NONE
+                                             ? MU_LEASE_DEVICE
+                                             : state->config->resources[attempt.device].id);
+    if (!may_run_agent(state, &step)) {
+        obstacle = mu_fence_lease_find_obstacle(state, fence->target_id, apply->scratch);
+    }
+    if (fence->executor_id == 0 || obstacle) {
         const struct steps steps = steps_make(state, fence, apply->scratch);
 
         if (level_skip(fence, &steps)) {
             attempt_begin(apply, fence); /* As deep as there are levels. */
             return;
         }
-        attempt_pause(apply, fence, "no member can run the fence agent");
+        attempt_pause(apply, fence,
+                      may_run_agent(state, &step)
+                          ? "no member can run the fence agent"
+                          : lease_explain(fence, &steps, obstacle, apply->scratch));
         return;
     }
     fence->state = MU_FENCE_RUNNING;
@@ -421,9 +498,12 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
                     attempt_wait_ms(state, fence, attempt.device) +
                     attempt.delay_ms + attempt.answer_ms + RESULT_SLACK_MS;
     flights_delay(state, fence);
-    outcome = mu_apply_add(apply, MU_OUTCOME_FENCE);
-    outcome->op_id = fence->op_id;
-    outcome->node_id = fence->executor_id;
+    if (may_run_agent(state, &step)) {
+        struct mu_outcome *outcome = mu_apply_add(apply, MU_OUTCOME_FENCE);
+
+        outcome->op_id = fence->op_id;
+        outcome->node_id = fence->executor_id;
+    }
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_FENCE, &about,
                    "fencing (%s) of node \"%s\" started with device \"%s\" on "
                    "node \"%s\", attempt %u",
@@ -519,11 +599,12 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
     const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id),
         .kind = is_fenced ? MU_LOG_FENCING_SUCCEEDED : MU_LOG_PLAIN};
-    struct mu_outcome *outcome;
     uint32_t action_index;
 
-    outcome = mu_apply_add(apply, MU_OUTCOME_CANCEL);
-    outcome->op_id = fence->op_id;
+    if (!fence->is_by_lease) {
+        mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = fence->op_id;
+    }
+    fence->lease_due_ms = 0;
     fence->state = is_done ? MU_FENCE_DONE : MU_FENCE_CANCELLED;
     fence->ended_wall_ms = state->wall_ms;
     fence->due_ms = 0;
@@ -593,6 +674,9 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
         attempt_pause(apply, fence, reason);
         return;
     }
+    if (steps.items[fence->step].is_lease) {
+        mu_fence_lease_withdraw(state, fence);
+    }
     if (steps.items[fence->step].may_fail) {
         attempt_pass(apply, fence); /* It was off: that is what counts. */
         return;
@@ -615,12 +699,80 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
     attempt_begin(apply, fence);
 }
 
+/* A device's agent that still runs is not cancelled: between "off" and "on" that would leave
+ * the node switched off. Until it has answered, its shot may come. */
+static void
+lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
+          const struct mu_fence_lease_role *role)
+{
+    struct mu_state *state = apply->state;
+    int64_t shot_ms =
+        fence->state == MU_FENCE_RUNNING && !role->is_step ? fence->due_ms + LATE_MS : 0;
+
+    fence->is_by_lease = true;
+    fence->device = mu_state_text(state, role->device == MU_CONFIG_NONE
+                                             ? MU_LEASE_DEVICE
+                                             : state->config->resources[role->device].id);
+    if (shot_ms == 0) {
+        mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = fence->op_id;
+        fence->executor_id = apply->sender_id;
+    }
+    fence_end(apply, fence, true, "its lease has expired");
+    fence->due_ms = shot_ms;
+}
+
+void
+mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
+{
+    struct mu_state_fence *fence = mu_state_get_fence(apply->state, body->op_id);
+    const char *reason = body->result.reason ? body->result.reason : "";
+    struct mu_fence_lease_role role;
+
+    if (!fence ||
+        !mu_fence_lease_is_answer(apply->state, fence, body, apply->sender_id, apply->scratch)) {
+        return;
+    }
+    role = mu_fence_find_lease_role(apply->state, fence, apply->scratch);
+    if (body->result.end == MU_OP_END_EXITED && body->result.rc == 0) {
+        time_measure(apply, fence, body->result.exec_ms);
+        if (role.is_sufficient) {
+            lease_end(apply, fence, &role);
+        } else {
+            mu_fence_lease_withdraw(apply->state, fence);
+            attempt_pass(apply, fence);
+        }
+        end_date(apply, body);
+    } else if (role.is_step) {
+        attempt_fail(apply, fence, *reason ? reason : "the guard gave no reason");
+    } else {
+        mu_fence_lease_withdraw(apply->state, fence);
+    }
+}
+
+bool
+mu_fence_is_lease_result(const struct mu_state *state, const struct mu_body_result *body)
+{
+    return mu_state_level(state) >= MU_FEATURE_LEASE && (body->attempt & MU_FENCE_LEASE_ATTEMPT);
+}
+
+/* Tells whether a device's agent was left running by the proof of a lease. */
+static bool
+is_overtaken(const struct mu_state *state, const struct mu_state_fence *fence)
+{
+    return fence->is_by_lease && fence->due_ms > state->time_ms + LATE_MS;
+}
+
 void
 mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
     struct mu_state_fence *fence =
         mu_state_get_fence(apply->state, body->op_id);
 
+    if (fence && fence->attempt == body->attempt && is_overtaken(apply->state, fence)) {
+        fence->due_ms = body->result.end == MU_OP_END_EXITED && body->result.rc == 0
+                            ? 0
+                            : apply->state->time_ms + LATE_MS;
+    }
     if (!fence || fence->state != MU_FENCE_RUNNING ||
         fence->attempt != body->attempt) {
         return;
@@ -644,8 +796,20 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
 {
     struct mu_state_fence *fence =
         mu_state_find_fence(apply->state, target_id);
-    bool is_shooting = fence && fence->state == MU_FENCE_RUNNING;
+    struct mu_fence_attempt attempt;
+    /* A guard has no late shot: the target cannot start work without a lease. */
+    bool is_shooting = fence && fence->state == MU_FENCE_RUNNING &&
+                       !(mu_fence_describe(apply->state, fence, apply->scratch, &attempt) &&
+                         attempt.is_lease && !attempt.is_sbd);
 
+    for (uint32_t i = 0; i < apply->state->fences_count; i++) {
+        struct mu_state_fence *past = &apply->state->fences[i];
+
+        if (past->target_id == target_id && is_overtaken(apply->state, past)) {
+            mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = past->op_id;
+            past->due_ms = apply->state->time_ms + LATE_MS;
+        }
+    }
     if (fence) {
         fence_end(apply, fence, is_down, how);
     }
@@ -737,6 +901,9 @@ mu_fence_tick(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->fences_count; i++) {
         struct mu_state_fence *fence = &state->fences[i];
 
+        if (fence->lease_due_ms <= state->time_ms) {
+            fence->lease_due_ms = 0;
+        }
         if (fence->due_ms > state->time_ms) {
             continue;
         }
@@ -761,6 +928,9 @@ mu_fence_deadline(const struct mu_state *state)
             fence->due_ms < deadline_ms) {
             deadline_ms = fence->due_ms;
         }
+        if (fence->lease_due_ms != 0 && fence->lease_due_ms < deadline_ms) {
+            deadline_ms = fence->lease_due_ms;
+        }
     }
     return deadline_ms;
 }
@@ -770,7 +940,7 @@ device_param_ms(const struct mu_state *state, uint32_t index, const char *name,
                 int64_t fallback_ms)
 {
     const struct mu_params_context device = device_of(state, index);
-    const char *text = mu_device_param(&device, name);
+    const char *text = index == MU_CONFIG_NONE ? NULL : mu_device_param(&device, name);
     int64_t ms;
 
     if (!text || mu_text_parse_duration(text, &ms) < 0) {
@@ -836,23 +1006,27 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence)
     return self->id < target->id ? 0 : SPLIT_DELAY_MS;
 }
 
-/* Only the first attempt waits: the delay is there to let one side of a split
- * win. The random part is drawn from the operation's id, so that every replica
+/* The delay is there to let one side of a split win.
+ * The random part is drawn from the operation's id, so that every replica
  * agrees on it. */
-static int64_t
-attempt_delay_ms(const struct mu_state *state,
-                 const struct mu_state_fence *fence, uint32_t index,
-                 struct mu_arena *arena)
+int64_t
+mu_fence_first_delay_ms(const struct mu_state *state,
+                        const struct mu_state_fence *fence, uint32_t index,
+                        struct mu_arena *arena)
 {
     const struct mu_params_context device = device_of(state, index);
     const struct mu_state_node *target =
         mu_state_find_node(state, fence->target_id);
     const char *name = target ? target->name : "";
-    int64_t base_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_base", name);
-    int64_t max_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_max", name);
+    int64_t base_ms = 0;
+    int64_t max_ms = 0;
 
-    if (fence->attempt > 1 || strcmp(fence->action, "on") == 0) {
+    if (strcmp(fence->action, "on") == 0) {
         return 0; /* Nobody shoots back at who lets a node in. */
+    }
+    if (index != MU_CONFIG_NONE) {
+        base_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_base", name);
+        max_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_max", name);
     }
     if (max_ms > 0 && max_ms < base_ms) {
         base_ms = max_ms;
@@ -868,6 +1042,40 @@ attempt_delay_ms(const struct mu_state *state,
         return split_delay_ms(state, fence);
     }
     return base_ms + fence->delay_ms;
+}
+
+static bool
+is_alone_in_level(const struct steps *steps, uint32_t index)
+{
+    uint32_t level = steps->items[index].level;
+
+    return (index == 0 || steps->items[index - 1].level != level) &&
+           (index + 1 == steps->count || steps->items[index + 1].level != level);
+}
+
+struct mu_fence_lease_role
+mu_fence_find_lease_role(const struct mu_state *state, const struct mu_state_fence *fence,
+                         struct mu_arena *arena)
+{
+    struct mu_fence_lease_role role = {.device = MU_CONFIG_NONE, .first_device = MU_CONFIG_NONE};
+    struct steps steps;
+
+    if (!is_pending(fence) || fence->due_ms == INT64_MAX || !may_shoot(state, fence)) {
+        return role;
+    }
+    steps = steps_make(state, fence, arena);
+    for (uint32_t i = 0; i < steps.count && !role.is_step; i++) {
+        bool is_step = fence->state == MU_FENCE_RUNNING && fence->step == i;
+        /* In a pause every level has had its turn. */
+        bool is_beside = (!steps.has_topology || fence->state == MU_FENCE_PAUSING) &&
+                         is_alone_in_level(&steps, i);
+
+        if (steps.items[i].is_lease && (is_step || is_beside)) {
+            role = (struct mu_fence_lease_role){is_step, is_alone_in_level(&steps, i),
+                                                steps.items[i].device, steps.items[0].device};
+        }
+    }
+    return role;
 }
 
 bool
@@ -889,11 +1097,14 @@ mu_fence_describe(const struct mu_state *state,
                                              .action = step->action,
                                              .port = target->name};
     device = device_of(state, step->device);
-    (void)mu_device_knows(arena, &device, target->name, &ret_attempt->port);
+    if (step->device != MU_CONFIG_NONE) {
+        (void)mu_device_knows(arena, &device, target->name, &ret_attempt->port);
+    }
     ret_attempt->timeout_ms = device_param_ms(
         state, step->device, mu_text_make(arena, "pcmk_%s_timeout", step->action),
         state->config->options.fencing_timeout_ms);
-    ret_attempt->delay_ms = attempt_delay_ms(state, fence, step->device, arena);
+    ret_attempt->delay_ms =
+        fence->attempt > 1 ? 0 : mu_fence_first_delay_ms(state, fence, step->device, arena);
     ret_attempt->is_return = step->may_fail;
     ret_attempt->answer_ms = ret_attempt->timeout_ms;
     if (strcmp(step->action, "reboot") == 0) {
@@ -903,6 +1114,15 @@ mu_fence_describe(const struct mu_state *state,
         if (off_ms > 0) {
             ret_attempt->answer_ms += off_ms;
         }
+    }
+    ret_attempt->is_lease = step->is_lease;
+    ret_attempt->is_sbd = is_sbd(state, step);
+    if (step->is_lease) {
+        const struct mu_fence_lease_role role = {.device = step->device,
+                                                 .first_device = steps.items[0].device};
+
+        ret_attempt->answer_ms += mu_fence_lease_delay_ms(state, fence, &role, arena) +
+                                  mu_fence_lease_expiry_ms(state, fence->target_id, arena);
     }
     return true;
 }
@@ -944,7 +1164,12 @@ mu_fence_ways(const struct mu_state *state, uint32_t target_id,
             .device = step->device,
             .level = step->level,
             .port = target->name,
-            .executor_id = executor_choose(state, &fence, step, arena)};
+            .executor_id = executor_choose(state, &fence, step, arena),
+            .is_lease = step->is_lease};
+        if (step->is_lease) {
+            ways[i].is_started = mu_fence_lease_is_armed(state, target_id, arena);
+            continue;
+        }
         (void)mu_device_knows(arena, &device, target->name, &ways[i].port);
         for (uint32_t k = 0; k < state->members_count; k++) {
             ways[i].is_started |=

@@ -11,8 +11,11 @@
  * level all begins again after a pause. All progress is replicated, so any
  * member can go on when an executor or the coordinator dies.
  *
- * Invariant: a fencing ends only by proof: an agent's success, the target's
- * new boot identity, or a person's word. */
+ * With self-fencing, the expiry of the target's lease is a step too; see
+ * fence_lease.h.
+ *
+ * Invariant: a fencing ends only by proof: an agent's success, an expired lease,
+ * the target's new boot identity, or a person's word. */
 
 #include "replica/apply.h"
 
@@ -27,6 +30,10 @@ uint64_t mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
 
 /* Applies the result of an attempt. Late or unknown ones are ignored. */
 void mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body);
+
+/* Tells whether 'body' is the verdict of a guard, and applies such a one. */
+bool mu_fence_is_lease_result(const struct mu_state *state, const struct mu_body_result *body);
+void mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body);
 
 /* Ends the pending fencing of 'target_id', if any: it is known to be down
  * ('how' says why), or not needed any more. */

@@ -205,6 +205,14 @@ visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
 }
 
 static void
+visit_fence_lease(struct mu_archive *archive, struct mu_state_fence *fence)
+{
+    mu_archive_u32(archive, &fence->lease_attempt);
+    mu_archive_i64(archive, &fence->lease_due_ms);
+    mu_archive_bool(archive, &fence->is_by_lease);
+}
+
+static void
 visit_duration(struct mu_archive *archive, struct mu_state_duration *row)
 {
     mu_archive_text(archive, &row->name);
@@ -481,6 +489,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         mu_archive_bool(archive, &state->is_forced);
         mu_archive_span(archive, &state->proposal.kept);
         mu_archive_bool(archive, &state->proposal.was_interrupted);
+    }
+    if (is_own || mu_state_level(state) >= MU_FEATURE_LEASE) {
+        for (uint32_t i = 0; i < state->fences_count; i++) {
+            visit_fence_lease(archive, &state->fences[i]);
+        }
     }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/lease.h"
 
 /* Frozen: causes are stored in the replicated state: to reword one requires a feature level. */
 static const char *const CAUSES[] = {
@@ -157,6 +158,7 @@ flags_read(struct mu_sched *sched, struct mu_sched_node *node)
         node->shutdown_ms *= 1000; /* Recorded in seconds. */
     }
     node->is_standby = attribute_is_true(sched, node->index, "standby");
+    node->has_no_lease = mu_lease_read_status(node->status).state == MU_LEASE_LAPSED;
     node->is_in_maintenance =
         attribute_is_true(sched, node->index, "maintenance");
     if (discovery && mu_text_parse_bool(discovery, &value) == 0 &&

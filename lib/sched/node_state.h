@@ -37,7 +37,8 @@ static inline bool
 mu_node_state_is_available(const struct mu_sched_node *node)
 {
     return node->is_online && !node->is_unclean && !node->is_pending &&
-           !node->is_standby && !node->is_shutting_down &&
+           !node->is_standby && !node->has_no_lease &&
+           !node->is_shutting_down &&
            !node->is_in_maintenance;
 }
 

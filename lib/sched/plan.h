@@ -116,6 +116,7 @@ struct mu_plan_node {
     const char *unclean_resource; /* MU_UNCLEAN_FAILURE: the instance that failed. */
     bool is_pending;
     bool is_standby;
+    bool has_no_lease; /* Self-fencing: it runs nothing, and cannot start anything. */
     bool is_standby_on_fail;
     const char *standby_cause; /* Then: a sentence. */
     bool is_in_maintenance;

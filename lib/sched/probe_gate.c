@@ -172,7 +172,7 @@ is_forced(const struct gating *gating, const struct mu_action *action)
     const struct mu_plan_node *node = &plan->nodes_before[action->node];
 
     if (!node->is_online || node->is_unclean || node->is_standby ||
-        node->is_standby_on_fail || node->is_shutting_down) {
+        node->is_standby_on_fail || node->has_no_lease || node->is_shutting_down) {
         return true;
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {

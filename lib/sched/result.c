@@ -635,6 +635,7 @@ nodes_fill(struct mu_sched *sched, bool is_after)
             .is_unclean = node->is_unclean && !is_fenced,
             .is_pending = node->is_pending && !is_fenced,
             .is_standby = node->is_standby,
+            .has_no_lease = node->has_no_lease,
             .is_standby_on_fail = node->is_standby_on_fail,
             .standby_cause = node->standby_cause,
             .unclean_cause = node->unclean_cause,

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/device.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "model/option.h"
 #include "model/rule.h"
@@ -660,8 +661,9 @@ mu_setup_run(struct mu_sched *sched)
     }
     if (sched->is_fencing_enabled &&
         (sched->options->have_watchdog ||
-         sched->options->fencing_watchdog_timeout_ms != 0)) {
-        /* Services may run; what a lost node ran waits for a person. */
+         mu_lease_read_policy(sched->arena, config, sched->now_ms).is_on)) {
+        /* With have-watchdog alone services may run, as under Pacemaker, but what a lost
+         * node ran waits for a person. */
         sched->has_fence_device = true;
     }
     sched->has_unfencing = sched->is_fencing_enabled && agents_unfence(sched);

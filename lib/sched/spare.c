@@ -263,7 +263,7 @@ must_leave(const struct mu_sched *sched, const struct mu_sched_action *down)
 {
     const struct mu_sched_node *node = &sched->nodes[down->node];
 
-    return node->is_standby || node->is_standby_on_fail ||
+    return node->is_standby || node->is_standby_on_fail || node->has_no_lease ||
            down->resource->is_unwelcome ||
            (down->verb == MU_VERB_DEMOTE &&
             is_promotion_banned(down->resource, down->node));

@@ -444,6 +444,7 @@ struct mu_sched_node {
     bool is_pending;
     bool is_standby;
     bool is_standby_on_fail;
+    bool has_no_lease; /* As in mu_plan_node. */
     bool is_in_maintenance;
     bool is_shutting_down;
     int64_t shutdown_ms; /* Since when; 0: not known. */

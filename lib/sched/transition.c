@@ -198,6 +198,9 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
                             "(on-fail=standby)",
                             where->name, where->standby_cause);
     }
+    if (where->has_no_lease) {
+        return mu_text_make(sched->arena, "node %s has no lease", where->name);
+    }
     if (where->is_standby) {
         return mu_text_make(sched->arena, "node %s is in standby", where->name);
     }
