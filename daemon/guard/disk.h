@@ -6,7 +6,7 @@
  *
  * A thread or asynchronous I/O that hangs in the kernel would block exit() and execve(). A
  * worker is forked at the first request for its disk, keeps no descriptor of the guard, and
- * exits when its socket is closed. The caller reaps children, or ignores SIGCHLD.
+ * exits when its socket is closed. The caller reaps it.
  *
  * Invariant: no function here waits for a disk. */
 
