@@ -346,7 +346,7 @@ END_TEST
 
 START_TEST(a_hazard_is_reported_once_while_it_lasts)
 {
-    const struct mu_alert_hazard disk = {"state disk n2", "n2 cannot write its state"};
+    const struct mu_alert_hazard disk = {"state disk n2", "n2 cannot write its state", false};
     const struct mu_alert_stand bad = {.hazards = &disk, .hazards_count = 1};
 
     (void)look();

@@ -14,8 +14,7 @@
 static const char cib[] =
     "<cib><configuration><crm_config>"
     "<cluster_property_set id=\"o\"><nvpair id=\"o-t\" "
-    "name=\"stonith-timeout\" value=\"60s\"/><nvpair id=\"o-w\" "
-    "name=\"stonith-watchdog-timeout\" value=\"10s\"/></cluster_property_set>"
+    "name=\"stonith-timeout\" value=\"60s\"/></cluster_property_set>"
     "</crm_config><nodes><node id=\"1\" uname=\"a\"/>"
     "<node id=\"2\" uname=\"b\"/></nodes><resources>"
     "<primitive id=\"ip\" class=\"ocf\" provider=\"heartbeat\" "

@@ -54,6 +54,13 @@ struct mu_alert_down {
 struct mu_alert_hazard {
     const char *id; /* Stays the same while the hazard lasts. */
     const char *text;
+    bool must_last; /* It is reported only after some seconds, as it can be a normal step. */
+};
+
+/* A member whose previous boot was ended by its own guard. */
+struct mu_alert_reset {
+    const char *node;
+    const char *cause; /* With the time, so that no two resets have the same. */
 };
 
 /* How things stand. */
@@ -72,6 +79,8 @@ struct mu_alert_stand {
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     const struct mu_alert_hazard *hazards;
     uint32_t hazards_count;
+    const struct mu_alert_reset *resets;
+    uint32_t resets_count;
     const char *survives; /* In words; null: not known. */
     bool is_outdated;     /* The cluster has changed since that verdict. */
     uint32_t lost_nodes;  /* Nodes whose loss would cost a service. */

@@ -36,6 +36,8 @@ static const struct {
     [MU_ALERT_FAULT_NODE] = {"node", "node", NODE | FENCING, MU_ALERT_WARNING},
     [MU_ALERT_FAULT_HAZARD] = {"hazard", "resilience", NODE, MU_ALERT_WARNING},
     [MU_ALERT_FAULT_OPERATION] = {"failure", "resource", RESOURCE, MU_ALERT_WARNING},
+    [MU_ALERT_FAULT_RESET] = {"reset", "resilience", NODE | FENCING, MU_ALERT_WARNING},
+    [MU_ALERT_FAULT_SLOW_HAZARD] = {"hazard", "resilience", NODE, MU_ALERT_WARNING},
 };
 
 struct update {
@@ -56,6 +58,8 @@ has_quorum(const struct mu_state *state)
 }
 
 static const char start_subject[] = "start";
+/* In place of the incident of a reset, once that incident has ended. */
+static const char reported[] = "-";
 
 static bool
 is_start(const struct mu_alert_fault *fault)
@@ -63,18 +67,37 @@ is_start(const struct mu_alert_fault *fault)
     return fault->type == MU_ALERT_FAULT_QUORUM && strcmp(fault->subject, start_subject) == 0;
 }
 
-/* A wait that has not been reported is no fault once it is over. */
+static bool
+is_hazard(const struct mu_alert_fault *fault)
+{
+    return fault->type == MU_ALERT_FAULT_HAZARD || fault->type == MU_ALERT_FAULT_SLOW_HAZARD;
+}
+
+/* A wait or a slow hazard that has not been reported is no fault once it is over. */
 static void
 forget_short_wait(struct mu_alert_incidents *all)
 {
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < all->faults_count; i++) {
-        if (!is_start(&all->faults[i]) || *all->faults[i].incident) {
-            all->faults[kept++] = all->faults[i];
+        const struct mu_alert_fault *one = &all->faults[i];
+        bool is_gone = one->type == MU_ALERT_FAULT_SLOW_HAZARD && one->cleared.ms != INT64_MAX;
+
+        if (!(is_start(one) || is_gone) || *one->incident) {
+            all->faults[kept++] = *one;
         }
     }
     all->faults_count = kept;
+}
+
+/* A slow hazard that is not part of an incident yet might still pass by itself. */
+static bool
+is_unreported(const struct update *update, const struct mu_alert_fault *fault)
+{
+    return !*fault->incident &&
+           (fault->type != MU_ALERT_FAULT_SLOW_HAZARD ||
+            (!update->stand->is_busy && fault->cleared.ms == INT64_MAX &&
+             mu_instant_is_due(mu_instant_after(fault->since, GATHER_MS), update->input->now)));
 }
 
 /* Members of an earlier level report every event themselves, and no incidents. */
@@ -312,8 +335,38 @@ find_services(struct update *update)
     raise_down(update, stand->down, stand->down_count);
     raise_down(update, stand->retried, stand->retried_count);
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        raise_plain(update, MU_ALERT_FAULT_HAZARD, stand->hazards[i].id,
-                    stand->hazards[i].text);
+        raise_plain(update,
+                    stand->hazards[i].must_last ? MU_ALERT_FAULT_SLOW_HAZARD
+                                                : MU_ALERT_FAULT_HAZARD,
+                    stand->hazards[i].id, stand->hazards[i].text);
+    }
+}
+
+/* A node reports its reset for the whole boot, so each node's newest one stays on record. */
+static void
+find_resets(struct update *update)
+{
+    struct mu_alert_incidents *all = update->incidents;
+
+    for (uint32_t i = 0; i < update->stand->resets_count; i++) {
+        const struct mu_alert_reset *reset = &update->stand->resets[i];
+        const char *text =
+            mu_text_make(update->scratch, "node %s reset itself: %s", reset->node, reset->cause);
+        struct mu_alert_fault *known = NULL;
+
+        for (uint32_t k = 0; k < all->faults_count; k++) {
+            if (all->faults[k].type == MU_ALERT_FAULT_RESET &&
+                strcmp(all->faults[k].subject, reset->node) == 0) {
+                known = &all->faults[k];
+            }
+        }
+        if (known && (*known->summary || strcmp(known->text, text) == 0)) {
+            continue;
+        }
+        if (known) {
+            *known = all->faults[--all->faults_count];
+        }
+        raise_plain(update, MU_ALERT_FAULT_RESET, reset->node, text);
     }
 }
 
@@ -390,12 +443,14 @@ find_faults(struct update *update)
     find_unfenceable(update);
     find_failures(update);
     find_services(update);
+    find_resets(update);
     for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {
         struct mu_alert_fault *fault = &all->faults[i];
 
         if (lasts(update, fault)) {
             fault->cleared = MU_INSTANT_NEVER;
-        } else if (fault->type == MU_ALERT_FAULT_OPERATION) {
+        } else if (fault->type == MU_ALERT_FAULT_OPERATION ||
+                   fault->type == MU_ALERT_FAULT_RESET) {
             fault->cleared = mu_instant_min(fault->cleared, update->input->now);
         }
     }
@@ -484,7 +539,7 @@ attribute_hazards(struct update *update)
         }
     }
     for (uint32_t i = 0; i < all->faults_count; i++) {
-        if (all->faults[i].type == MU_ALERT_FAULT_HAZARD && !*all->faults[i].incident) {
+        if (is_hazard(&all->faults[i]) && !*all->faults[i].incident) {
             all->faults[i].incident = incident;
         }
     }
@@ -500,7 +555,7 @@ choose_lead(const struct update *update)
     for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
         struct mu_alert_fault *one = &update->incidents->faults[i];
 
-        if (!*one->incident) {
+        if (is_unreported(update, one)) {
             lead = !lead || one->type < lead->type ? one : lead;
             is_due |= mu_instant_is_due(mu_instant_after(one->since, GATHER_MS),
                                         update->input->now);
@@ -539,7 +594,8 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
         for (uint32_t i = 0; i < all->faults_count; i++) {
             struct mu_alert_fault *one = &all->faults[i];
 
-            if (one->type != type || *one->incident) {
+            if (one->type != type || *one->incident ||
+                (update->stand && !is_unreported(update, one))) {
                 continue;
             }
             one->incident = id;
@@ -580,7 +636,7 @@ is_over(const struct update *update, const struct mu_alert_fault *lead)
 
         if (strcmp(one->incident, lead->incident) == 0 &&
             types[one->type].severity == types[lead->type].severity &&
-            (one->type != MU_ALERT_FAULT_HAZARD || lead->type == one->type) &&
+            (!is_hazard(one) || is_hazard(lead)) &&
             !mu_instant_is_due(gone_at(one), update->input->now)) {
             return false;
         }
@@ -600,7 +656,11 @@ end_incident(struct update *update, struct mu_alert_fault lead)
         struct mu_alert_fault one = all->faults[i];
         bool is_part = strcmp(one.incident, lead.incident) == 0;
 
-        if (!is_part || one.cleared.ms == INT64_MAX) {
+        if (is_part && one.type == MU_ALERT_FAULT_RESET) {
+            one.summary = "";
+            one.incident = reported;
+            all->faults[kept++] = one;
+        } else if (!is_part || one.cleared.ms == INT64_MAX) {
             one.incident = is_part ? "" : one.incident;
             all->faults[kept++] = one;
         }
@@ -626,7 +686,7 @@ end_incidents(struct update *update)
     for (uint32_t i = 0; i < all->faults_count; i++) {
         const struct mu_alert_fault *one = &all->faults[i];
 
-        if (*one->summary || !*one->incident ||
+        if (*one->summary || !*one->incident || one->type == MU_ALERT_FAULT_RESET ||
             !mu_instant_is_due(gone_at(one), update->input->now)) {
             all->faults[kept++] = *one;
         }

@@ -22,6 +22,8 @@ enum mu_alert_fault_type {
     MU_ALERT_FAULT_NODE,
     MU_ALERT_FAULT_HAZARD,
     MU_ALERT_FAULT_OPERATION,
+    MU_ALERT_FAULT_RESET,        /* A node has reset itself. It is kept, so as to report it once. */
+    MU_ALERT_FAULT_SLOW_HAZARD, /* A hazard that must last to be reported. */
     MU_ALERT_FAULT_TYPES_COUNT,
 };
 

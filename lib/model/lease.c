@@ -215,6 +215,7 @@ mu_lease_read_status(const struct mu_status_node *node)
     struct mu_lease_status status = {
         .problem = attribute_get(node, MU_LEASE_ATTRIBUTE_PROBLEM),
         .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
+        .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
         .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
         .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
         .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "replica/fence.h"
+#include "show/self_fencing.h"
 #include "show/show.h"
+#include "whatif/fenceable.h"
 
 static const char *
 text_get(const json_t *object, const char *name, struct mu_arena *arena)
@@ -46,31 +48,37 @@ device_lack(const struct mu_state *state, const char *device, struct mu_arena *a
     return mu_text_make(arena, "fence device %s has not been started", device);
 }
 
-/* Returns why no fencing level can fence the node now, or null if one can. */
+static const char no_device[] = "no enabled fence device can fence this node";
+
+/* Returns why the devices of no fencing level can fence the node now, or null if those of one
+ * can. The lease step does not count. */
 static const char *
 fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
              struct mu_arena *arena)
 {
     const struct mu_fence_way *ways;
     uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
-    const char *lack = "no enabled fence device can fence this node";
+    const char *lack = no_device;
 
     for (uint32_t i = 0; i < count;) {
         uint32_t level = ways[i].level;
+        bool has_device = false;
         bool is_good = true;
 
         for (; i < count && ways[i].level == level; i++) {
-            const char *device = state->config->resources[ways[i].device].id;
+            const char *device;
 
-            if (ways[i].executor_id != 0 && ways[i].is_started) {
+            has_device |= !ways[i].is_lease;
+            if (ways[i].is_lease || (ways[i].executor_id != 0 && ways[i].is_started)) {
                 continue;
             }
+            device = state->config->resources[ways[i].device].id;
             is_good = false;
             lack = ways[i].executor_id == 0
                        ? mu_text_make(arena, "no node is allowed to run fence device %s", device)
                        : device_lack(state, device, arena);
         }
-        if (is_good) {
+        if (is_good && has_device) {
             return NULL;
         }
     }
@@ -232,49 +240,118 @@ mu_hazard_is_in_ring(const struct mu_sight *sight, uint32_t node_id)
     return false;
 }
 
+const struct mu_leases *
+mu_hazard_make_leases(const struct mu_sight *sight, struct mu_arena *arena)
+{
+    const struct mu_votes *votes;
+
+    if (!sight->snapshot) {
+        return NULL;
+    }
+    /* A running cluster is never assumed to be armed, even before its votes are known. */
+    votes = votes_read(sight->readings.votes, arena);
+    return mu_leases_make(arena, sight->snapshot,
+                          votes ? votes : mu_votes_assume(arena, sight->snapshot->status));
+}
+
+/* How a member can be fenced. */
+struct fencing {
+    uint32_t covered;   /* Index into status->nodes if self-fencing covers it, or NONE. */
+    const char *fault;  /* Why nothing can fence it; or null. */
+    const char *device; /* If it is covered and has devices: why they cannot; or null. */
+};
+
+static struct fencing
+fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, const char *devices,
+           struct mu_arena *arena)
+{
+    for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
+        const struct mu_fenceable means = {.snapshot = leases->snapshot, .leases = leases};
+
+        if (node->state == MU_NODE_STATE_ACTIVE && leases->nodes[i].is_covered &&
+            strcmp(leases->snapshot->status->nodes[i].name, node->name) == 0) {
+            devices = devices == no_device ? NULL : devices;
+            return (struct fencing){
+                i, mu_fenceable_explain(&means, i, devices, no_device, arena), devices};
+        }
+    }
+    return (struct fencing){MU_CONFIG_NONE, devices, NULL};
+}
+
+typedef MU_VEC(struct mu_hazard) hazard_vec;
+
+static void
+node_add(const struct mu_sight *sight, const struct mu_leases *leases,
+         const struct mu_state_node *node, struct mu_arena *arena, hazard_vec *list)
+{
+    const struct mu_audit_fault fault = fault_of(sight, node, arena);
+    const struct fencing fencing = fencing_of(leases, node, fault.fencing, arena);
+    /* Devices start with the cluster; a lack of any has its own problem. */
+    bool are_devices_due = sight->is_idle && sight->is_quorate && sight->plan &&
+                           !sight->plan->lacks_fence_device;
+    struct mu_hazard lease = {0};
+
+    if (fencing.covered != MU_CONFIG_NONE && sight->is_quorate) {
+        lease = mu_self_fencing_check_node(leases, fencing.covered, !fencing.fault, arena);
+    }
+    if (lease.text) {
+        *mu_vec_add(arena, list) = lease;
+    }
+    if (are_devices_due && fencing.fault && (fencing.device || fencing.covered == MU_CONFIG_NONE)) {
+        *mu_vec_add(arena, list) = (struct mu_hazard){
+            .what = "fencing",
+            .node = fault.node,
+            .text = mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node,
+                                 fault.fencing),
+            .remedy = fault.fencing == no_device && !leases
+                          ? "if the node fails, its resources will not be recovered; add a fence "
+                            "device for it, or run: muster configure property self-fencing=true"
+                          : "if the node fails, its resources will not be recovered; for "
+                            "details, run: muster fence check"};
+    } else if (are_devices_due && fencing.device) {
+        *mu_vec_add(arena, list) = (struct mu_hazard){
+            .what = "fencing",
+            .node = fault.node,
+            .text = mu_text_make(arena, "%s can currently be fenced only by lease: %s", fault.node,
+                                 fencing.device),
+            .remedy = "for details, run: muster fence check"};
+    }
+    if (fault.disk) {
+        *mu_vec_add(arena, list) = (struct mu_hazard){
+            .what = "state disk",
+            .node = fault.node,
+            .text = mu_text_make(arena, "%s cannot write to its state directory: %s", fault.node,
+                                 fault.disk),
+            .remedy = "configuration changes might be rejected; free up space on the "
+                      "file system of the state directory, or repair that file system"};
+    }
+}
+
 struct mu_hazard_list
 mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
 {
     const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
     const char *unvoted = votes ? unvoted_names(votes, arena) : NULL;
-    /* Devices start with the cluster; a lack of any has its own problem. */
-    bool are_devices_due = sight->is_idle && sight->is_quorate && sight->plan &&
-                           !sight->plan->lacks_fence_device;
-    MU_VEC(struct mu_hazard) list = {0};
+    const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
+    const struct mu_hazard_list missing = mu_self_fencing_list_missing(leases, arena);
+    hazard_vec list = {0};
 
     if (unvoted) {
         *mu_vec_add(arena, &list) = (struct mu_hazard){
-            "quorum device", NULL,
-            mu_text_make(arena, "the quorum device%s%s is not voting for %s",
-                         votes->device.host ? " " : "",
-                         votes->device.host ? votes->device.host : "", unvoted),
-            "check corosync-qnetd on the quorum server and corosync-qdevice on "
-            "the nodes; after \"muster cluster force-start\", the quorum "
-            "device has no votes until all nodes have rejoined; for details, "
-            "run: corosync-qdevice-tool -s"};
+            .what = "quorum device",
+            .text = mu_text_make(arena, "the quorum device%s%s is not voting for %s",
+                                 votes->device.host ? " " : "",
+                                 votes->device.host ? votes->device.host : "", unvoted),
+            .remedy = "check corosync-qnetd on the quorum server and corosync-qdevice on "
+                      "the nodes; after \"muster cluster force-start\", the quorum "
+                      "device has no votes until all nodes have rejoined; for details, "
+                      "run: corosync-qdevice-tool -s"};
+    }
+    for (uint32_t i = 0; i < missing.count; i++) {
+        *mu_vec_add(arena, &list) = missing.items[i];
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
-        struct mu_audit_fault fault =
-            fault_of(sight, &sight->state->nodes[i], arena);
-
-        if (fault.fencing && are_devices_due) {
-            *mu_vec_add(arena, &list) = (struct mu_hazard){
-                "fencing", fault.node,
-                mu_text_make(arena, "%s cannot currently be fenced: %s",
-                             fault.node, fault.fencing),
-                "if the node fails, its resources will not be recovered; for "
-                "details, run: muster fence check"};
-        }
-        if (fault.disk) {
-            *mu_vec_add(arena, &list) = (struct mu_hazard){
-                "state disk", fault.node,
-                mu_text_make(arena,
-                             "%s cannot write to its state directory: %s",
-                             fault.node, fault.disk),
-                "configuration changes might be rejected; free up space on the "
-                "file system of the state directory, or repair that file "
-                "system"};
-        }
+        node_add(sight, leases, &sight->state->nodes[i], arena, &list);
     }
     return (struct mu_hazard_list){list.items, (uint32_t)list.count};
 }
@@ -283,6 +360,7 @@ json_t *
 mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
 {
     const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
+    const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
     json_t *device = NULL;
     json_t *faults = json_array();
 
@@ -295,12 +373,15 @@ mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         struct mu_audit_fault fault =
             fault_of(sight, &sight->state->nodes[i], arena);
+        struct fencing fencing = fencing_of(leases, &sight->state->nodes[i], fault.fencing, arena);
 
-        if (fault.fencing || fault.disk) {
+        if (fencing.fault || fencing.device || fault.disk) {
             (void)json_array_append_new(
                 faults,
-                json_pack("{s:s, s:s?, s:s?}", "node", fault.node, "fencing",
-                          fault.fencing, "disk", fault.disk));
+                json_pack("{s:s, s:s?, s:s?, s:s*}", "node", fault.node, "fencing",
+                          fencing.fault ? mu_show_clean(mu_arena_strdup(arena, fencing.fault))
+                                        : NULL,
+                          "disk", fault.disk, "devices", fencing.device));
         }
     }
     return json_pack("{s:o?, s:o?, s:o}", "votes",
@@ -318,9 +399,10 @@ mu_hazard_read(const json_t *object, struct mu_arena *arena)
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
+        const char *key = json_object_get(row, "devices") ? "devices" : "fencing";
 
         faults[count] = (struct mu_audit_fault){text_get(row, "node", arena),
-                                                text_get(row, "fencing", arena),
+                                                text_get(row, key, arena),
                                                 text_get(row, "disk", arena)};
         count += faults[count].node != NULL;
     }

@@ -4,7 +4,7 @@
 
 /* Hazard: what would prevent the next recovery, though all services run?
  *
- * Interprets Corosync's votes, the results of fence checks and the state disks.
+ * Interprets Corosync's votes, the results of fence checks, leases and the state disks.
  * The daemon and the tools get the facts for an audit from the same JSON, so
  * they reach the same verdict. muster-api(7) describes that JSON. */
 
@@ -12,16 +12,22 @@
 #include "whatif/audit.h"
 
 struct mu_hazard {
-    const char *what; /* "quorum device", "fencing" or "state disk". */
+    const char *what; /* "quorum device", "fencing", "state disk", "self-fencing", ... */
     const char *node; /* Or null. */
     const char *text;
     const char *remedy;
+    bool is_of_lease; /* Of self-fencing; it also appears for a moment while nodes are armed. */
+    bool is_intended; /* Worth knowing, but nothing is wrong. */
 };
 
 struct mu_hazard_list {
     const struct mu_hazard *items;
     uint32_t count;
 };
+
+/* Returns the leases on 'arena'; null if self-fencing is off, or without a snapshot. */
+const struct mu_leases *mu_hazard_make_leases(const struct mu_sight *sight,
+                                              struct mu_arena *arena);
 
 /* Returns the present hazards, on 'arena'. */
 struct mu_hazard_list mu_hazard_list(const struct mu_sight *sight,

@@ -16,6 +16,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "model/lease.h"
 #include "show/notes.h"
 #include "show/show.h"
 #include "show/timeline.h"
@@ -340,14 +341,17 @@ fence_describe(const struct mu_state_fence *fence, const char *target, bool is_f
     bool has_cause = is_first && *fence->cause;
     /* A confirmation is stored as a sentence in place of the device. */
     bool is_confirmed = strchr(fence->device, ' ');
+    bool is_by_lease = fence->is_by_lease || strcmp(fence->device, MU_LEASE_DEVICE) == 0;
     char attempt[32] = "";
 
     if (fence->attempt > 1 && fence->state != MU_FENCE_CANCELLED && !is_confirmed) {
         mu_text_format(attempt, sizeof(attempt), ", attempt %" PRIu32, fence->attempt);
     }
     mu_text_format(text, size, "fencing of %s (%s)%s%s%s: %s%s%s%s%s", target, fence->action,
-                   *fence->device && !is_confirmed ? " with device " : "",
-                   is_confirmed ? "" : fence->device, attempt,
+                   is_by_lease                       ? " by lease"
+                   : *fence->device && !is_confirmed ? " with device "
+                                                     : "",
+                   is_confirmed || is_by_lease ? "" : fence->device, attempt,
                    is_confirmed ? fence->device : words[fence->state], has_failed ? ": " : "",
                    has_failed ? fence->reason : "", has_cause ? "; cause: " : "",
                    has_cause ? fence->cause : "");

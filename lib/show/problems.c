@@ -17,6 +17,7 @@
 #include "replica/fence.h"
 #include "replica/safety.h"
 #include "show/hazard.h"
+#include "show/self_fencing.h"
 #include "show/show.h"
 
 enum severity {
@@ -26,7 +27,7 @@ enum severity {
 };
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
-enum { SPLIT_SHOWN_MS = 24 * 3600 * 1000 };
+enum { SPLIT_SHOWN_MS = 24 * 3600 * 1000, RESET_SHOWN_MS = SPLIT_SHOWN_MS };
 
 struct report {
     const struct mu_sight *sight;
@@ -296,6 +297,17 @@ confirmation_of(const struct report *report, uint32_t node_id)
                             : "only if you have verified that it is powered off");
 }
 
+static const char *
+fencing_progress(const struct report *report, const struct mu_state_node *node)
+{
+    const char *wait = mu_self_fencing_describe_wait(
+        mu_hazard_make_leases(report->sight, report->arena), node->name, report->arena);
+
+    return mu_text_make(report->arena,
+                        "fencing is %s%s; its resources are recovered when fencing succeeds",
+                        wait ? "waiting for " : "in progress", wait ? wait : "");
+}
+
 static void
 add_unclean(struct report *report, const struct mu_state_node *node)
 {
@@ -327,8 +339,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                         ? "fencing has failed and is being retried; its resources are "
                           "recovered when fencing succeeds"
                     : fence
-                        ? "fencing is in progress; its resources are recovered "
-                          "when fencing succeeds"
+                        ? fencing_progress(report, node)
                         : "its resources are recovered when it is fenced or "
                           "confirmed off",
             .clear = confirmation_of(report, node->id),
@@ -384,11 +395,26 @@ add_pending_request(struct report *report, const struct mu_state_node *node)
             .severity = NOTICE,
             .what = node->name,
             .text = "fencing was requested, but no fence device is configured",
-            .next = "the node is fenced as soon as you add a fence device, "
-                    "unless you withdraw the fencing request",
+            .next = "the node is fenced as soon as you add a fence device or set "
+                    "self-fencing=true, unless you withdraw the fencing request",
             .clear = mu_text_make(report->arena,
                                   "muster node status-attr %s delete terminate",
                                   node->name)});
+}
+
+static void
+add_reset(struct report *report, const struct mu_state_node *node)
+{
+    const char *cause = attribute_of(node, MU_LEASE_ATTRIBUTE_RESET);
+
+    if (cause && *cause && report->sight->wall_ms - node->since_ms < RESET_SHOWN_MS) {
+        add(report, &(struct problem){
+                        .severity = NOTICE,
+                        .what = node->name,
+                        .text = mu_text_make(report->arena, "the node reset itself: %s", cause),
+                        .next = "no action is needed if the cause is gone; this notice is shown "
+                                "for a day, or until the node reboots"});
+    }
 }
 
 static void
@@ -441,6 +467,7 @@ add_nodes(struct report *report)
         case MU_NODE_STATE_LEAVING:
         case MU_NODE_STATE_ACTIVE:
             add_pending_request(report, node);
+            add_reset(report, node);
             continue;
         }
         if (node->id == report->sight->outdated_id) {
@@ -467,6 +494,12 @@ fencing_next(const struct report *report, const struct mu_state_fence *fence, bo
                             "on the node until unfencing succeeds",
                             attempt);
     }
+    if (mu_show_is_by_lease(report->sight->state, fence)) {
+        return mu_text_make(report->arena,
+                            "%s; the fencing succeeds when the node has rebooted and rejoined, "
+                            "or if it was armed, when enough voters and disks are back",
+                            attempt);
+    }
     if (!*fence->device) {
         return mu_text_make(report->arena, "%s; for details, run: muster fence check %s", attempt,
                             mu_show_node(report->sight->state, fence->target_id));
@@ -489,6 +522,7 @@ add_fencing(struct report *report)
 
         /* A node that waits to be let in runs: nobody is to call it off. */
         bool is_entry = strcmp(one->action, "on") == 0;
+        bool is_by_lease = mu_show_is_by_lease(state, one);
 
         if (one->ended_wall_ms != 0 || !*one->reason || !target || !node) {
             continue;
@@ -500,8 +534,9 @@ add_fencing(struct report *report)
                 .node = target,
                 .text = mu_text_make(
                     report->arena, "fencing (%s) of %s failed%s%s: %s",
-                    one->action, target, *one->device ? " with device " : "",
-                    one->device, one->reason),
+                    one->action, target,
+                    is_by_lease ? " by lease" : *one->device ? " with device " : "",
+                    is_by_lease ? "" : one->device, one->reason),
                 .next = fencing_next(report, one, is_entry),
                 /* The problem of an unclean node has this command already. */
                 .clear = is_entry || node->state == MU_NODE_STATE_UNCLEAN
@@ -518,7 +553,7 @@ add_hazards(struct report *report)
     struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
 
     for (uint32_t i = 0; i < list.count; i++) {
-        add(report, &(struct problem){.severity = WARNING,
+        add(report, &(struct problem){.severity = list.items[i].is_intended ? NOTICE : WARNING,
                                       .what = list.items[i].what,
                                       .node = list.items[i].node,
                                       .text = list.items[i].text,
@@ -817,7 +852,8 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
     bool is_placed = instance->is_unknown ||
                      (instance->after && instance->after->role > MU_ROLE_STOPPED &&
                       !instance->is_blocked);
-    bool has_device = !config->options.fencing_enabled;
+    bool has_device = !config->options.fencing_enabled ||
+                      mu_lease_read_policy(report->arena, config, report->sight->wall_ms).is_on;
 
     for (uint32_t i = 0; i < config->resources_count && !has_device; i++) {
         has_device = config->resources[i].agent_class == MU_AGENT_FENCE &&
@@ -825,7 +861,8 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
     }
     if (!has_device) {
         return "configure a fence device (list the agents with: muster ra list "
-               "stonith); or, only if a split brain cannot corrupt data, run: "
+               "stonith); or, to fence by watchdog, run: muster configure property "
+               "self-fencing=true; or, only if a split brain cannot corrupt data, run: "
                "muster configure property fencing-enabled=false";
     }
     for (uint32_t i = 0; is_placed && i < plan->actions_count; i++) {
@@ -1198,25 +1235,50 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
 
     for (uint32_t i = 0; i < list.count; i++) {
         const struct mu_hazard *one = &list.items[i];
+        const char *id = mu_text_make(report->arena, "%s %s", one->what, one->node ? one->node : "");
 
-        hazards[i] = (struct mu_alert_hazard){
-            mu_text_make(report->arena, "%s %s", one->what, one->node ? one->node : ""),
-            one->text};
+        if (!one->is_of_lease) {
+            hazards[stand->hazards_count++] = (struct mu_alert_hazard){id, one->text, false};
+        } else if (!one->is_intended) {
+            hazards[stand->hazards_count++] = (struct mu_alert_hazard){
+                one->node ? id : one->what,
+                mu_text_make(report->arena, "%s%s%s: %s", one->what, one->node ? " on " : "",
+                             one->node ? one->node : "", one->text),
+                true};
+        }
     }
     stand->hazards = hazards;
-    stand->hazards_count = list.count;
     for (size_t i = 0; i < devices_count; i++) {
         hazards[stand->hazards_count++] = (struct mu_alert_hazard){
             mu_text_make(report->arena, "fence device %s", devices[i].resource),
             mu_text_make(report->arena, "fence device %s is not running: %s",
-                         devices[i].resource, devices[i].text)};
+                         devices[i].resource, devices[i].text),
+            false};
     }
     stand->lacks_fence_device = report->sight->plan->lacks_fence_device;
     /* A new cluster has no device yet, and nothing to lose. */
     if (stand->lacks_fence_device && report->tree->instances_count > 0) {
         hazards[stand->hazards_count++] = (struct mu_alert_hazard){
-            "fence device", "no node can be fenced: no fence device is configured"};
+            "fence device", "no node can be fenced: no fence device is configured", false};
     }
+}
+
+static void
+stand_resets(const struct report *report, struct mu_alert_stand *stand)
+{
+    const struct mu_state *state = report->sight->state;
+    MU_VEC(struct mu_alert_reset) resets = {0};
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const char *cause = attribute_of(&state->nodes[i], MU_LEASE_ATTRIBUTE_RESET);
+
+        if (cause && *cause && state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
+            *mu_vec_add(report->arena, &resets) =
+                (struct mu_alert_reset){state->nodes[i].name, cause};
+        }
+    }
+    stand->resets = resets.items;
+    stand->resets_count = (uint32_t)resets.count;
 }
 
 struct mu_alert_stand
@@ -1267,6 +1329,7 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     stand.retried_count = (uint32_t)retried.count;
     stand_vacant(&report, &stand);
     stand_unresolved(&report, &stand);
+    stand_resets(&report, &stand);
     stand_hazards(&report, devices.items, devices.count, &stand);
     return stand;
 }

@@ -85,6 +85,9 @@ json_t *mu_show_overrides(const struct mu_sight *sight,
 const char *mu_show_revision_name(const struct mu_state *state,
                                   struct mu_arena *arena, bool is_full);
 
+/* Tells whether a fencing was proven by the target's lease, or is at the lease step. */
+bool mu_show_is_by_lease(const struct mu_state *state, const struct mu_state_fence *fence);
+
 /* Name of the node with 'id', or null. */
 const char *mu_show_node(const struct mu_state *state, uint32_t id);
 

@@ -12,6 +12,7 @@
 #include "model/params.h"
 #include "show/hazard.h"
 #include "show/health.h"
+#include "show/self_fencing.h"
 #include "whatif/verdict.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
@@ -21,6 +22,7 @@ struct build {
     struct mu_tree tree; /* Empty without a configuration. */
     struct mu_arena *arena;
     json_t *down; /* See show/health.h. */
+    const struct mu_leases *leases; /* Null: self-fencing is off. */
 };
 
 /* Parts of jobs that run and wait, and jobs of the last day that have failed or were
@@ -123,7 +125,7 @@ verdict_build(const struct mu_sight *sight, struct mu_arena *arena)
 }
 
 static json_t *
-cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
+cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, struct mu_arena *arena)
 {
     const struct mu_state *state = sight->state;
     struct mu_config_options options = {0};
@@ -153,6 +155,7 @@ cluster_build(const struct mu_sight *sight, struct mu_arena *arena)
         newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
     fields_add(cluster, verdict_build(sight, arena));
     fields_add(cluster, mu_hazard_build(sight, arena));
+    (void)json_object_set_new(cluster, "self_fencing", mu_self_fencing_build(leases, arena));
     return cluster;
 }
 
@@ -272,7 +275,7 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
     bool is_maintained = planned && planned->is_in_maintenance;
 
     return json_pack(
-        "{s:s, s:I, s:s, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:I, s:o, s:s?}",
+        "{s:s, s:I, s:s, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:I, s:o, s:s?, s:o}",
         "name", planned ? sight->snapshot->status->nodes[at].name : node->name,
         "id", (json_int_t)(node ? node->id : 0), "state",
         is_unclean      ? "unclean"
@@ -289,7 +292,8 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
         (json_int_t)(planned ? build->tree.running_counts[at] : 0), "since",
         mu_show_time(node ? node->since_ms : 0), "reason",
         is_starting ? "waiting for the other nodes"
-                    : node_reason(node, planned));
+                    : node_reason(node, planned),
+        "lease", mu_self_fencing_build_node(build->leases, at, build->arena));
 }
 
 static json_t *
@@ -447,15 +451,17 @@ mu_show_fencing(const struct mu_sight *sight,
         [MU_FENCE_DONE] = "done",
         [MU_FENCE_CANCELLED] = "cancelled",
     };
+    const struct mu_leases *leases = mu_hazard_make_leases(sight, scratch);
     json_t *fencing = json_array();
 
     for (uint32_t i = 0; sight->state && i < sight->state->fences_count; i++) {
         const struct mu_state_fence *one = &sight->state->fences[i];
+        bool is_awaited = one->ended_wall_ms == 0 && strcmp(one->action, "on") != 0;
 
         (void)json_array_append_new(
             fencing,
             json_pack(
-                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?}",
+                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?, s:b, s:s?}",
                 "target", mu_show_node(sight->state, one->target_id), "action",
                 one->action, "state", words[one->state], "device",
                 *one->device ? one->device : NULL, "by",
@@ -471,7 +477,11 @@ mu_show_fencing(const struct mu_sight *sight,
                 *one->reason && one->state <= MU_FENCE_PAUSING
                     ? mu_show_clean(mu_arena_strdup(
                           scratch, mu_phrase_translate(scratch, one->reason)))
-                    : NULL));
+                    : NULL,
+                "by_lease", mu_show_is_by_lease(sight->state, one), "waiting_for",
+                is_awaited ? mu_self_fencing_describe_wait(
+                                 leases, mu_show_node(sight->state, one->target_id), scratch)
+                           : NULL));
     }
     return fencing;
 }
@@ -533,13 +543,14 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
             }
         }
     }
+    build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
                      mu_show_time(sight->wall_ms), "health",
                      health_of(&build, is_degraded), "down", build.down, "cluster",
-                     cluster_build(sight, scratch), "nodes", nodes_build(&build),
-                     "resources", resources_build(&build), "problems", problems,
-                     "fencing", mu_show_fencing(sight, scratch), "overrides",
+                     cluster_build(sight, build.leases, scratch), "nodes",
+                     nodes_build(&build), "resources", resources_build(&build), "problems",
+                     problems, "fencing", mu_show_fencing(sight, scratch), "overrides",
                      mu_show_overrides(sight, scratch), "jobs", jobs_build(sight));
 }

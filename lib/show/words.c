@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/lease.h"
 #include "show/show.h"
 
 const char *
@@ -16,6 +17,14 @@ mu_show_revision_name(const struct mu_state *state, struct mu_arena *arena,
     }
     return mu_text_make(arena, "%lld.%lld", (long long)state->admin_epoch,
                         (long long)state->config_epoch);
+}
+
+bool
+mu_show_is_by_lease(const struct mu_state *state, const struct mu_state_fence *fence)
+{
+    return fence->state == MU_FENCE_DONE
+               ? fence->is_by_lease
+               : state->config && mu_lease_is_named(state->config, fence->device);
 }
 
 const char *

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/panic.h"
+#include "base/seconds.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "explain/annotate.h"
@@ -13,6 +14,7 @@
 #include "model/device.h"
 #include "model/params.h"
 #include "sched/sched.h"
+#include "whatif/fenceable.h"
 #include "whatif/inject.h"
 
 enum {
@@ -116,7 +118,8 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
     for (uint32_t i = 0; i < snapshot->config->resources_count; i++) {
         if (is_fence_device(snapshot->config, i)) {
             if (snapshot->config->options.fencing_enabled &&
-                mu_device_is_enabled(snapshot->config, i)) {
+                mu_device_is_enabled(snapshot->config, i) &&
+                !mu_lease_is_device(snapshot->config, i)) {
                 *mu_vec_add(arena, &events) =
                     (struct mu_audit_event){MU_AUDIT_DEVICE, i, MU_PLAN_NONE};
             }
@@ -124,6 +127,12 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
             *mu_vec_add(arena, &events) =
                 (struct mu_audit_event){MU_AUDIT_RESOURCE, i, MU_PLAN_NONE};
         }
+    }
+    for (uint32_t i = 0; audit->leases && i < audit->leases->arbiters_count; i++) {
+        *mu_vec_add(arena, &events) = (struct mu_audit_event){MU_AUDIT_ARBITER, i, MU_PLAN_NONE};
+    }
+    if (audit->leases && mu_resets_isolate(arena, audit->leases, audit->plan).count > 0) {
+        *mu_vec_add(arena, &events) = (struct mu_audit_event){MU_AUDIT_NETWORK, 0, MU_PLAN_NONE};
     }
     audit->events = events.items;
     audit->events_count = (uint32_t)events.count;
@@ -160,6 +169,7 @@ mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     if (!facts->votes) {
         audit->facts.votes = votes_assume(arena, audit->snapshot);
     }
+    audit->leases = mu_leases_make(arena, audit->snapshot, facts->votes);
     votes_count(audit);
     tally_init(arena, snapshot->config, &audit->tally);
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
@@ -180,6 +190,7 @@ struct trial {
     struct mu_arena *arena;
     const struct mu_audit *audit;
     const struct mu_snapshot *snapshot; /* After the event. */
+    const struct mu_leases *leases;     /* Likewise; or null. */
     const struct mu_plan *plan;
     const char **obstacles; /* Per action: what it waits for in vain, or null. */
     uint32_t unfenceable; /* A node that cannot be fenced, or NONE. */
@@ -192,56 +203,42 @@ struct trial {
     MU_VEC(struct mu_audit_loss) losses;
 };
 
-static bool
-level_is_broken(const struct mu_config *config,
-                const struct mu_config_level *level, const bool *broken)
+static struct mu_audit_fault
+fault_find(const struct mu_audit *audit, uint32_t node)
 {
-    for (uint32_t i = 0; broken && i < level->devices_count; i++) {
-        uint32_t device = mu_config_find_resource(config, level->devices[i]);
+    const char *name = audit->snapshot->status->nodes[node].name;
 
-        if (device != MU_CONFIG_NONE && broken[device]) {
-            return true;
+    for (uint32_t i = 0; i < audit->facts.faults_count; i++) {
+        if (strcmp(audit->facts.faults[i].node, name) == 0) {
+            return audit->facts.faults[i];
         }
     }
-    return false;
+    return (struct mu_audit_fault){.node = name};
 }
 
-/* With a device, a level of the topology, or its own watchdog. */
-bool
-mu_audit_is_fenceable(struct mu_arena *arena,
-                      const struct mu_snapshot *snapshot, uint32_t node,
-                      const bool *broken)
+/* A device, a witness or a disk is missed when a node is to be fenced, not before. */
+static void
+fencing_compare(struct trial *trial, const struct mu_fenceable *after, const char *cause)
 {
-    const struct mu_config *config = snapshot->config;
-    const struct mu_params_context context = {
-        .config = config,
-        .node = &snapshot->status->nodes[node],
-        .now_ms = snapshot->now_ms};
-    const char *name = context.node->name;
-    const struct mu_config_level *topology = mu_device_topology_find(&context);
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_fenceable before = {snapshot, trial->audit->leases, NULL, false};
 
-    for (uint32_t i = 0; topology && i < config->levels_count; i++) {
-        const struct mu_config_level *level = &config->levels[i];
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const char *name = snapshot->status->nodes[i].name;
 
-        if (mu_device_level_belongs(level, topology) &&
-            !level_is_broken(config, level, broken) &&
-            mu_device_level_works(arena, &context, level, name)) {
-            return true;
+        if (!is_voter(snapshot, i) || !mu_fenceable_test(&before, i, trial->arena) ||
+            mu_fenceable_test(after, i, trial->arena)) {
+            continue;
         }
+        *mu_vec_add(trial->arena, &trial->losses) = (struct mu_audit_loss){
+            .level = MU_AUDIT_DEGRADED,
+            .service = name,
+            .part = name,
+            .text = mu_text_make(trial->arena,
+                                 "%s; if the node fails, its resources are not recovered", cause)};
     }
-    for (uint32_t i = 0; !topology && i < config->resources_count; i++) {
-        const struct mu_params_context device = {
-            .config = config, .resource = i, .now_ms = snapshot->now_ms};
-
-        if ((!broken || !broken[i]) && mu_device_is_enabled(config, i) &&
-            mu_device_knows(arena, &device, name, NULL)) {
-            return true;
-        }
-    }
-    return false;
 }
 
-/* A device is missed when a node is to be fenced, not before. */
 static void
 device_fail(struct trial *trial, uint32_t device)
 {
@@ -250,21 +247,8 @@ device_fail(struct trial *trial, uint32_t device)
         mu_arena_new(trial->arena, bool, snapshot->config->resources_count + 1);
 
     broken[device] = true;
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const char *name = snapshot->status->nodes[i].name;
-
-        if (!is_voter(snapshot, i) ||
-            !mu_audit_is_fenceable(trial->arena, snapshot, i, NULL) ||
-            mu_audit_is_fenceable(trial->arena, snapshot, i, broken)) {
-            continue;
-        }
-        *mu_vec_add(trial->arena, &trial->losses) = (struct mu_audit_loss){
-            .level = MU_AUDIT_DEGRADED,
-            .service = name,
-            .part = name,
-            .text = "no other fence device can fence this node; if the node "
-                    "fails, its resources are not recovered"};
-    }
+    fencing_compare(trial, &(struct mu_fenceable){snapshot, trial->leases, broken, false},
+                    "no other fence device can fence this node");
 }
 
 static struct mu_snapshot *
@@ -290,17 +274,27 @@ nodes_lose(struct trial *trial)
     return next;
 }
 
-static struct mu_audit_fault
-fault_find(const struct mu_audit *audit, uint32_t node)
+/* Loses the nodes of the event, and those that reset themselves without them. */
+static struct mu_snapshot *
+nodes_crash(struct trial *trial)
 {
-    const char *name = audit->snapshot->status->nodes[node].name;
+    struct mu_snapshot *next = nodes_lose(trial);
+    struct mu_resets *resets = &trial->outcome->resets;
+    uint32_t *lost;
 
-    for (uint32_t i = 0; i < audit->facts.faults_count; i++) {
-        if (strcmp(audit->facts.faults[i].node, name) == 0) {
-            return audit->facts.faults[i];
-        }
+    if (!trial->leases) {
+        return next;
     }
-    return (struct mu_audit_fault){.node = name};
+    *resets = mu_resets_follow(trial->arena, trial->leases, next, trial->audit->plan,
+                               MU_CONFIG_NONE);
+    trial->leases = resets->leases;
+    lost = mu_arena_new(trial->arena, uint32_t, trial->lost_count + resets->count);
+    memcpy(lost, trial->lost, trial->lost_count * sizeof(*lost));
+    memcpy(lost + trial->lost_count, resets->nodes, resets->count * sizeof(*lost));
+    trial->lost = lost;
+    trial->lost_count += resets->count;
+    return mu_resets_inject_lapses(trial->arena, resets,
+                                   resets->count > 0 ? nodes_lose(trial) : next);
 }
 
 /* Returns, by resource, the fence devices that no remaining node may run. */
@@ -332,13 +326,14 @@ static const char *
 fence_fault(const struct trial *trial, uint32_t node)
 {
     struct mu_audit_fault fault = fault_find(trial->audit, node);
-    const char *why = fault.fencing;
+    const struct mu_fenceable means = {trial->snapshot, trial->leases, devices_stranded(trial),
+                                       false};
+    const char *why = mu_fenceable_explain(&means, node, fault.fencing,
+                                           "no other node can run its fence device", trial->arena);
 
-    if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node, NULL)) {
-        why = "no fence device is configured for the node";
-    } else if (!mu_audit_is_fenceable(trial->arena, trial->snapshot, node,
-                                      devices_stranded(trial))) {
-        why = "no other node can run its fence device";
+    if (why && trial->leases && trial->leases->nodes[node].is_covered) {
+        /* A guard's report can have several parts, which do not fit in parentheses. */
+        return mu_text_make(trial->arena, "%s cannot be fenced: %s", fault.node, why);
     }
     return why ? mu_text_make(trial->arena, "%s cannot be fenced (%s)",
                               fault.node, why)
@@ -352,6 +347,11 @@ recovery_fault(const struct trial *trial)
     const struct mu_snapshot *snapshot = trial->snapshot;
     const struct mu_votes *votes = trial->audit->facts.votes;
 
+    if (trial->outcome->resets.count > 0) {
+        return mu_text_make(trial->arena, "if %s fails, then %s",
+                            snapshot->status->nodes[trial->lost[0]].name,
+                            trial->outcome->resets.text);
+    }
     if (trial->lost_count >= trial->audit->members) {
         return "no other node is online";
     }
@@ -411,7 +411,7 @@ event_happen(struct trial *trial, struct mu_audit_event event)
     switch (event.kind) {
     case MU_AUDIT_NODE:
     case MU_AUDIT_PAIR:
-        next = nodes_lose(trial);
+        next = nodes_crash(trial);
         break;
     case MU_AUDIT_RESOURCE:
         place = place_of(audit, event.first);
@@ -424,6 +424,8 @@ event_happen(struct trial *trial, struct mu_audit_event event)
             mu_inject_node_standby(trial->arena, trial->snapshot, event.first);
         break;
     case MU_AUDIT_DEVICE:
+    case MU_AUDIT_ARBITER:
+    case MU_AUDIT_NETWORK:
         mu_unreachable();
     }
     next->had_quorum = true;
@@ -677,6 +679,9 @@ lost_text(struct trial *trial, uint32_t primitive)
 {
     const struct mu_snapshot *snapshot = trial->snapshot;
 
+    if (trial->outcome->resets.count > 0) {
+        return trial->outcome->resets.text;
+    }
     if (trial->lost_count > 0 && trial->lost_count >= trial->audit->members) {
         return "no other node is online";
     }
@@ -724,6 +729,44 @@ services_compare(struct trial *trial)
             part_compare(trial, i);
         }
     }
+}
+
+/* Nodes that reset for the same cause leave no majority that could recover anything. */
+static void
+resets_compare(struct trial *trial)
+{
+    const struct mu_resets *resets = &trial->outcome->resets;
+    const struct mu_plan *plan = trial->audit->plan;
+
+    tally_init(trial->arena, trial->snapshot->config, &trial->tally);
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *place = &plan->after[i];
+        bool is_kept = is_up(trial->snapshot, place);
+
+        for (uint32_t k = 0; is_kept && k < resets->count; k++) {
+            is_kept = resets->nodes[k] != place->node;
+        }
+        if (is_kept) {
+            trial->tally.running[place->primitive]++;
+            trial->tally.promoted[place->primitive] += place->role == MU_ROLE_PROMOTED;
+        }
+    }
+    services_compare(trial);
+}
+
+static void
+arbiter_fail(struct trial *trial, uint32_t arbiter)
+{
+    struct mu_resets *resets = &trial->outcome->resets;
+
+    *resets = mu_resets_follow(trial->arena, trial->leases, trial->snapshot, trial->audit->plan,
+                               arbiter);
+    if (resets->count > 0) {
+        resets_compare(trial);
+        return;
+    }
+    fencing_compare(trial, &(struct mu_fenceable){trial->snapshot, resets->leases, NULL, false},
+                    "the node can no longer be fenced by lease");
 }
 
 /* Ids are unique: this is a total order. */
@@ -778,6 +821,7 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
     struct trial trial = {.arena = arena,
                           .audit = audit,
                           .snapshot = audit->snapshot,
+                          .leases = audit->leases,
                           .unfenceable = MU_PLAN_NONE,
                           .lost = lost,
                           .lost_count = count,
@@ -787,6 +831,12 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
     outcome->has_quorum = audit->snapshot->is_quorate;
     if (event.kind == MU_AUDIT_DEVICE) {
         device_fail(&trial, event.first);
+    } else if (event.kind == MU_AUDIT_ARBITER) {
+        arbiter_fail(&trial, event.first);
+    } else if (event.kind == MU_AUDIT_NETWORK) {
+        outcome->resets = mu_resets_isolate(arena, audit->leases, audit->plan);
+        outcome->has_quorum = false;
+        resets_compare(&trial);
     } else {
         event_happen(&trial, event);
         outcome->cause = count > 0 ? recovery_fault(&trial) : NULL;
@@ -831,6 +881,7 @@ mu_audit_cmp(const struct mu_audit_outcome *left,
 {
     const int64_t keys[][2] = {
         {right->level, left->level},
+        {left->event.kind == MU_AUDIT_NETWORK, right->event.kind == MU_AUDIT_NETWORK},
         {left->event.kind == MU_AUDIT_PAIR, right->event.kind == MU_AUDIT_PAIR},
         {right->lost_count, left->lost_count},
         {right->degraded_count, left->degraded_count},
@@ -870,6 +921,17 @@ node_name(const struct mu_audit *audit, uint32_t node)
     return audit->snapshot->status->nodes[node].name;
 }
 
+static const char *
+network_text(struct mu_arena *arena, const struct mu_leases *leases)
+{
+    int64_t outage_ms = mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms;
+
+    return mu_text_make(arena, "the whole network%s for more than %s",
+                        leases->terms->disks_count > 0 ? " and the SBD disks fail" : " fails",
+                        outage_ms > 0 ? mu_seconds_format(arena, outage_ms)
+                                      : "self-fencing-outage");
+}
+
 const char *
 mu_audit_event_text(struct mu_arena *arena, const struct mu_audit *audit,
                     struct mu_audit_event event)
@@ -893,6 +955,10 @@ mu_audit_event_text(struct mu_arena *arena, const struct mu_audit *audit,
     case MU_AUDIT_MAINTENANCE:
         return mu_text_make(arena, "node %s is put in standby",
                             node_name(audit, event.first));
+    case MU_AUDIT_ARBITER:
+        return mu_text_make(arena, "%s fails", audit->leases->arbiters[event.first].title);
+    case MU_AUDIT_NETWORK:
+        return network_text(arena, audit->leases);
     }
     mu_unreachable();
 }

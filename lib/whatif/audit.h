@@ -7,8 +7,9 @@
  * Lets each thing happen that may happen to a cluster at rest, one at a time
  * and nodes also two at a time, has the scheduler answer it, and compares what
  * runs in the end with what ran before. The scheduler believes that fencing
- * always works; here a node that no device knows stays unfenced, and what must
- * wait for that never starts.
+ * always works; here a node that nothing can fence stays unfenced, and what must
+ * wait for that never starts. Nodes that reset themselves for lack of a lease are
+ * lost with those that fail.
  *
  * Votes, results of fence checks and state disks are the caller's facts.
  *
@@ -18,11 +19,12 @@
 #include "model/votes.h"
 #include "sched/plan.h"
 #include "whatif/rebalance.h"
+#include "whatif/resets.h"
 
 /* What is known to be wrong with a node. Either text may be null. */
 struct mu_audit_fault {
     const char *node;
-    const char *fencing; /* Why it cannot be fenced. */
+    const char *fencing; /* Why its fence devices cannot fence it. */
     const char *disk;    /* Why it cannot write its state. */
 };
 
@@ -39,11 +41,13 @@ enum mu_audit_kind {
     MU_AUDIT_RESOURCE,    /* A resource breaks and must leave its node. */
     MU_AUDIT_DEVICE,      /* A fence device does not work. */
     MU_AUDIT_MAINTENANCE, /* A node is in standby, to be worked on. */
+    MU_AUDIT_ARBITER,     /* The witness or an SBD disk fails. */
+    MU_AUDIT_NETWORK,     /* No node reaches a voter or a disk until its lease expires. */
 };
 
 struct mu_audit_event {
     enum mu_audit_kind kind;
-    uint32_t first;  /* Index into status->nodes or config->resources. */
+    uint32_t first;  /* Index into status->nodes, config->resources or leases->arbiters. */
     uint32_t second; /* The other node of a pair. */
 };
 
@@ -72,6 +76,7 @@ struct mu_audit_outcome {
     const struct mu_audit_loss *losses; /* The lost ones first. */
     uint32_t losses_count;
     struct mu_shifts shifts; /* A lost node: what moves on the others. */
+    struct mu_resets resets; /* The nodes that reset themselves as a result. */
 };
 
 /* How much of each primitive runs, by index into config->resources. */
@@ -85,6 +90,7 @@ struct mu_audit {
     const struct mu_plan *plan;         /* The one that changes nothing. */
     const struct mu_plan *first_plan;   /* For the snapshot as it was given. */
     struct mu_audit_facts facts;        /* 'votes' is never null. */
+    const struct mu_leases *leases;     /* Null: self-fencing is off. */
     struct mu_audit_tally tally;
     const struct mu_audit_event *events; /* By kind, then in the order of the
                                             configuration. */
@@ -137,12 +143,5 @@ const char *mu_audit_event_text(struct mu_arena *arena,
 const char *mu_audit_figure(struct mu_arena *arena,
                             const struct mu_audit *audit,
                             const enum mu_audit_level *levels);
-
-/* Tells whether something can fence the node: a device, a level of the
- * topology, or its own watchdog. 'broken' tells by configured resource which
- * devices do not work; null: all do. */
-bool mu_audit_is_fenceable(struct mu_arena *arena,
-                           const struct mu_snapshot *snapshot, uint32_t node,
-                           const bool *broken);
 
 #endif /* MU_WHATIF_AUDIT_H */

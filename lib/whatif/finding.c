@@ -14,6 +14,7 @@
 #include "model/pace.h"
 #include "model/params.h"
 #include "whatif/audit.h"
+#include "whatif/fenceable.h"
 #include "whatif/rebalance.h"
 
 static const char *
@@ -60,6 +61,7 @@ mu_finding_look(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         }
     }
     view.addresses = addresses;
+    view.leases = mu_leases_make(arena, snapshot, NULL);
     return view;
 }
 
@@ -87,10 +89,12 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
     const struct mu_status *status = view->snapshot->status;
     const struct mu_params_context context = {.config = config,
                                               .now_ms = view->snapshot->now_ms};
+    const struct mu_fenceable means = {.snapshot = view->snapshot};
 
     if (!config->options.fencing_enabled) {
         mu_finding_add(findings, MU_RISK_HIGH, "stonith-enabled",
-                       "configure a fence device and set fencing-enabled=true",
+                       "configure a fence device or set self-fencing=true, and set "
+                       "fencing-enabled=true",
                        "fencing is disabled: an unreachable node can keep "
                        "writing to shared data (split brain)");
         return;
@@ -99,8 +103,9 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
         const char *node = status->nodes[n].name;
         enum mu_device_cover cover;
 
-        if (status->nodes[n].is_remote ||
-            mu_audit_is_fenceable(findings->arena, view->snapshot, n, NULL)) {
+        /* See finding_lease.c for the nodes that self-fencing covers. */
+        if (status->nodes[n].is_remote || (view->leases && view->leases->nodes[n].is_covered) ||
+            mu_fenceable_test(&means, n, findings->arena)) {
             continue;
         }
         cover = mu_device_cover(findings->arena, &context, node);
@@ -112,8 +117,8 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
             : cover == MU_DEVICE_MISSES
                 ? "add the node to pcmk_host_list or pcmk_host_map of a fence "
                   "device"
-                : "configure a fence device; run \"muster ra list stonith\" to "
-                  "list the agents",
+                : "configure a fence device (\"muster ra list stonith\" lists the "
+                  "agents), or run: muster configure property self-fencing=true",
             "%s: if the node fails, its resources are not recovered",
             cover == MU_DEVICE_KNOWS
                 ? "every fencing level of this node contains a device that "
@@ -143,7 +148,9 @@ delay_of(const struct mu_finding_view *view, struct mu_arena *arena, const char 
         int64_t base_ms;
         int64_t max_ms;
 
-        if (!mu_device_is_enabled(config, i) || !mu_device_knows(arena, &context, node, NULL)) {
+        /* Of two nodes that fence each other by lease, the third voter admits only one. */
+        if (!mu_device_is_enabled(config, i) || mu_lease_is_device(config, i) ||
+            !mu_device_knows(arena, &context, node, NULL)) {
             continue;
         }
         base_ms = mu_device_delay_ms(arena, &context, "pcmk_delay_base", node);

@@ -16,6 +16,7 @@
 #include "base/vec.h"
 #include "model/snapshot.h"
 #include "sched/plan.h"
+#include "whatif/leases.h"
 
 enum mu_risk {
     MU_RISK_HIGH,   /* A failover will fail, or data is in danger. */
@@ -108,6 +109,7 @@ struct mu_finding_view {
     const char *const *addresses; /* Which IP address a resource brings; as
                                      many as resources, null for most. */
     const struct mu_machine_quorum *quorum; /* Of any machine; null: unknown. */
+    const struct mu_leases *leases;         /* Null: self-fencing is off. */
     bool lacks_quorum; /* The running cluster has no quorum; false for a file. */
 };
 

@@ -166,6 +166,17 @@ nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
     return first || search->online_count > 0 ? first : "no node is online";
 }
 
+static const char *
+proviso_of(const struct mu_audit *audit)
+{
+    if (!audit->snapshot->config->options.fencing_enabled) {
+        return ", but not a network split";
+    }
+    return audit->leases && audit->leases->is_assumed
+               ? " if the nodes are armed, which is unknown"
+               : "";
+}
+
 const char *
 mu_verdict_text_none(struct mu_arena *arena, const char *cause)
 {
@@ -199,9 +210,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
               : mu_text_make(arena, "tolerates %u node failure%s%s",
                              verdict->tolerates,
                              verdict->tolerates == 1 ? "" : "s",
-                             audit->snapshot->config->options.fencing_enabled
-                                 ? ""
-                                 : ", but not a network split");
+                             proviso_of(audit));
     return verdict;
 }
 

@@ -60,9 +60,8 @@ level_word(enum mu_audit_level level)
     return words[level];
 }
 
-static json_t *
-row_make(const struct mu_audit *audit, const struct mu_audit_outcome *outcome,
-         struct mu_arena *arena)
+static const char *
+kind_word(const struct mu_audit *audit, struct mu_audit_event event)
 {
     static const char *const kinds[] = {
         [MU_AUDIT_NODE] = "node",
@@ -70,24 +69,59 @@ row_make(const struct mu_audit *audit, const struct mu_audit_outcome *outcome,
         [MU_AUDIT_RESOURCE] = "resource",
         [MU_AUDIT_DEVICE] = "fence_device",
         [MU_AUDIT_MAINTENANCE] = "maintenance",
+        [MU_AUDIT_ARBITER] = "sbd_disk",
+        [MU_AUDIT_NETWORK] = "network",
     };
-    const struct mu_audit_event event = outcome->event;
-    bool is_of_nodes = event.kind != MU_AUDIT_RESOURCE &&
-                       event.kind != MU_AUDIT_DEVICE;
+
+    return event.kind == MU_AUDIT_ARBITER && audit->leases->arbiters[event.first].is_witness
+               ? "witness"
+               : kinds[event.kind];
+}
+
+static json_t *
+about_make(const struct mu_audit *audit, struct mu_audit_event event)
+{
     const struct mu_status_node *nodes = audit->snapshot->status->nodes;
-    json_t *about = json_array();
+
+    switch (event.kind) {
+    case MU_AUDIT_NODE:
+    case MU_AUDIT_MAINTENANCE:
+        return json_pack("[s]", nodes[event.first].name);
+    case MU_AUDIT_PAIR:
+        return json_pack("[s, s]", nodes[event.first].name, nodes[event.second].name);
+    case MU_AUDIT_RESOURCE:
+    case MU_AUDIT_DEVICE:
+        return json_pack("[s]", audit->snapshot->config->resources[event.first].id);
+    case MU_AUDIT_ARBITER:
+        return json_pack("[s]", audit->leases->arbiters[event.first].address);
+    case MU_AUDIT_NETWORK:
+        break;
+    }
+    return json_array();
+}
+
+/* Returns null if self-fencing is off. */
+static json_t *
+resets_make(const struct mu_audit *audit, const struct mu_resets *resets)
+{
+    json_t *names = audit->leases ? json_array() : NULL;
+
+    for (uint32_t i = 0; i < resets->count; i++) {
+        (void)json_array_append_new(
+            names, json_string(audit->snapshot->status->nodes[resets->nodes[i]].name));
+    }
+    return names;
+}
+
+static json_t *
+row_make(const struct mu_audit *audit, const struct mu_audit_outcome *outcome,
+         struct mu_arena *arena)
+{
+    const struct mu_audit_event event = outcome->event;
+    const struct mu_status_node *nodes = audit->snapshot->status->nodes;
     json_t *losses = json_array();
     json_t *shifts = json_array();
 
-    (void)json_array_append_new(
-        about, json_string(
-                   is_of_nodes
-                       ? nodes[event.first].name
-                       : audit->snapshot->config->resources[event.first].id));
-    if (event.second != MU_PLAN_NONE) {
-        (void)json_array_append_new(about,
-                                    json_string(nodes[event.second].name));
-    }
     for (uint32_t i = 0; i < outcome->losses_count; i++) {
         const struct mu_audit_loss *loss = &outcome->losses[i];
 
@@ -107,13 +141,14 @@ row_make(const struct mu_audit *audit, const struct mu_audit_outcome *outcome,
                               (int)shift->stickiness));
     }
     return json_pack(
-        "{s:s, s:o, s:s, s:s, s:b, s:i, s:i, s:i, s:o, s:o, s:s?, s:s?}", "kind",
-        kinds[event.kind], "about", about, "event",
+        "{s:s, s:o, s:s, s:s, s:b, s:i, s:i, s:i, s:o, s:o, s:s?, s:s?, s:o*}", "kind",
+        kind_word(audit, event), "about", about_make(audit, event), "event",
         mu_audit_event_text(arena, audit, event), "level",
         level_word(outcome->level), "quorum", outcome->has_quorum, "lost",
         (int)outcome->lost_count, "degraded", (int)outcome->degraded_count,
         "moved", (int)outcome->moved_count, "losses", losses, "shifts", shifts,
-        "advice", mu_audit_advice(arena, outcome), "cause", outcome->cause);
+        "advice", mu_audit_advice(arena, outcome), "cause", outcome->cause, "resets",
+        resets_make(audit, &outcome->resets));
 }
 
 /* Every 'share[1]'th event, from 'share[0]' on. */

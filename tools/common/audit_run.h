@@ -17,7 +17,8 @@
 enum {
     MU_AUDIT_RUN_NODES = 1 << MU_AUDIT_NODE | 1 << MU_AUDIT_PAIR,
     MU_AUDIT_RUN_ALL = MU_AUDIT_RUN_NODES | 1 << MU_AUDIT_RESOURCE |
-                       1 << MU_AUDIT_DEVICE | 1 << MU_AUDIT_MAINTENANCE,
+                       1 << MU_AUDIT_DEVICE | 1 << MU_AUDIT_MAINTENANCE |
+                       1 << MU_AUDIT_ARBITER | 1 << MU_AUDIT_NETWORK,
 };
 
 struct mu_audit_run {

@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "tools/common/field.h"
 #include "tools/common/override_text.h"
+#include "tools/common/self_fencing_text.h"
 #include "tools/common/table.h"
 
 enum {
@@ -210,6 +211,19 @@ write_header(const struct page *page)
     mu_text_buffer_append(page->text, "\n", 1);
 }
 
+static void
+write_self_fencing(const struct page *page)
+{
+    static const char label[] = "  self-fencing: ";
+    const char *summary = mu_self_fencing_text_summarize(page->status, page->text->arena);
+
+    if (summary) {
+        mu_text_buffer_add(page->text, "%s", label);
+        mu_table_wrap(summary, sizeof(label) - 1, 4, page->view->width, page->text);
+        mu_text_buffer_append(page->text, "\n", 1);
+    }
+}
+
 /* "web on n1, n2" where several nodes have it; "web, db, ip and 7 more" where
  * several things have it and no node in particular. */
 static const char *
@@ -363,7 +377,6 @@ node_note(const struct page *page, const json_t *node)
         const json_t *one = json_array_get(fencing, i - 1);
         const char *target = mu_field_text(one, "target");
         const char *state = mu_field_text(one, "state");
-        const char *device = mu_field_text(one, "device");
         const char *when = age_of(page, time_of(one, "ended"));
         bool is_back;
 
@@ -384,12 +397,8 @@ node_note(const struct page *page, const json_t *node)
                            : strcmp(state, "running") == 0 ? "being fenced"
                                                            : "fencing failed");
         mu_text_buffer_add(&note, "%s%s", when ? " " : "", when ? when : "");
-        mu_text_buffer_add(&note, "%s%s%s",
-                           when && !page->view->is_utc ? " ago" : "",
-                           !device                                    ? ""
-                           : mu_muster_status_is_confirmation(device) ? ": "
-                                                                      : " with device ",
-                           device ? device : "");
+        mu_text_buffer_add(&note, "%s%s", when && !page->view->is_utc ? " ago" : "",
+                           mu_self_fencing_text_means(one, note.arena));
         if (mu_field_text(one, "cause")) {
             mu_text_buffer_add(&note, " (%s)", mu_field_text(one, "cause"));
         }
@@ -836,6 +845,7 @@ mu_muster_status_render(const json_t *status,
     page.now_ms = time_of(status, "now");
     if (!view->is_quiet) {
         write_header(&page);
+        write_self_fencing(&page);
     }
     write_problems(&page);
     if (!view->is_quiet) {

@@ -198,7 +198,7 @@ write_event(struct report *report, uint32_t index)
         separator = ", ";
     }
     if (outcome->degraded_count > 0 &&
-        outcome->event.kind != MU_AUDIT_DEVICE) {
+        outcome->event.kind != MU_AUDIT_DEVICE && outcome->event.kind != MU_AUDIT_ARBITER) {
         mu_text_buffer_add(&report->text, "%s%s%u degraded",
                            outcome->lost_count > 0 ? "" : ":", separator,
                            outcome->degraded_count);

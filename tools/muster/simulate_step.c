@@ -11,6 +11,7 @@
 #include "tools/muster/simulate.h"
 #include "whatif/audit.h"
 #include "whatif/downtime.h"
+#include "whatif/fenceable.h"
 #include "whatif/inject.h"
 
 /* Plans until nothing is to be done: the first one may only look where things
@@ -44,18 +45,22 @@ fence_obstacle(const struct mu_simulation *simulation, uint32_t node)
 {
     struct mu_arena *arena = &simulation->tool->arena;
     const char *name = simulation->snapshot->status->nodes[node].name;
+    const struct mu_leases *leases =
+        mu_leases_make(arena, simulation->snapshot, simulation->facts.votes);
+    const struct mu_fenceable means = {simulation->snapshot, leases, simulation->broken, false};
+    const char *fault = NULL;
+    const char *cause;
 
-    if (!mu_audit_is_fenceable(arena, simulation->snapshot, node, simulation->broken)) {
+    if (!(leases && leases->nodes[node].is_covered) && !mu_fenceable_test(&means, node, arena)) {
         return mu_text_make(arena, "no working device can fence node %s", name);
     }
     for (uint32_t i = 0; i < simulation->facts.faults_count; i++) {
-        const struct mu_audit_fault *fault = &simulation->facts.faults[i];
-
-        if (fault->fencing && strcmp(fault->node, name) == 0) {
-            return mu_text_make(arena, "%s cannot be fenced: %s", name, fault->fencing);
+        if (strcmp(simulation->facts.faults[i].node, name) == 0) {
+            fault = simulation->facts.faults[i].fencing;
         }
     }
-    return NULL;
+    cause = mu_fenceable_explain(&means, node, fault, "its fence devices do not work", arena);
+    return cause ? mu_text_make(arena, "%s cannot be fenced: %s", name, cause) : NULL;
 }
 
 /* Why actions cannot be done: what waits for the fencing of a node that nothing

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "tools/common/field.h"
 #include "tools/common/muster_status.h"
+#include "tools/common/self_fencing_text.h"
 #include "tools/muster/top_action.h"
 
 enum {
@@ -83,6 +84,7 @@ add_header(struct screen *screen)
     const char *health = mu_field_text(status, "health");
     const char *name = mu_field_text(cluster, "name");
     const char *coordinator = mu_field_text(cluster, "coordinator");
+    const char *armed = mu_self_fencing_text_count(status, screen->arena);
     size_t problems = json_array_size(json_object_get(status, "problems"));
     struct mu_text_buffer text;
 
@@ -104,6 +106,9 @@ add_header(struct screen *screen)
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_text_buffer_add(&text, "   fencing disabled");
+    }
+    if (armed) {
+        mu_text_buffer_add(&text, "   self-fencing: %s", armed);
     }
     if (coordinator) {
         mu_text_buffer_add(&text, "   coordinator %s", coordinator);

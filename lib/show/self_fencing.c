@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/self_fencing.h"
+
+#include <string.h>
+
+#include "base/seconds.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "show/show.h"
+
+static const char subject[] = "self-fencing";
+
+/* Returns null for an empty text. */
+static const char *
+clean(const char *text, struct mu_arena *arena)
+{
+    return text && *text ? mu_show_clean(mu_arena_strdup(arena, text)) : NULL;
+}
+
+static json_t *
+ms_build(int64_t ms)
+{
+    return ms > 0 ? json_integer(ms) : json_null();
+}
+
+static json_t *
+arbiter_build(const struct mu_leases *leases, const struct mu_leases_arbiter *arbiter,
+              struct mu_arena *arena)
+{
+    const struct mu_leases_absence absence = mu_leases_find_absence(leases, arbiter->key, arena);
+
+    return json_pack("{s:s?, s:o, s:s?}", arbiter->is_witness ? "address" : "path",
+                     clean(arbiter->address, arena), "granting",
+                     arbiter->is_known ? json_boolean(!absence.nodes) : json_null(), "problem",
+                     clean(absence.cause, arena));
+}
+
+json_t *
+mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
+{
+    struct mu_leases_times times;
+    json_t *witness = NULL;
+    json_t *disks;
+    int online = 0;
+    int armed = 0;
+    int unknown = 0;
+
+    if (!leases) {
+        return json_null();
+    }
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        const struct mu_leases_node *node = &leases->nodes[i];
+
+        if (node->is_member && node->is_covered) {
+            online++;
+            armed += node->status.state > MU_LEASE_UNARMED;
+            unknown += node->status.state == MU_LEASE_UNKNOWN;
+        }
+    }
+    disks = json_array();
+    for (uint32_t i = 0; i < leases->arbiters_count; i++) {
+        json_t *one = arbiter_build(leases, &leases->arbiters[i], arena);
+
+        if (leases->arbiters[i].is_witness) {
+            witness = one;
+        } else {
+            (void)json_array_append_new(disks, one);
+        }
+    }
+    times = mu_leases_get_times(leases, MU_CONFIG_NONE);
+    return json_pack("{s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online, "armed", armed,
+                     "unknown", unknown, "failover_ms", ms_build(times.failover_ms), "outage_ms",
+                     ms_build(times.outage_ms), "witness", witness, "disks", disks);
+}
+
+json_t *
+mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+{
+    const struct mu_lease_status *status;
+    json_t *missing;
+
+    /* The report of a node that has left cleanly is kept, but is no longer true. */
+    if (!leases || node == MU_CONFIG_NONE || !leases->nodes[node].is_covered ||
+        leases->snapshot->status->nodes[node].expected == MU_EXPECTED_DOWN) {
+        return json_null();
+    }
+    status = &leases->nodes[node].status;
+    missing = json_array();
+    for (const char *line = status->missing; *(line += strspn(line, "\n"));) {
+        size_t length = strcspn(line, "\n");
+
+        (void)json_array_append_new(
+            missing, json_string(mu_show_clean(mu_arena_strndup(arena, line, length))));
+        line += length;
+    }
+    return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?}", "state",
+                     mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),
+                     "wait_ms", ms_build(status->wait_ms), "problem", clean(status->problem, arena),
+                     "missing", missing, "watchdog", clean(status->watchdog, arena), "last_reset",
+                     clean(status->last_reset, arena), "last_test",
+                     clean(status->last_test, arena));
+}
+
+static const char *
+consequence_of(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
+{
+    if (is_fenceable) {
+        return "until then, only a fence device can fence the node";
+    }
+    return leases->nodes[node].status.state == MU_LEASE_UNKNOWN
+               ? "a node normally reports within seconds, once all nodes run a version with "
+                 "self-fencing; until then, its resources might not be recovered if it fails"
+               : "until then, the node's resources are not recovered if it fails; for details, "
+                 "run: muster check";
+}
+
+struct mu_hazard
+mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool is_fenceable,
+                           struct mu_arena *arena)
+{
+    struct mu_hazard hazard = {.what = subject, .is_of_lease = true};
+    const struct mu_lease_status *status;
+    const char *fault;
+
+    if (!leases || !leases->nodes[node].is_covered) {
+        return hazard;
+    }
+    status = &leases->nodes[node].status;
+    hazard.node = leases->snapshot->status->nodes[node].name;
+    fault = mu_leases_explain(leases, node, arena);
+    if (status->state == MU_LEASE_LAPSED) {
+        hazard.text = mu_text_make(arena, "the node has no lease and cannot run resources%s%s",
+                                   *status->problem ? ": " : "", status->problem);
+        hazard.remedy = "the node runs resources again as soon as it has a lease";
+    } else if (fault && !leases->nodes[node].is_bound && mu_leases_is_alone(leases, node)) {
+        hazard.is_intended = true;
+        hazard.text = "not armed, because no other node is online to take over";
+        hazard.remedy = "the node is armed when enough nodes have joined";
+    } else if (fault) {
+        hazard.text = mu_text_make(arena, "the node cannot be fenced by lease: %s", fault);
+        hazard.remedy = consequence_of(leases, node, is_fenceable);
+    }
+    return hazard;
+}
+
+static struct mu_hazard
+arbiter_hazard(const struct mu_leases_arbiter *arbiter, struct mu_leases_absence absence,
+               struct mu_arena *arena)
+{
+    return (struct mu_hazard){
+        .what = arbiter->title,
+        .text = mu_text_make(arena, "grants no lease to %s: %s", absence.nodes, absence.cause),
+        .remedy = arbiter->is_witness
+                      ? "check the network and the firewall; on the witness, check the output of "
+                        "\"systemctl status muster-witness\""
+                      : "check the storage paths of these nodes; to read the disk, run: muster "
+                        "fence disk list",
+        .is_of_lease = true};
+}
+
+struct mu_hazard_list
+mu_self_fencing_list_missing(const struct mu_leases *leases, struct mu_arena *arena)
+{
+    MU_VEC(struct mu_hazard) list = {0};
+
+    for (uint32_t i = 0; leases && i < leases->arbiters_count; i++) {
+        const struct mu_leases_arbiter *one = &leases->arbiters[i];
+        const struct mu_leases_absence absence = mu_leases_find_absence(leases, one->key, arena);
+
+        if (absence.nodes) {
+            *mu_vec_add(arena, &list) = arbiter_hazard(one, absence, arena);
+        }
+    }
+    /* A node that is offline is a problem of its own. */
+    for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
+        const char *name = leases->snapshot->status->nodes[i].name;
+        const struct mu_leases_absence absence = mu_leases_find_absence(leases, name, arena);
+
+        if (absence.nodes && leases->nodes[i].is_member) {
+            *mu_vec_add(arena, &list) = (struct mu_hazard){
+                .what = "muster-guard",
+                .node = name,
+                .text = mu_text_make(arena, "grants no lease to %s: %s", absence.nodes,
+                                     absence.cause),
+                .remedy = "on that node, check the firewall and the output of \"systemctl status "
+                          "muster-guard\"",
+                .is_of_lease = true};
+        }
+    }
+    return (struct mu_hazard_list){list.items, (uint32_t)list.count};
+}
+
+const char *
+mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target,
+                              struct mu_arena *arena)
+{
+    for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
+        int64_t wait_ms;
+
+        if (!mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, target) ||
+            !leases->nodes[i].is_covered || leases->nodes[i].status.state == MU_LEASE_UNARMED) {
+            continue;
+        }
+        wait_ms = mu_leases_get_times(leases, i).failover_ms;
+        return wait_ms == 0 ? "the expiry of its lease"
+                            : mu_text_make(arena, "the expiry of its lease, %s after its last grant",
+                                           mu_seconds_format(arena, wait_ms));
+    }
+    return NULL;
+}

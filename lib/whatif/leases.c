@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/leases.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+static const char witness_key[] = "witness";
+
+/* Returns the rest of the line that begins with "KEY: ", or null. */
+static const char *
+missing_find(const char *missing, const char *key)
+{
+    size_t length = strlen(key);
+
+    for (const char *line = missing; *line; line += strcspn(line, "\n"), line += *line == '\n') {
+        if (strncmp(line, key, length) == 0 && strncmp(line + length, ": ", 2) == 0) {
+            return line + length + 2;
+        }
+    }
+    return NULL;
+}
+
+/* Corosync reports no votes for an absent node, so those nodes share what is still expected. */
+static struct mu_votes
+votes_complete(struct mu_arena *arena, const struct mu_votes *known)
+{
+    struct mu_votes votes = *known;
+    struct mu_votes_node *nodes = mu_arena_new(arena, struct mu_votes_node, votes.nodes_count + 1);
+    struct mu_votes_node *absent = NULL;
+    uint32_t total = votes.device.votes;
+
+    for (uint32_t i = 0; i < votes.nodes_count; i++) {
+        nodes[i] = known->nodes[i];
+        if (!nodes[i].is_member && nodes[i].votes == 0) {
+            nodes[i].votes = 1;
+            absent = &nodes[i];
+        }
+        total += nodes[i].votes;
+    }
+    if (absent && votes.expected > total) {
+        absent->votes += votes.expected - total;
+    }
+    votes.nodes = nodes;
+    return votes;
+}
+
+static struct mu_guard_terms *
+terms_make(struct mu_arena *arena, const struct mu_votes *votes, bool has_witness)
+{
+    struct mu_guard_terms *terms = mu_arena_new(arena, struct mu_guard_terms, 1);
+
+    for (uint32_t i = 0; i < votes->nodes_count && i < MU_MEMBERS_COUNT_MAX; i++) {
+        terms->voters[i].id = votes->nodes[i].id;
+        terms->voters[i].weight = mu_votes_lease_weight(votes, i, has_witness);
+        terms->voters_count++;
+    }
+    if (has_witness) {
+        terms->voters[terms->voters_count].id = MU_GUARD_WITNESS_ID;
+        terms->voters[terms->voters_count++].weight = MU_VOTES_WITNESS_WEIGHT;
+    }
+    return terms;
+}
+
+static void
+disk_add(struct mu_leases *leases, const char *path, struct mu_arena *arena)
+{
+    if (leases->arbiters_count < MU_LEASE_DISKS_MAX + (leases->policy.witness != NULL)) {
+        leases->arbiters[leases->arbiters_count++] = (struct mu_leases_arbiter){
+            .key = path, .address = path, .title = mu_text_make(arena, "SBD disk %s", path)};
+    }
+}
+
+/* Disks that only the nodes' SBD settings name are known from the first report that has any. */
+static void
+disks_add(struct mu_leases *leases, struct mu_arena *arena)
+{
+    const char *list = "";
+
+    for (uint32_t i = 0; i < leases->policy.disks_count; i++) {
+        disk_add(leases, leases->policy.disks[i], arena);
+    }
+    for (uint32_t i = 0;
+         leases->policy.disks_count == 0 && !*list && i < leases->snapshot->status->nodes_count;
+         i++) {
+        list = leases->nodes[i].is_member ? leases->nodes[i].status.disks : "";
+    }
+    if (!*list && leases->policy.disks_count == 0 && leases->is_assumed &&
+        leases->policy.disk_device != MU_CONFIG_NONE) {
+        list = "SBD_DEVICE";
+    }
+    while (*(list += strspn(list, "\n"))) {
+        size_t length = strcspn(list, "\n");
+
+        disk_add(leases, mu_arena_strndup(arena, list, length), arena);
+        list += length;
+    }
+}
+
+static void
+arbiters_add(struct mu_leases *leases, struct mu_arena *arena)
+{
+    bool is_known = false;
+
+    if (leases->policy.witness) {
+        leases->arbiters[leases->arbiters_count++] = (struct mu_leases_arbiter){
+            .key = witness_key,
+            .address = leases->policy.witness,
+            .title = mu_text_make(arena, "witness %s", leases->policy.witness),
+            .is_witness = true};
+    }
+    disks_add(leases, arena);
+    /* An unarmed node that misses nothing might have no guard at all. */
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        const struct mu_leases_node *node = &leases->nodes[i];
+
+        is_known |= node->is_member && (node->is_bound || *node->status.missing);
+    }
+    for (uint32_t i = 0; i < leases->arbiters_count; i++) {
+        leases->arbiters[i].is_known = is_known;
+    }
+}
+
+static struct mu_leases_node
+node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const struct mu_votes *votes,
+          uint32_t index)
+{
+    const struct mu_status_node *node = &snapshot->status->nodes[index];
+    const struct mu_params_context context = {
+        .config = snapshot->config, .node = node, .now_ms = snapshot->now_ms};
+    struct mu_leases_node result = {.status = mu_lease_read_status(node),
+                                    .voter = mu_votes_find(votes, node->name),
+                                    .is_member = node->is_member && node->join == MU_JOIN_MEMBER};
+
+    result.voter = result.voter < MU_MEMBERS_COUNT_MAX ? result.voter : MU_CONFIG_NONE;
+    result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers(arena, &context);
+    result.is_bound = result.status.state > MU_LEASE_UNARMED;
+    return result;
+}
+
+struct mu_leases *
+mu_leases_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+               const struct mu_votes *votes)
+{
+    const struct mu_lease_policy policy =
+        mu_lease_read_policy(arena, snapshot->config, snapshot->now_ms);
+    uint32_t count = snapshot->status->nodes_count;
+    struct mu_leases_node *nodes;
+    struct mu_guard_terms *terms;
+    struct mu_leases *leases;
+    struct mu_votes all;
+
+    if (!policy.is_on) {
+        return NULL;
+    }
+    all = votes_complete(arena, votes ? votes : mu_votes_assume(arena, snapshot->status));
+    nodes = mu_arena_new(arena, struct mu_leases_node, (size_t)count + 1);
+    terms = terms_make(arena, &all, policy.witness != NULL);
+    leases = mu_arena_new(arena, struct mu_leases, 1);
+    *leases = (struct mu_leases){.snapshot = snapshot,
+                                 .policy = policy,
+                                 .terms = terms,
+                                 .nodes = nodes,
+                                 .failed = MU_CONFIG_NONE,
+                                 .is_assumed = !votes};
+    for (uint32_t i = 0; i < count; i++) {
+        nodes[i] = node_read(arena, snapshot, &all, i);
+        leases->is_assumed &= nodes[i].status.state == MU_LEASE_UNKNOWN;
+    }
+    arbiters_add(leases, arena);
+    terms->disks_count = leases->arbiters_count - (policy.witness != NULL);
+    for (uint32_t i = 0; leases->is_assumed && i < count; i++) {
+        nodes[i].is_bound = nodes[i].is_covered && mu_guard_has_third_voter(terms);
+    }
+    return leases;
+}
+
+/* The voters and disks that answer. */
+struct reach {
+    bool voters[MU_GUARD_VOTERS_MAX];
+    uint32_t disks_count;
+};
+
+/* Returns what both nodes reach; they can be the same node. */
+static struct reach
+reach_of(const struct mu_leases *leases, uint32_t node, uint32_t other)
+{
+    const struct mu_status *status = leases->snapshot->status;
+    const char *first = leases->nodes[node].status.missing;
+    const char *second = leases->nodes[other].status.missing;
+    struct reach reach = {.disks_count = 0};
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const char *name = status->nodes[i].name;
+
+        if (leases->nodes[i].voter != MU_CONFIG_NONE) {
+            reach.voters[leases->nodes[i].voter] = leases->nodes[i].is_member &&
+                                                   !missing_find(first, name) &&
+                                                   !missing_find(second, name);
+        }
+    }
+    for (uint32_t i = 0; i < leases->arbiters_count; i++) {
+        const struct mu_leases_arbiter *one = &leases->arbiters[i];
+
+        if (i == leases->failed || missing_find(first, one->key) ||
+            missing_find(second, one->key)) {
+            continue;
+        }
+        reach.voters[leases->terms->voters_count - 1] |= one->is_witness;
+        reach.disks_count += !one->is_witness;
+    }
+    return reach;
+}
+
+static bool
+is_enough(const struct mu_guard_terms *terms, const struct reach *reach)
+{
+    return mu_guard_is_majority(terms, reach->voters) ||
+           (terms->disks_count > 0 && reach->disks_count >= mu_guard_disks_to_grant(terms));
+}
+
+bool
+mu_leases_is_granted(const struct mu_leases *leases, uint32_t node)
+{
+    const struct reach reach = reach_of(leases, node, node);
+
+    return is_enough(leases->terms, &reach);
+}
+
+/* The conditions are those of guard/revoker.c. */
+static const char *
+prover_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
+{
+    struct reach shared = reach_of(leases, prover, target);
+    struct reach own = reach_of(leases, prover, prover);
+
+    shared.voters[leases->nodes[target].voter] = false;
+    own.voters[leases->nodes[target].voter] = false;
+    if (!shared.voters[leases->nodes[prover].voter] ||
+        !mu_guard_is_blocking(leases->terms, shared.voters)) {
+        return "too few voters are left to confirm that its lease has expired";
+    }
+    if (shared.disks_count < mu_guard_disks_to_prove(leases->terms)) {
+        return "too few SBD disks are left to confirm that its lease has expired";
+    }
+    if (leases->nodes[prover].status.state == MU_LEASE_LAPSED ||
+        (leases->nodes[prover].is_bound && !is_enough(leases->terms, &own))) {
+        return "no other node would keep its own lease";
+    }
+    return NULL;
+}
+
+static const char *
+arming_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+{
+    const struct mu_lease_status *status = &leases->nodes[node].status;
+
+    if (status->state == MU_LEASE_UNARMED) {
+        return mu_text_make(arena, "it is not armed%s%s", *status->problem ? ": " : "",
+                            status->problem);
+    }
+    if (status->state == MU_LEASE_DEGRADED) {
+        return *status->problem ? status->problem : "the expiry of its lease cannot be confirmed";
+    }
+    if (status->state == MU_LEASE_UNKNOWN && !leases->is_assumed) {
+        return "it has not reported whether it is armed";
+    }
+    return mu_guard_has_third_voter(leases->terms)
+               ? NULL
+               : "a lease needs a third voter; add a node, a witness (self-fencing-witness) or an "
+                 "SBD disk";
+}
+
+const char *
+mu_leases_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+{
+    const char *fault = leases->nodes[node].is_covered ? arming_explain(leases, node, arena)
+                                                       : "self-fencing does not apply to it";
+
+    if (fault) {
+        return fault;
+    }
+    fault = "no other node is online";
+    for (uint32_t i = 0; fault && i < leases->snapshot->status->nodes_count; i++) {
+        if (i != node && leases->nodes[i].is_member && leases->nodes[i].voter != MU_CONFIG_NONE) {
+            fault = prover_explain(leases, i, node);
+        }
+    }
+    return fault;
+}
+
+bool
+mu_leases_is_alone(const struct mu_leases *leases, uint32_t node)
+{
+    const struct mu_status *status = leases->snapshot->status;
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (i != node && leases->nodes[i].voter != MU_CONFIG_NONE &&
+            (leases->nodes[i].is_member || status->nodes[i].expected != MU_EXPECTED_DOWN)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct mu_leases_absence
+mu_leases_find_absence(const struct mu_leases *leases, const char *key, struct mu_arena *arena)
+{
+    const struct mu_status *status = leases->snapshot->status;
+    struct mu_leases_absence absence = {0};
+    struct mu_text_buffer names;
+
+    mu_text_buffer_init(&names, arena);
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const char *cause = missing_find(leases->nodes[i].status.missing, key);
+
+        if (!cause || !leases->nodes[i].is_member) {
+            continue;
+        }
+        mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", status->nodes[i].name);
+        if (!absence.cause) {
+            absence.cause = mu_arena_strndup(arena, cause, strcspn(cause, "\n"));
+        }
+    }
+    absence.nodes = names.data;
+    return absence;
+}
+
+struct mu_leases_times
+mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
+{
+    struct mu_leases_times times = {0};
+
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        const struct mu_leases_node *one = &leases->nodes[i];
+        int64_t outage_ms = leases->is_assumed ? leases->policy.outage_ms : one->status.outage_ms;
+        int64_t wait_ms = leases->is_assumed ? mu_guard_wait_ms(outage_ms) : one->status.wait_ms;
+
+        if (!one->is_bound || outage_ms == 0 ||
+            (node == MU_CONFIG_NONE ? !one->is_member : node != i)) {
+            continue;
+        }
+        wait_ms = leases->policy.least_ms > wait_ms ? leases->policy.least_ms : wait_ms;
+        times.failover_ms = wait_ms > times.failover_ms ? wait_ms : times.failover_ms;
+        if (times.outage_ms == 0 || outage_ms < times.outage_ms) {
+            times.outage_ms = outage_ms;
+        }
+    }
+    return times;
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_WHATIF_LEASES_H
+#define MU_WHATIF_LEASES_H
+
+/* Leases: which nodes keep their lease, and whose expiry can be proven.
+ *
+ * Applies the arithmetic of guard/terms.h to the nodes of a snapshot and to what their guards
+ * have reported (model/lease.h). To ask what a loss would do, inject it into the snapshot first.
+ *
+ * Invariant: a voter counts only if its node is a member and no guard concerned misses it. The
+ * guard of a node that was stopped might still vote, but nothing relies on that. */
+
+#include "guard/terms.h"
+#include "model/lease.h"
+#include "model/snapshot.h"
+#include "model/votes.h"
+
+enum { MU_LEASES_ARBITERS_MAX = 1 + MU_LEASE_DISKS_MAX };
+
+struct mu_leases_node {
+    struct mu_lease_status status;
+    uint32_t voter;  /* Index into terms->voters, or MU_CONFIG_NONE. */
+    bool is_covered; /* A fencing of the node includes the lease step. */
+    bool is_member;  /* The node takes part in the cluster. */
+    bool is_bound;   /* The node may run work only under a lease. */
+};
+
+/* The witness or a disk. */
+struct mu_leases_arbiter {
+    const char *key;     /* Its name in a guard's report. */
+    const char *address; /* The witness's address, or the disk's path. */
+    const char *title;   /* "witness 192.0.2.9" or "SBD disk /dev/sdb". */
+    bool is_witness;
+    bool is_known;       /* The guard of some member reports on it. */
+};
+
+struct mu_leases {
+    const struct mu_snapshot *snapshot;
+    struct mu_lease_policy policy;
+    const struct mu_guard_terms *terms; /* Only ids, weights and the number of disks. */
+    const struct mu_leases_node *nodes; /* Indexed like status->nodes. */
+    struct mu_leases_arbiter arbiters[MU_LEASES_ARBITERS_MAX];
+    uint32_t arbiters_count;
+    uint32_t failed; /* The index of an arbiter that counts as failed, or MU_CONFIG_NONE. */
+    bool is_assumed; /* No node has reported, and all that can be armed count as armed. */
+};
+
+/* Returns the leases on 'arena', or null if self-fencing is off. 'votes' are those of a running
+ * cluster; with null they are assumed, and so is arming if no node has reported. */
+struct mu_leases *mu_leases_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                 const struct mu_votes *votes);
+
+/* Tells whether the voters and disks that are left would grant the lease of 'node'. */
+bool mu_leases_is_granted(const struct mu_leases *leases, uint32_t node);
+
+/* Returns why the other members could not fence 'node' by its lease, or null if they could. */
+const char *mu_leases_explain(const struct mu_leases *leases, uint32_t node,
+                              struct mu_arena *arena);
+
+/* Tells whether all other voting nodes are known to be down. Nothing can fence such a node, so
+ * it is disarmed on purpose. */
+bool mu_leases_is_alone(const struct mu_leases *leases, uint32_t node);
+
+struct mu_leases_absence {
+    const char *nodes; /* The members that get no grant, "n1, n2"; null if there is none. */
+    const char *cause; /* As the first of those members reports it. */
+};
+
+/* Returns which members miss the voter or disk that the reports name 'key'; on 'arena'. */
+struct mu_leases_absence mu_leases_find_absence(const struct mu_leases *leases, const char *key,
+                                                struct mu_arena *arena);
+
+struct mu_leases_times {
+    int64_t outage_ms;   /* The shortest network outage that resets an armed member. */
+    int64_t failover_ms; /* The longest time from a node's loss to the proof, at least. */
+};
+
+/* Returns the times of 'node', or of all members for MU_CONFIG_NONE; 0 where they are unknown. */
+struct mu_leases_times mu_leases_get_times(const struct mu_leases *leases, uint32_t node);
+
+#endif /* MU_WHATIF_LEASES_H */

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/resets.h"
+
+#include "base/text.h"
+#include "whatif/inject.h"
+
+/* A fence device is no work. */
+static bool
+is_holding(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
+{
+    const struct mu_config *config = leases->snapshot->config;
+
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *place = &plan->after[i];
+
+        if (place->node == node && place->role > MU_ROLE_STOPPED &&
+            (place->primitive == MU_CONFIG_NONE ||
+             config->resources[place->primitive].agent_class != MU_AGENT_FENCE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+can_reset(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
+{
+    return leases->nodes[node].is_member && leases->nodes[node].is_bound &&
+           is_holding(leases, plan, node);
+}
+
+static struct mu_resets
+resets_make(struct mu_arena *arena, const struct mu_leases *leases, const uint32_t *nodes,
+            uint32_t count)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (uint32_t i = 0; i < count; i++) {
+        mu_text_buffer_add(&text, "%s%s", i > 0 ? ", " : "",
+                           leases->snapshot->status->nodes[nodes[i]].name);
+    }
+    if (count > 0) {
+        mu_text_buffer_add(&text, count == 1 ? " loses its lease and resets itself"
+                                             : " lose their leases and reset themselves");
+    }
+    return (struct mu_resets){leases, nodes, count, text.data};
+}
+
+struct mu_resets
+mu_resets_follow(struct mu_arena *arena, const struct mu_leases *before,
+                 const struct mu_snapshot *after, const struct mu_plan *plan, uint32_t failed)
+{
+    uint32_t nodes_count = after->status->nodes_count;
+    struct mu_leases *leases = mu_arena_copy(arena, before, sizeof(*before));
+    struct mu_leases_node *nodes = mu_arena_new(arena, struct mu_leases_node, nodes_count + 1);
+    uint32_t *reset = mu_arena_new(arena, uint32_t, nodes_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < nodes_count; i++) {
+        nodes[i] = before->nodes[i];
+        nodes[i].is_member &= after->status->nodes[i].is_member;
+    }
+    leases->snapshot = after;
+    leases->nodes = nodes;
+    leases->failed = failed;
+    for (uint32_t known = UINT32_MAX; known != count;) {
+        known = count;
+        for (uint32_t i = 0; i < nodes_count; i++) {
+            if (nodes[i].is_member && !mu_leases_is_granted(leases, i) &&
+                can_reset(leases, plan, i)) {
+                nodes[i].is_member = false;
+                reset[count++] = i;
+            }
+        }
+    }
+    return resets_make(arena, leases, reset, count);
+}
+
+struct mu_resets
+mu_resets_isolate(struct mu_arena *arena, const struct mu_leases *leases,
+                  const struct mu_plan *plan)
+{
+    uint32_t nodes_count = leases->snapshot->status->nodes_count;
+    uint32_t *reset = mu_arena_new(arena, uint32_t, nodes_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < nodes_count; i++) {
+        if (can_reset(leases, plan, i)) {
+            reset[count++] = i;
+        }
+    }
+    return resets_make(arena, leases, reset, count);
+}
+
+struct mu_snapshot *
+mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
+                        struct mu_snapshot *snapshot)
+{
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_leases_node *node = &resets->leases->nodes[i];
+        struct mu_lease_status status = node->status;
+
+        if (node->is_member && node->is_bound && !mu_leases_is_granted(resets->leases, i)) {
+            status.state = MU_LEASE_LAPSED;
+            snapshot = mu_inject_attribute(arena, snapshot, i, MU_LEASE_ATTRIBUTE,
+                                           mu_lease_format(arena, &status));
+        }
+    }
+    return snapshot;
+}
