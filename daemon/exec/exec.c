@@ -155,6 +155,12 @@ mu_exec_new(const struct mu_exec_config *config, struct mu_exec **ret_exec,
 }
 
 void
+mu_exec_watchdog_set(struct mu_exec *exec, bool has_watchdog)
+{
+    exec->config.host.has_watchdog = has_watchdog;
+}
+
+void
 mu_exec_node_set(struct mu_exec *exec, const char *name, uint32_t node_id)
 {
     char *copy = strdup(name);

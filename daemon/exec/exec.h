@@ -59,6 +59,9 @@ MU_NODISCARD int mu_exec_new(const struct mu_exec_config *config,
  * on_node_uuid. Copied. */
 void mu_exec_node_set(struct mu_exec *exec, const char *name, uint32_t node_id);
 
+/* Tells whether a watchdog protects this node: agents see it as PCMK_watchdog. */
+void mu_exec_watchdog_set(struct mu_exec *exec, bool has_watchdog);
+
 /* Returns where things are, with all defaults filled in. */
 const struct mu_exec_config *mu_exec_get_config(const struct mu_exec *exec);
 

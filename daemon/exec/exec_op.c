@@ -12,6 +12,8 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
+#include "model/names.h"
+#include "sys/agent_lease.h"
 #include "sys/agent.h"
 #include "sys/agent_secret.h"
 #include "daemon/exec/agent_unit.h"
@@ -209,6 +211,22 @@ unit_cancel(struct mu_exec_op *op, enum mu_op_end end)
     mu_exec_op_report_later(op);
 }
 
+/* A lease device has nothing to ask: each node reports the state of its guard by itself. To
+ * fence with it is never an operation here, except for a cluster with a node of release 0.2. */
+static bool
+lease_answer(struct mu_exec_op *op)
+{
+    if (mu_names_is_among(op->request.op.name, "off reboot") ||
+        !mu_agent_lease_is_builtin(op->request.type)) {
+        return false;
+    }
+    if (mu_agent_fence_kind(&op->request) == MU_AGENT_FENCE_START) {
+        device_register(op->exec, op->request.op.resource, true);
+    }
+    mu_exec_op_result(op, MU_OP_END_EXITED, 0);
+    return true;
+}
+
 /* Answers what needs no agent: stop and probe of a fence device. */
 static bool
 fence_answer(struct mu_exec_op *op)
@@ -218,7 +236,7 @@ fence_answer(struct mu_exec_op *op)
     switch (mu_agent_fence_kind(&op->request)) {
     case MU_AGENT_FENCE_RUN:
     case MU_AGENT_FENCE_START:
-        return false;
+        return lease_answer(op);
     case MU_AGENT_FENCE_STOP:
         mu_exec_fence_forget(exec, op->request.op.resource);
         device_register(exec, op->request.op.resource, false);

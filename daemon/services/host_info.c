@@ -25,6 +25,7 @@
 #include "base/vec.h"
 #include "daemon/corosync/nodelist.h"
 #include "sys/agent.h"
+#include "sys/agent_lease.h"
 #include "daemon/exec/agent_unit.h"
 #include "model/twin.h"
 
@@ -49,6 +50,9 @@ agent_is_missing(struct mu_arena *arena,
         return !strchr(primitive->type, '.') &&
                access("/run/systemd/system", F_OK) == 0 &&
                !mu_agent_unit_exists(primitive->type);
+    }
+    if (primitive->agent_class == MU_AGENT_FENCE && mu_agent_lease_is_builtin(primitive->type)) {
+        return false;
     }
     rc = mu_agent_locate(arena, &context->exec->host, &name, &path, err);
     return rc < 0 && rc != -ENOTSUP && rc != -EINVAL;

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "model/device.h"
+#include "model/lease.h"
 
 enum { NAMES_COUNT_MAX = 200 };
 
@@ -107,6 +108,14 @@ static int
 value_check(struct mu_report *report, const struct mu_option *option,
             const char *name, const char *value, const struct mu_word *word)
 {
+    const char *fault = option->scope == MU_SCOPE_CLUSTER
+                            ? mu_lease_judge_property(report->arena, name, value)
+                            : NULL;
+
+    if (fault) {
+        return mu_report_error(report, MU_REPORT_REASON_VALUE, word, "%s=%.80s %s", name, value,
+                               fault);
+    }
     /* "#default" is the same as not to set it. */
     if (strcmp(value, "#default") == 0 ||
         !mu_option_judge(option, value, report->arena)) {
@@ -481,9 +490,10 @@ property_downgrade(struct mu_doc_element *pair)
         mu_doc_set(pair, "value", "suicide");
         return true;
     }
-    /* An option without effect must not gain one: Pacemaker exits if
+    /* An option without effect must not gain one. And Pacemaker exits if
      * stonith-watchdog-timeout is set and sbd is not running. */
-    if (!option->old_name || !mu_option_is_obeyed(option)) {
+    if (!option->old_name || !mu_option_is_obeyed(option) ||
+        strcmp(name, "fencing-watchdog-timeout") == 0) {
         return false;
     }
     mu_doc_set(pair, "name", option->old_name);

@@ -12,6 +12,7 @@
 #include "crm/acl_check.h"
 #include "crm/agent_check.h"
 #include "crm/alert_check.h"
+#include "crm/lease_check.h"
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
 #include "crm/role_check.h"
@@ -21,6 +22,7 @@
 #include "crm/workspace.h"
 #include "model/config.h"
 #include "model/device.h"
+#include "model/lease.h"
 #include "model/names.h"
 
 enum { PARAMETERS_COUNT_MAX = 128 };
@@ -32,6 +34,7 @@ struct verify {
     struct mu_report *report;
     const char *subject; /* Kind and name of the object that is being checked. */
     bool is_wrong; /* Something is an error. */
+    bool is_self_fencing;
 };
 
 /* The first resource with each value that should be unique. */
@@ -95,7 +98,10 @@ coverage_check(struct verify *verify, const struct mu_config *config)
                                               .now_ms = verify->options->now_ms};
 
     for (uint32_t i = 0; i < config->nodes_count; i++) {
+        uint32_t device;
+
         if (config->options.fencing_enabled &&
+            !mu_lease_knows(&verify->arena, &context, config->nodes[i].name, &device) &&
             config->nodes[i].kind == MU_NODE_MEMBER &&
             mu_device_cover(&verify->arena, &context, config->nodes[i].name) ==
                 MU_DEVICE_MISSES) {
@@ -191,6 +197,25 @@ unit_stops_check(struct verify *verify, const struct mu_config *config)
     }
 }
 
+static void
+self_fencing_check(struct verify *verify, const struct mu_config *config)
+{
+    size_t errors_count = verify->report->errors_count;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (mu_lease_is_device(config, i) && is_name_wanted(verify, config->resources[i].id)) {
+            mu_lease_check_device(config, i, verify->options->now_ms, verify->report);
+        }
+    }
+    if (!verify->options->names || is_name_wanted(verify, "cib-bootstrap-options") ||
+        is_name_wanted(verify, "fencing_topology")) {
+        mu_lease_check_cluster(config, verify->options->now_ms, verify->report);
+    }
+    verify->is_wrong |= verify->report->errors_count > errors_count;
+    verify->is_self_fencing =
+        mu_lease_read_policy(&verify->arena, config, verify->options->now_ms).is_on;
+}
+
 /* What shows only when the configuration is read as a cluster reads it. */
 static void
 meaning_check(struct verify *verify, const struct mu_doc *cib)
@@ -211,6 +236,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     }
     findings_check(verify, cib, config);
     unfencing_check(verify, config);
+    self_fencing_check(verify, config);
     if (verify->options->unit_stop) {
         unit_stops_check(verify, config);
     }
@@ -1393,9 +1419,8 @@ cluster_check(struct verify *verify)
                           "fencing is disabled (fencing-enabled=false): a lost "
                           "node might still run resources that are started "
                           "elsewhere, which can corrupt data");
-    } else if (has_primitive && !has_device) {
-        bool starts = relies_on_watchdog(verify, "have-watchdog") ||
-                      relies_on_watchdog(verify, "fencing-watchdog-timeout");
+    } else if (has_primitive && !has_device && !verify->is_self_fencing) {
+        bool starts = relies_on_watchdog(verify, "have-watchdog");
 
         mu_report_warning(
             verify->report, NULL, NULL,

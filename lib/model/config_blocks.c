@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/config_read.h"
+#include "model/lease.h"
 #include "model/names.h"
 
 /* A block with what decides about its place. */
@@ -198,6 +199,9 @@ option_check(struct mu_config_reader *reader,
 {
     const char *name = mu_doc_get(nvpair, "name");
 
+    if (name && mu_lease_is_property(name)) {
+        return; /* See mu_lease_judge_change(). */
+    }
     value_check(reader, nvpair,
                 name ? mu_option_find(MU_SCOPE_CLUSTER, name) : NULL);
 }

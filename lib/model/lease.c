@@ -8,6 +8,9 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/device.h"
+#include "model/names.h"
+#include "model/option.h"
+#include "model/witness.h"
 
 static const char *const state_names[] = {
     [MU_LEASE_UNKNOWN] = "unknown",   [MU_LEASE_UNARMED] = "unarmed",
@@ -96,6 +99,59 @@ mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int
     }
     policy.is_on &= options.fencing_enabled;
     return policy;
+}
+
+bool
+mu_lease_is_property(const char *name)
+{
+    return mu_names_is_among(name, "self-fencing self-fencing-outage self-fencing-witness");
+}
+
+const char *
+mu_lease_judge_property(struct mu_arena *arena, const char *name, const char *value)
+{
+    const struct mu_option *option = mu_option_find(MU_SCOPE_CLUSTER, name);
+    struct mu_witness_address address;
+    const char *fault;
+    int64_t ms;
+
+    if (!mu_lease_is_property(name) || strcmp(value, "#default") == 0) {
+        return NULL;
+    }
+    if (option->type == MU_OPTION_TEXT) {
+        return *value ? mu_witness_parse(value, &address) : NULL;
+    }
+    fault = mu_option_judge(option, value, arena);
+    if (!fault && option->type == MU_OPTION_DURATION && mu_text_parse_duration(value, &ms) == 0 &&
+        ms % 1000 != 0) {
+        return mu_text_make(arena,
+                            "is not a whole number of seconds, as the timeout of a watchdog "
+                            "must be; specify %" PRId64 "s",
+                            ms / 1000 + 1);
+    }
+    return fault;
+}
+
+const char *
+mu_lease_judge_change(struct mu_arena *arena, const struct mu_config *config,
+                      const struct mu_config *former)
+{
+    for (uint32_t i = 0; i < config->properties.count; i++) {
+        const struct mu_config_block *block = &config->properties.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count; k++) {
+            const struct mu_pair *pair = &block->pairs[k];
+            const char *fault =
+                pair->value ? mu_lease_judge_property(arena, pair->name, pair->value) : NULL;
+
+            if (fault &&
+                !(former &&
+                  mu_text_equal_or_null(mu_config_option(former, pair->name), pair->value))) {
+                return mu_text_make(arena, "%s=%.80s %s", pair->name, pair->value, fault);
+            }
+        }
+    }
+    return NULL;
 }
 
 bool

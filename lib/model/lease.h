@@ -42,6 +42,19 @@ struct mu_lease_policy {
 struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena,
                                             const struct mu_config *config, int64_t now_ms);
 
+/* Tells whether 'name' is one of the self-fencing properties. Release 0.2 takes any value for
+ * these, and so must the reader of the configuration. */
+bool mu_lease_is_property(const char *name);
+
+/* Returns what is wrong with 'value' of the property 'name', as the end of a sentence that
+ * begins with the value. Null if it is valid, or no self-fencing property. */
+const char *mu_lease_judge_property(struct mu_arena *arena, const char *name, const char *value);
+
+/* Returns a message about the first such value in 'config' that 'former', which can be null,
+ * does not have too; or null. */
+const char *mu_lease_judge_change(struct mu_arena *arena, const struct mu_config *config,
+                                  const struct mu_config *former);
+
 /* Tells whether resource 'index' stands for the lease step: fence_watchdog, fence_sbd or
  * external/sbd. */
 bool mu_lease_is_device(const struct mu_config *config, uint32_t index);

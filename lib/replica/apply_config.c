@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "doc/doc.h"
+#include "model/lease.h"
 #include "replica/apply.h"
 #include "replica/difference.h"
 #include "replica/fence.h"
@@ -36,6 +37,19 @@ nodes_count_check(const struct mu_state *state, const struct mu_config *config,
                   "unused nodes",
                   MU_NODES_COUNT_MAX);
     return -E2BIG;
+}
+
+static int
+lease_check(const struct mu_apply *apply, const struct mu_config *config, struct mu_errbuf *err)
+{
+    const char *fault = mu_state_level(apply->state) >= MU_FEATURE_LEASE
+                            ? mu_lease_judge_change(apply->scratch, config, apply->state->config)
+                            : NULL;
+
+    if (fault) {
+        mu_errbuf_set(err, "%s", fault);
+    }
+    return fault ? -EBADMSG : 0;
 }
 
 /* Reads the configuration in 'body', and keeps what was read for when it comes into
@@ -73,6 +87,9 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body,
     mu_doc_free(doc);
     if (r == 0) {
         r = nodes_count_check(state, config, err);
+    }
+    if (r == 0) {
+        r = lease_check(apply, config, err);
     }
     if (r == 0 && draft) {
         draft->config = config;

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/lease_agent.h"
 #include "tools/common/agent_cache.h"
 #include "tools/common/capture.h"
 
@@ -165,6 +166,8 @@ mu_agents_types(struct mu_arena *arena, const char *class_name,
         }
     } else if (strcmp(class_name, "stonith") == 0) {
         scan(arena, FENCE_DIR, take_fence, &names);
+        *mu_vec_add(arena, &names.items) = "fence_sbd"; /* Built in. */
+        *mu_vec_add(arena, &names.items) = "fence_watchdog";
     } else if (strcmp(class_name, "systemd") == 0) {
         for (size_t i = 0; i < UNIT_DIRS_COUNT; i++) {
             scan(arena, unit_dirs[i], take_unit, &names);
@@ -336,6 +339,13 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
     const char *path;
     int error;
 
+    *ret_xml = strcmp(name->class_name, "stonith") == 0
+                   ? mu_lease_agent_describe(arena, name->type)
+                   : NULL;
+    if (*ret_xml) {
+        *ret_size = strlen(*ret_xml);
+        return 0;
+    }
     if (!is_plain(name->type) ||
         (name->provider && !is_plain(name->provider))) {
         mu_errbuf_set(err,

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sys/agent_lease.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "model/lease.h"
+
+/* A process of another user does not count: any user can choose its name. */
+static bool
+starts_with(DIR *proc, const char *pid, const char *file, const char *prefix)
+{
+    size_t length = strlen(prefix);
+    struct stat status;
+    char text[32];
+    char path[64];
+    bool is_found;
+    int fd = mu_text_format(path, sizeof(path), "%s/%s", pid, file)
+                 ? openat(dirfd(proc), path, O_RDONLY | O_CLOEXEC)
+                 : -1;
+
+    if (fd < 0) {
+        return false;
+    }
+    is_found = read(fd, text, sizeof(text)) >= (ssize_t)length &&
+               memcmp(text, prefix, length) == 0 && fstatat(dirfd(proc), pid, &status, 0) == 0 &&
+               (status.st_uid == 0 || status.st_uid == geteuid());
+    (void)close(fd);
+    return is_found;
+}
+
+bool
+mu_sbd_is_running_in(const char *proc)
+{
+    DIR *dir = opendir(proc);
+    const struct dirent *entry;
+    bool is_running = false;
+
+    if (!dir) {
+        return false;
+    }
+    /* The name comes first, because reading the command line of a hung process can block. */
+    while (!is_running && (entry = readdir(dir))) {
+        is_running = entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
+                     starts_with(dir, entry->d_name, "comm", "sbd\n") &&
+                     starts_with(dir, entry->d_name, "cmdline", "sbd: inquisitor");
+    }
+    (void)closedir(dir);
+    return is_running;
+}
+
+bool
+mu_sbd_is_running(void)
+{
+    return mu_sbd_is_running_in("/proc");
+}
+
+bool
+mu_agent_lease_is_builtin(const char *type)
+{
+    enum mu_lease_agent agent = mu_lease_classify(type);
+
+    return agent == MU_LEASE_AGENT_WATCHDOG ||
+           (agent == MU_LEASE_AGENT_SBD && !mu_sbd_is_running());
+}
