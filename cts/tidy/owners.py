@@ -14,15 +14,18 @@ import sys
 from pathlib import Path
 
 OWNERS: dict[str, set[str]] = {
+    "arming": {"arming"},
     "coordination": {"coordination"},
     "execution": {"execution", "fenced", "no_primary"},
     "expiry": {"expiry"},
     "force": {"force", "conflict"},
     "jobs": {"jobs"},
     "lease": set(),
+    "lease_report": {"lease_report"},
     "membership": {"view", "gather"},
     "outbox": {"outbox", "client"},
     "rename": {"rename"},
+    "revocations": {"revocation"},
     "storage": {"storage"},
 }
 PART = rf"core->({'|'.join(OWNERS)})\b"

@@ -49,6 +49,7 @@ mu_core_new(void)
     core->expiry.request = UINT64_MAX - 1;
     core->outbox.own_request = UINT64_MAX / 4 * 3; /* Apart from those and from clients'. */
     mu_coordination_reset(core);
+    mu_arming_init(core);
     return core;
 }
 
@@ -77,6 +78,7 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->storage.kept_arena);
     mu_arena_done(&core->jobs.arena);
     mu_arena_done(&core->draft.arena);
+    mu_arming_done(core);
     own = core->own;
     mu_arena_done(&own);
 }
@@ -167,8 +169,13 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         mu_jobs_ended(core, &event->job_end);
         break;
     case MU_EVENT_SITE:
+        mu_arming_site(core, event->site);
+        break;
     case MU_EVENT_GUARD_LINK:
+        mu_arming_link(core, &event->guard_link);
+        break;
     case MU_EVENT_GUARD_REPORT:
+        mu_arming_report(core, event->guard_report);
         break;
     case MU_EVENT_SHUTDOWN:
         if (event->is_cluster_shutdown) {
@@ -194,8 +201,12 @@ consider(struct mu_core *core)
     mu_storage_consider(core);
     mu_conflict_consider(core);
     mu_coordination_consider(core);
+    mu_arming_prepare(core);
     mu_execution_consider(core);
     mu_jobs_consider(core);
+    mu_revocation_consider(core);
+    mu_arming_consider(core);
+    mu_lease_report_consider(core);
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&
         mu_instant_is_due(core->shutdown_deadline, core->now)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
@@ -251,6 +262,9 @@ mu_core_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, mu_storage_deadline(core));
     deadline = mu_instant_min(deadline, mu_execution_deadline(core));
     deadline = mu_instant_min(deadline, mu_jobs_deadline(core));
+    deadline = mu_instant_min(deadline, mu_arming_deadline(core));
+    deadline = mu_instant_min(deadline, mu_revocation_deadline(core));
+    deadline = mu_instant_min(deadline, mu_lease_report_deadline(core));
     return mu_instant_min(deadline, mu_coordination_deadline(core));
 }
 
@@ -282,6 +296,14 @@ bool
 mu_core_is_quorate(const struct mu_core *core)
 {
     return core->phase == MU_CORE_ACTIVE && core->state.is_quorate;
+}
+
+struct mu_core_guarding
+mu_core_get_guarding(const struct mu_core *core)
+{
+    return (struct mu_core_guarding){.is_on = core->arming.policy.is_on,
+                                     .is_gated = mu_arming_is_gated(core),
+                                     .is_bound = mu_arming_is_bound(core)};
 }
 
 const char *
@@ -455,8 +477,9 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
     case MU_OUTCOME_MAY_LEAVE:
         if (outcome->node_id == core->node_id) {
             mu_jobs_leave(core);
-            mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
             core->phase = MU_CORE_ENDED;
+            mu_arming_leave(core);
+            mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
         }
         break;
     case MU_OUTCOME_NODE_QUERY:

@@ -58,6 +58,13 @@ bool mu_core_is_quorate(const struct mu_core *core);
 /* True when an active node has heard nothing of its cluster at 'now' for so long that
  * it begins nothing new. */
 bool mu_core_is_deaf(const struct mu_core *core, struct mu_instant now);
+/* The part that the guard has on this node. */
+struct mu_core_guarding {
+    bool is_on;    /* Self-fencing, in the newest configuration that this node had. */
+    bool is_gated; /* Work needs the guard's consent, and the watchdog is the guard's. */
+    bool is_bound; /* The guard reports that the node is armed. */
+};
+struct mu_core_guarding mu_core_get_guarding(const struct mu_core *core);
 /* While this node cannot start the cluster: the names of the nodes that it waits for,
  * separated by commas. The state then holds the stored configuration. Else null. */
 const char *mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena);

@@ -9,14 +9,17 @@
 
 #include "base/vec.h"
 #include "model/op.h"
+#include "node/arming.h"
 #include "node/coordination.h"
 #include "node/core.h"
 #include "node/execution.h"
 #include "node/force.h"
 #include "node/jobs.h"
 #include "node/lease.h"
+#include "node/lease_report.h"
 #include "node/membership.h"
 #include "node/outbox.h"
+#include "node/revocation.h"
 #include "node/storage.h"
 #include "replica/apply.h"
 #include "replica/state.h"
@@ -65,6 +68,9 @@ struct mu_core {
     struct mu_core_jobs jobs;
     struct mu_core_rename rename;
     struct mu_core_expiry expiry;
+    struct mu_core_arming arming;
+    struct mu_core_revocations revocations;
+    struct mu_core_lease_report lease_report;
 };
 
 /* core.c: effects and the story. */

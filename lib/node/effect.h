@@ -45,6 +45,9 @@ enum mu_effect_type {
                               that could not be sent yet. */
 };
 
+/* The exit code that asks for a new daemon at once. */
+enum { MU_EFFECT_EXIT_AGAIN = 4 };
+
 /* Sends with a higher priority overtake waiting ones of a lower priority. */
 enum mu_lane {
     MU_LANE_VIEW, /* HELLO, VIEW, PROMISED, TICK. */

@@ -8,6 +8,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "node/core_private.h"
+#include "node/work.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
@@ -244,11 +245,15 @@ move_say(struct mu_core *core, const struct mu_pending_op *flight)
 {
     struct mu_body_synced synced = {MU_SYNCED_MOVE | flight->op_id};
 
-    if (is_move_to(core, flight, core->node_id)) {
-        (void)mu_outbox_enqueue(
-            core, MU_MSG_SYNCED, MU_LANE_RESULT,
-            mu_body_encode(&core->scratch, mu_body_synced, &synced));
+    if (!is_move_to(core, flight, core->node_id)) {
+        return;
     }
+    if (!mu_arming_admit(core)) {
+        *mu_vec_add(&core->execution.arena, &core->execution.arrivals) = flight->op_id;
+        return;
+    }
+    (void)mu_outbox_enqueue(core, MU_MSG_SYNCED, MU_LANE_RESULT,
+                            mu_body_encode(&core->scratch, mu_body_synced, &synced));
 }
 
 void
@@ -425,6 +430,14 @@ result_owe(struct mu_core *core, struct mu_body_result *result)
     owed->op_id = result->op_id;
 }
 
+static void
+launch_refuse(struct mu_core *core, uint64_t op_id)
+{
+    result_owe(core, &(struct mu_body_result){.op_id = op_id,
+                                              .result.end = MU_OP_END_CANCELLED,
+                                              .result.rc = MU_RESULT_NOT_BEGUN});
+}
+
 /* A resource that is only presumed active is probed first, so that no stop runs where
  * the resource does not. */
 static void
@@ -455,14 +468,13 @@ launch(struct mu_core *core, uint64_t op_id, bool is_probed)
     if (!flight || flight->node_id != core->node_id) {
         return;
     }
-    if (!is_lease_fresh(core) || !way_clear(core, flight)) {
+    if ((mu_work_is_launch(flight) && !mu_arming_admit(core)) || !is_lease_fresh(core) ||
+        !way_clear(core, flight)) {
         *mu_vec_add(&core->execution.arena, &core->execution.deferred) = op_id;
         return;
     }
     if (!mu_safety_may_begin(&core->state, flight)) {
-        result_owe(core, &(struct mu_body_result){.op_id = op_id,
-                                                  .result.end = MU_OP_END_CANCELLED,
-                                                  .result.rc = MU_RESULT_NOT_BEGUN});
+        launch_refuse(core, op_id);
         return;
     }
     primitive = is_by_former_agent(core, flight)
@@ -688,6 +700,9 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
         !mu_fence_describe(&core->state, fence, &core->scratch, &attempt)) {
         return;
     }
+    if (attempt.is_lease && !(attempt.is_sbd && mu_revocation_is_left_to_sbd(core))) {
+        return; /* See revocation.h. */
+    }
     is_busy = is_device_busy(core, fence, attempt.device, &is_begun);
     if (is_begun) {
         return; /* It was said again while it waited. */
@@ -862,6 +877,7 @@ mu_execution_disown(struct mu_core *core)
     }
     core->execution.deferred.count = 0;
     core->execution.unheard.count = 0;
+    core->execution.arrivals.count = 0;
     core->execution.is_recurring_stale = true;
 }
 
@@ -1041,6 +1057,75 @@ recurring_run(struct mu_core *core, struct mu_core_recurring *recurring)
     }
 }
 
+static bool
+is_work(const struct mu_core *core, uint64_t op_id)
+{
+    for (uint32_t i = 0; i < core->state.pending_ops_count; i++) {
+        if (core->state.pending_ops[i].op_id == op_id) {
+            return mu_work_is_launch(&core->state.pending_ops[i]);
+        }
+    }
+    return false;
+}
+
+bool
+mu_execution_has_waiting_work(const struct mu_core *core)
+{
+    for (size_t i = 0; i < core->execution.deferred.count; i++) {
+        if (is_work(core, core->execution.deferred.items[i])) {
+            return true;
+        }
+    }
+    return core->execution.arrivals.count > 0;
+}
+
+void
+mu_execution_give_back(struct mu_core *core)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < core->execution.deferred.count; i++) {
+        uint64_t op_id = core->execution.deferred.items[i];
+
+        if (is_work(core, op_id)) {
+            launch_refuse(core, op_id);
+        } else {
+            core->execution.deferred.items[kept++] = op_id;
+        }
+    }
+    core->execution.deferred.count = kept;
+}
+
+/* The target of a live migration agrees to it once its guard has accepted the work. Only the
+ * source can give it back, and does so when the target has published that it has no lease. */
+static void
+migrations_consider(struct mu_core *core)
+{
+    size_t count = core->execution.arrivals.count;
+    size_t kept = 0;
+
+    core->execution.arrivals.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct mu_pending_op *op =
+            mu_state_get_pending_op(&core->state, core->execution.arrivals.items[i]);
+
+        if (op) {
+            move_say(core, op);
+        }
+    }
+    for (size_t i = 0; i < core->execution.unheard.count; i++) {
+        uint64_t op_id = core->execution.unheard.items[i];
+        const struct mu_pending_op *op = mu_state_get_pending_op(&core->state, op_id);
+
+        if (op && mu_lease_report_is_lapsed(core, op->migrate_target)) {
+            launch_refuse(core, op_id);
+        } else {
+            core->execution.unheard.items[kept++] = op_id;
+        }
+    }
+    core->execution.unheard.count = kept;
+}
+
 void
 mu_execution_consider(struct mu_core *core)
 {
@@ -1049,6 +1134,9 @@ mu_execution_consider(struct mu_core *core)
     }
     if (core->execution.is_recurring_stale) {
         recurring_refresh(core);
+    }
+    if (core->phase == MU_CORE_ACTIVE) {
+        migrations_consider(core);
     }
     if (core->execution.deferred.count > 0 && mu_execution_may_begin(core)) {
         size_t count = core->execution.deferred.count;

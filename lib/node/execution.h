@@ -81,6 +81,7 @@ struct mu_core_execution {
     MU_VEC(uint64_t) deferred; /* Flights and fencings that are to begin later. */
     MU_VEC(uint64_t) unheard; /* Live moves of whose release their target has not
                                  said yet that it knows. */
+    MU_VEC(uint64_t) arrivals; /* Live migrations to this node that wait for the guard. */
     MU_VEC(struct mu_core_move) moved;
     struct mu_arena memory_arena;
     size_t memory_live; /* Used after what is gone was last forgotten. */
@@ -121,6 +122,10 @@ struct mu_instant mu_execution_deadline(const struct mu_core *core);
 /* Whether what this node is told to begin may begin now. When it may not because
  * older messages can wait, asks for the word that ends them. */
 bool mu_execution_may_begin(struct mu_core *core);
+/* Tells whether a launch of work, or the arrival of a live migration, is waiting. */
+bool mu_execution_has_waiting_work(const struct mu_core *core);
+/* Reports the waiting launches of work as not begun, so that they are planned anew. */
+void mu_execution_give_back(struct mu_core *core);
 
 /* fenced.c: stops the resources, or resets the machine, once this node learns that it was
  * fenced. Called after every event. */

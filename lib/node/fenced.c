@@ -21,6 +21,12 @@ reset_self(struct mu_core *core, const char *why)
     core->phase = MU_CORE_ENDED;
 }
 
+static bool
+has_watchdog(const struct mu_core *core)
+{
+    return core->has_watchdog || mu_arming_is_bound(core);
+}
+
 /* Most agents refuse to stop a promoted instance, and the state no longer tells the role. */
 static void
 round_start(struct mu_core *core)
@@ -58,7 +64,7 @@ round_finish(struct mu_core *core)
     if (fenced->running_count > 0) {
         return;
     }
-    if (fenced->active.count > 0 && core->has_watchdog) {
+    if (fenced->active.count > 0 && has_watchdog(core)) {
         reset_self(core, "self-fencing by watchdog: this node was fenced and cannot stop "
                          "its resources");
         return;
@@ -148,13 +154,35 @@ is_out_of_reach(struct mu_core *core)
            fence->target_incarnation == core->incarnation;
 }
 
+/* Returns whether the guard's report has decided what this fenced node does. */
+static bool
+lease_react(struct mu_core *core)
+{
+    const struct mu_guard_report *report = core->arming.report;
+
+    if (report && report->is_bound && report->is_holding) {
+        reset_self(core, "self-fencing: this node was fenced but is still running resources; "
+                         "resetting it");
+        return true;
+    }
+    if (!report || report->is_holding || !mu_fence_lease_has_ended(&core->state, core->node_id)) {
+        return false;
+    }
+    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+                  "this node was fenced by lease while it ran nothing; restarting musterd to "
+                  "rejoin the cluster");
+    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = core->is_shutting ? 0 : MU_EFFECT_EXIT_AGAIN;
+    core->phase = MU_CORE_ENDED;
+    return true;
+}
+
 void
 mu_fenced_consider(struct mu_core *core)
 {
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
     struct mu_config_options options;
 
-    if (core->has_watchdog && core->phase == MU_CORE_ACTIVE && is_out_of_reach(core)) {
+    if (has_watchdog(core) && core->phase == MU_CORE_ACTIVE && is_out_of_reach(core)) {
         reset_self(core, "self-fencing by watchdog: this node must be fenced "
                          "and no other node can fence it");
         return;
@@ -169,6 +197,9 @@ mu_fenced_consider(struct mu_core *core)
     if (strcmp(options.fencing_reaction, "panic") == 0) {
         reset_self(core, "self-fencing: this node was fenced but is still "
                          "running; resetting it (fence-reaction=panic)");
+        return;
+    }
+    if (lease_react(core)) {
         return;
     }
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,

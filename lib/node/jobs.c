@@ -278,7 +278,7 @@ runs_consider(struct mu_core *core)
             continue;
         }
         if (run->number > core->jobs.begun) {
-            if (!may_begin || !mu_execution_may_begin(core)) {
+            if (!may_begin || !mu_execution_may_begin(core) || !mu_arming_admit(core)) {
                 core->jobs.seen.decided = UINT64_MAX; /* Look again. */
                 break;
             }

@@ -2,13 +2,16 @@
 #ifndef MU_NODE_SITE_H
 #define MU_NODE_SITE_H
 
-/* Site: what the terms of a lease need from Corosync and from this machine. */
+/* Site: what the terms of a lease need from Corosync and from this machine.
+ *
+ * Nodes with the same nodelist and configuration make terms with the same voters. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/digest.h"
 #include "guard/control.h"
+#include "model/lease.h"
 
 struct mu_site_node {
     uint32_t id;
@@ -34,8 +37,21 @@ struct mu_site {
     int64_t sbd_timeout_ms; /* SBD_WATCHDOG_TIMEOUT. */
     bool is_start_clean;
     enum mu_guard_action action;
+    const char *sbd_fault; /* Null, or an invalid setting in that file, with the remedy. */
 
     bool is_sbd_running; /* The daemon sbd has the watchdog and the disks. */
 };
+
+/* Returns a deep copy on 'arena'. */
+const struct mu_site *mu_site_copy(struct mu_arena *arena, const struct mu_site *site);
+
+/* Makes the terms of node 'self_id'. Returns null, or why there can be none: cause and remedy,
+ * borrowed from 'site' or on 'arena'. The terms then have no voters. */
+const char *mu_site_make_terms(struct mu_arena *arena, const struct mu_site *site,
+                               const struct mu_lease_policy *policy, uint32_t self_id,
+                               struct mu_guard_terms *ret_terms);
+
+/* Returns how long a fencing by lease takes at least. */
+int64_t mu_site_least_ms(const struct mu_site *site, const struct mu_lease_policy *policy);
 
 #endif /* MU_NODE_SITE_H */

@@ -1,0 +1,421 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/arming.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "node/core_private.h"
+#include "node/work.h"
+
+static const size_t ARENA_SIZE_MAX = 16 << 20;
+/* Rules and node attributes can change the policy without a new configuration. */
+static const int64_t POLICY_MS = 1000;
+/* Deriving the work reads the whole history, so a burst of results shares one pass. */
+static const int64_t WORK_MS = 100;
+
+void
+mu_arming_init(struct mu_core *core)
+{
+    mu_arena_init(&core->arming.site_arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->arming.report_arena, ARENA_SIZE_MAX);
+    core->arming.asked = MU_INSTANT_NEVER;
+}
+
+void
+mu_arming_done(struct mu_core *core)
+{
+    mu_arena_done(&core->arming.site_arena);
+    mu_arena_done(&core->arming.report_arena);
+}
+
+static struct mu_guard_order *
+order_get(struct mu_core *core)
+{
+    if (!core->arming.order) {
+        core->arming.order = mu_arena_new(&core->boot_arena, struct mu_guard_order, 1);
+    }
+    return core->arming.order;
+}
+
+void
+mu_arming_site(struct mu_core *core, const struct mu_site *site)
+{
+    mu_arena_reset(&core->arming.site_arena);
+    core->arming.site = mu_site_copy(&core->arming.site_arena, site);
+    core->arming.policy.due = core->now;
+}
+
+void
+mu_arming_link(struct mu_core *core, const struct mu_event_guard_link *link)
+{
+    struct mu_core_arming *arming = &core->arming;
+
+    arming->is_connected = link->is_connected;
+    arming->is_record_bound = link->is_record_bound;
+    (void)mu_text_format(arming->link_fault, sizeof(arming->link_fault), "%s",
+                         link->fault ? link->fault : "");
+    arming->report = NULL;
+    arming->is_order_changed = true;
+    arming->asked = MU_INSTANT_NEVER;
+    arming->work = MU_GUARD_WORK_UNKNOWN;
+    arming->work_position = 0;
+}
+
+void
+mu_arming_report(struct mu_core *core, const struct mu_guard_report *report)
+{
+    struct mu_core_arming *arming = &core->arming;
+    struct mu_guard_report *copy;
+
+    if (!arming->is_connected) {
+        return;
+    }
+    if (report->order_number >= order_get(core)->number) {
+        arming->asked = MU_INSTANT_NEVER;
+    } else if (!arming->report || report->order_number > arming->report->order_number) {
+        arming->asked = core->now;
+    }
+    arming->was_holding = report->is_holding;
+    mu_arena_reset(&arming->report_arena);
+    copy = mu_arena_new(&arming->report_arena, struct mu_guard_report, 1);
+    arming->report = mu_guard_decode_report(mu_guard_encode_report(report, &core->scratch),
+                                            &arming->report_arena, copy)
+                         ? copy
+                         : NULL;
+}
+
+/* ---- Policy ---- */
+
+static void
+terms_update(struct mu_core *core, const struct mu_lease_policy *policy)
+{
+    struct mu_core_arming *arming = &core->arming;
+    const struct mu_site *site = arming->site;
+    struct mu_guard_order *order = order_get(core);
+    struct mu_guard_terms *terms = mu_arena_new(&core->scratch, struct mu_guard_terms, 1);
+    const char *fault = mu_site_make_terms(&core->scratch, site, policy, core->node_id, terms);
+    bool is_outage_default = policy->outage_ms == 0;
+
+    (void)mu_text_format(arming->policy.fault, sizeof(arming->policy.fault), "%s",
+                         fault ? fault : "");
+    arming->policy.least_ms = mu_site_least_ms(site, policy);
+    if (mu_guard_terms_equal(terms, &order->terms) && order->action == site->action &&
+        order->is_outage_default == is_outage_default &&
+        order->is_start_clean == site->is_start_clean) {
+        return;
+    }
+    mu_guard_copy_terms(&order->terms, terms);
+    order->action = site->action;
+    order->is_outage_default = is_outage_default;
+    order->is_start_clean = site->is_start_clean;
+    arming->is_order_changed = true;
+}
+
+static void
+policy_update(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+    const struct mu_state *state = &core->state;
+    struct mu_params_context context = {
+        .config = state->config, .resource = MU_CONFIG_NONE, .now_ms = state->wall_ms};
+    struct mu_lease_policy policy = {.is_on = false};
+
+    if (!mu_instant_is_due(arming->policy.due, core->now) && arming->policy.view == state->view &&
+        mu_digest_is_equal(arming->policy.config_digest, state->config_digest)) {
+        return;
+    }
+    if (state->config && mu_state_level(state) >= MU_FEATURE_LEASE) {
+        policy = mu_lease_read_policy(&core->scratch, state->config, state->wall_ms);
+    }
+    arming->policy = (struct mu_core_arming_policy){.is_on = policy.is_on,
+                                                    .config_digest = state->config_digest,
+                                                    .view = state->view,
+                                                    .due = mu_instant_after(core->now, POLICY_MS)};
+    if (policy.is_on) {
+        context.node = mu_state_node_status(state, core->node_id, &core->scratch);
+        arming->policy.is_covered = context.node && mu_lease_covers(&core->scratch, &context);
+        arming->policy.has_disk_device = policy.disk_device != MU_CONFIG_NONE;
+    }
+    if (policy.is_on && arming->site) {
+        terms_update(core, &policy);
+    } else if (arming->order && arming->order->terms.voters_count > 0) {
+        arming->order->terms = (struct mu_guard_terms){0};
+        arming->is_order_changed = true;
+    }
+}
+
+/* Counts the other voters that are not known to be down: all, or only those outside the view. */
+static uint32_t
+others_count(const struct mu_core *core, bool are_members_counted)
+{
+    const struct mu_state *state = &core->state;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        count += mu_state_is_voter(node) && node->id != core->node_id &&
+                 node->state != MU_NODE_STATE_DOWN &&
+                 (are_members_counted || !mu_state_find_member(state, node->id));
+    }
+    return count;
+}
+
+/* A minority is also forced in order to repair its fencing, while the others might still run. */
+static bool
+is_forced(const struct mu_core *core)
+{
+    return (core->state.is_forced || core->force.is_unblocked) && others_count(core, false) == 0;
+}
+
+static bool
+is_left_alone(const struct mu_core *core)
+{
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+
+    return core->phase == MU_CORE_ENDED && self && mu_state_is_left_alone(self);
+}
+
+const char *
+mu_arming_find_exemption(const struct mu_core *core)
+{
+    if (is_left_alone(core)) {
+        return "musterd has stopped, and has left resources running";
+    }
+    if (mu_state_count_voters(&core->state) == 2 && others_count(core, true) == 0) {
+        return "the other node is down, so no node could take over; it is armed when that node "
+               "joins";
+    }
+    return is_forced(core) ? "the cluster was forced to run without a majority; it is armed when "
+                             "the other nodes join"
+                           : NULL;
+}
+
+static bool
+may_drop(const struct mu_core *core)
+{
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+
+    if (!mu_core_is_quorate(core) || mu_core_is_deaf(core, core->now) || !self ||
+        self->state == MU_NODE_STATE_UNCLEAN) {
+        return false;
+    }
+    return is_forced(core) ||
+           (core->state.is_complete && others_count(core, core->arming.policy.is_on) == 0);
+}
+
+/* ---- The gate ---- */
+
+bool
+mu_arming_is_bound(const struct mu_core *core)
+{
+    return core->arming.report && core->arming.report->is_bound;
+}
+
+/* Only a connected guard binds, and only after an order that says NONE. The first such order
+ * follows the first report, which shows whether the guard wants to bind. */
+bool
+mu_arming_is_gated(const struct mu_core *core)
+{
+    const struct mu_core_arming *arming = &core->arming;
+    const struct mu_guard_report *report = arming->report;
+
+    if (arming->is_connected && arming->policy.is_on) {
+        return true;
+    }
+    if (!report) {
+        return arming->is_record_bound;
+    }
+    return report->is_bound || report->state != MU_GUARD_DISABLED ||
+           report->order_number < arming->wanted_number;
+}
+
+bool
+mu_arming_is_open(const struct mu_core *core)
+{
+    const struct mu_core_arming *arming = &core->arming;
+    const struct mu_guard_report *report = arming->report;
+
+    return !mu_arming_is_gated(core) ||
+           (report && report->is_holding && report->order_number > arming->none_number &&
+            report->lease_id != 0 && report->lease_id == arming->lease_id);
+}
+
+bool
+mu_arming_admit(struct mu_core *core)
+{
+    core->arming.work = MU_GUARD_WORK_SOME;
+    return mu_arming_is_open(core);
+}
+
+/* After a lapse the node might have been fenced. Only a node that would know can say that it
+ * was not: one of two nodes is quorate alone. */
+static bool
+may_confirm(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
+
+    if (!self || (self->state != MU_NODE_STATE_ACTIVE && self->state != MU_NODE_STATE_LEAVING)) {
+        return false;
+    }
+    if (core->arming.report->has_lapsed) {
+        return state->is_quorate && (state->members_count >= 2 || others_count(core, true) == 0);
+    }
+    return state->is_quorate ||
+           (state->config && (state->config->options.quorum_policy == MU_QUORUM_IGNORE ||
+                              state->config->options.quorum_policy == MU_QUORUM_FREEZE));
+}
+
+static void
+lease_confirm(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+    const struct mu_guard_report *report = arming->report;
+
+    if (!report || report->lease_id == 0 || report->lease_id == arming->lease_id ||
+        !mu_arming_is_gated(core)) {
+        return;
+    }
+    if (!may_confirm(core)) {
+        arming->awaited_lease_id = 0;
+        return;
+    }
+    if (arming->awaited_lease_id != report->lease_id) {
+        arming->awaited_lease_id = report->lease_id;
+        mu_lease_note_pause(&core->lease);
+    }
+    if (!mu_execution_may_begin(core)) {
+        return;
+    }
+    if (report->has_lapsed) {
+        mu_execution_give_back(core);
+    }
+    arming->lease_id = report->lease_id;
+}
+
+void
+mu_arming_prepare(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+
+    arming->was_complete &= core->state.had_quorum;
+    if (core->phase == MU_CORE_ACTIVE) {
+        arming->was_complete |= core->state.is_complete;
+        policy_update(core);
+        lease_confirm(core);
+    }
+}
+
+/* ---- The order ---- */
+
+/* The state does not know of an agent that was launched under a former state. */
+static bool
+is_agent_running(const struct mu_core *core)
+{
+    for (size_t i = 0; i < core->execution.execs.count; i++) {
+        const struct mu_core_exec *exec = &core->execution.execs.items[i];
+
+        if (exec->exec_id != 0 && exec->op_id == 0 &&
+            (exec->kind == MU_CORE_EXEC_FLIGHT || exec->kind == MU_CORE_EXEC_END)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_work_stale(const struct mu_core *core)
+{
+    return core->arming.report && core->phase == MU_CORE_ACTIVE &&
+           core->arming.work_position != core->state.position;
+}
+
+/* A state that was never complete might lack a resource or a job that runs here. */
+static void
+work_update(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+
+    if (core->phase != MU_CORE_ACTIVE) {
+        arming->work = MU_GUARD_WORK_UNKNOWN;
+        arming->work_position = 0;
+    } else if (is_work_stale(core) && mu_instant_is_due(arming->work_due, core->now)) {
+        arming->work = mu_work_assess(&core->state, core->node_id);
+        arming->work_position = core->state.position;
+        arming->work_due = mu_instant_after(core->now, WORK_MS);
+        if (arming->work == MU_GUARD_WORK_NONE &&
+            (!arming->was_complete || is_agent_running(core))) {
+            arming->work = MU_GUARD_WORK_UNKNOWN;
+        }
+    }
+}
+
+/* To be disarmed is always safe, so a node that leaves its resources needs no quorum for it. */
+static void
+order_update(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+    struct mu_guard_order *order = order_get(core);
+    bool has_policy = (mu_core_is_quorate(core) || is_left_alone(core)) &&
+                      (arming->site || !arming->policy.is_on);
+    bool is_wanted = has_policy && arming->policy.is_covered && order->terms.voters_count > 0 &&
+                     !mu_arming_find_exemption(core);
+    bool is_droppable = has_policy && may_drop(core);
+
+    arming->is_order_changed |= order->has_policy != has_policy || order->is_wanted != is_wanted ||
+                                order->may_drop != is_droppable || order->work != arming->work ||
+                                order->lease_id != arming->lease_id;
+    order->has_policy = has_policy;
+    order->is_wanted = is_wanted;
+    order->may_drop = is_droppable;
+    order->work = arming->work;
+    order->lease_id = arming->lease_id;
+    arming->is_order_changed |= mu_revocation_fill(core, order);
+}
+
+static void
+order_send(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+    struct mu_guard_order *order = order_get(core);
+
+    order_update(core);
+    if (!arming->is_order_changed) {
+        return;
+    }
+    arming->is_order_changed = false;
+    arming->asked = mu_instant_min(arming->asked, core->now);
+    order->number++;
+    if (order->work == MU_GUARD_WORK_NONE) {
+        arming->none_number = order->number;
+    }
+    if (order->is_wanted) {
+        arming->wanted_number = order->number;
+    }
+    mu_core_add(core, MU_EFFECT_GUARD_ORDER)->guard_order = order;
+}
+
+void
+mu_arming_consider(struct mu_core *core)
+{
+    if (core->arming.is_connected && core->phase != MU_CORE_ENDED) {
+        work_update(core);
+        order_send(core);
+    }
+}
+
+struct mu_instant
+mu_arming_deadline(const struct mu_core *core)
+{
+    return is_work_stale(core) ? core->arming.work_due : MU_INSTANT_NEVER;
+}
+
+void
+mu_arming_leave(struct mu_core *core)
+{
+    if (core->arming.is_connected) {
+        core->arming.work = is_left_alone(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
+        order_send(core);
+    }
+}

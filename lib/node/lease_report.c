@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/lease_report.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "node/core_private.h"
+
+/* Arming, and a restart of the guard, take less time. */
+static const int64_t SETTLE_MS = 2000;
+/* The same before the resources that run here are moved because of a missing guard. */
+static const int64_t MOVE_MS = 10000;
+/* A node that has published "unarmed" is not fenced by lease, so that is corrected soon. */
+static const int64_t BOUND_MS = 300;
+static const int64_t RESEND_MS = 2000;
+/* Limits the rate at which a launch could be planned and given back. */
+static const int64_t GIVE_BACK_MS = 200;
+
+enum { ATTRIBUTES_COUNT = 7 };
+
+static struct mu_lease_status
+published_read(const struct mu_state_node *node)
+{
+    return mu_lease_read_status(&(struct mu_status_node){
+        .attributes = node->attributes, .attributes_count = node->attributes_count});
+}
+
+bool
+mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
+{
+    const struct mu_state_node *found = mu_state_find_node_by_name(&core->state, node);
+
+    return found && published_read(found).state == MU_LEASE_LAPSED;
+}
+
+/* Starts '*since' unless it runs. Tells whether it has lasted; if not, asks for a step then. */
+static bool
+has_lasted(struct mu_core *core, struct mu_instant *since, int64_t duration_ms)
+{
+    struct mu_instant end;
+
+    if (since->ms == 0) {
+        *since = core->now;
+    }
+    end = mu_instant_after(*since, duration_ms);
+    if (mu_instant_is_due(end, core->now)) {
+        return true;
+    }
+    if (core->lease_report.due.ms == 0 || end.ms < core->lease_report.due.ms) {
+        core->lease_report.due = end;
+    }
+    return false;
+}
+
+static const char *
+link_explain(const struct mu_core *core)
+{
+    return *core->arming.link_fault
+               ? core->arming.link_fault
+               : "muster-guard is not running; run \"systemctl start muster-guard\"";
+}
+
+/* Returns why no work can start here now, or null. */
+static const char *
+block_explain(const struct mu_core *core, bool is_waiting)
+{
+    const struct mu_core_arming *arming = &core->arming;
+    const struct mu_guard_report *report = arming->report;
+
+    if (!mu_arming_is_gated(core)) {
+        return NULL;
+    }
+    if (!arming->is_connected) {
+        return link_explain(core);
+    }
+    if (!report || arming->asked.ms != INT64_MAX) {
+        return "muster-guard does not answer; run \"systemctl restart muster-guard\"";
+    }
+    if (report->state == MU_GUARD_NO_LEASE) {
+        return report->problem;
+    }
+    if (report->has_lapsed && report->lease_id != arming->lease_id) {
+        return "its lease has lapsed, and it cannot tell whether it was fenced meanwhile; restore "
+               "its connection to the other nodes, or confirm that they are down";
+    }
+    return is_waiting ? "muster-guard accepts no resources; see \"journalctl -u muster-guard\""
+                      : NULL;
+}
+
+/* Returns why a covered node is not armed, if the guard cannot know it; else null. */
+static const char *
+unarmed_explain(const struct mu_core *core)
+{
+    const struct mu_core_arming *arming = &core->arming;
+    const char *exemption = mu_arming_find_exemption(core);
+
+    if (*arming->policy.fault) {
+        return arming->policy.fault;
+    }
+    if (!arming->report) {
+        return link_explain(core);
+    }
+    if (arming->report->state != MU_GUARD_DISABLED) {
+        return NULL;
+    }
+    return exemption ? exemption : "a node is armed only in a partition with quorum";
+}
+
+/* The state UNKNOWN stands for no attributes at all. */
+static struct mu_lease_status
+status_make(const struct mu_core *core, const char *block)
+{
+    static const enum mu_lease_state states[] = {
+        [MU_GUARD_DISABLED] = MU_LEASE_UNKNOWN, [MU_GUARD_UNARMED] = MU_LEASE_UNARMED,
+        [MU_GUARD_NO_LEASE] = MU_LEASE_LAPSED,  [MU_GUARD_DEGRADED] = MU_LEASE_DEGRADED,
+        [MU_GUARD_ARMED] = MU_LEASE_ARMED,
+    };
+    const struct mu_guard_report *report = core->arming.report;
+    const char *unarmed = core->arming.policy.is_covered ? unarmed_explain(core) : NULL;
+    struct mu_lease_status status = {.state = MU_LEASE_UNKNOWN};
+
+    /* A test is no reason to publish anything on a node that is not to be armed. */
+    if (report && (core->arming.policy.is_covered || report->is_bound)) {
+        status = (struct mu_lease_status){.state = states[report->state],
+                                          .outage_ms = report->outage_ms,
+                                          .wait_ms = report->wait_ms,
+                                          .problem = report->problem,
+                                          .missing = report->missing,
+                                          .watchdog = report->watchdog,
+                                          .last_reset = report->last_reset,
+                                          .last_test = report->last_test};
+    }
+    if (block || unarmed) {
+        status.state = block ? MU_LEASE_LAPSED : MU_LEASE_UNARMED;
+        status.problem = block ? block : unarmed;
+    }
+    return status;
+}
+
+static const char *
+disks_list(struct mu_core *core)
+{
+    const struct mu_guard_order *order = core->arming.order;
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &core->scratch);
+    for (uint32_t i = 0; order && i < order->terms.disks_count; i++) {
+        mu_text_buffer_add(&text, "%s%s", i > 0 ? "\n" : "", order->terms.disks[i]);
+    }
+    return text.data;
+}
+
+/* Returns the attributes that must change; a null value deletes. The state comes last, so that
+ * its explanation is there before it. */
+static uint32_t
+changes_list(struct mu_core *core, const struct mu_state_node *self,
+             const struct mu_lease_status *status, struct mu_pair changes[ATTRIBUTES_COUNT])
+{
+    const struct mu_pair wanted[ATTRIBUTES_COUNT] = {
+        {MU_LEASE_ATTRIBUTE_PROBLEM, status->problem},
+        {MU_LEASE_ATTRIBUTE_MISSING, status->missing},
+        {MU_LEASE_ATTRIBUTE_WATCHDOG, status->watchdog},
+        {MU_LEASE_ATTRIBUTE_RESET, status->last_reset},
+        {MU_LEASE_ATTRIBUTE_TEST, status->last_test},
+        {MU_LEASE_ATTRIBUTE_DISKS, disks_list(core)},
+        {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, status)}};
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < ATTRIBUTES_COUNT; i++) {
+        bool is_set = status->state != MU_LEASE_UNKNOWN && wanted[i].value && *wanted[i].value;
+        const char *value = is_set ? wanted[i].value : NULL;
+
+        if (!mu_text_equal_or_null(value, mu_state_get_attribute(self, wanted[i].name))) {
+            changes[count++] = (struct mu_pair){wanted[i].name, value};
+        }
+    }
+    return count;
+}
+
+static void
+attribute_send(struct mu_core *core, const char *node, const struct mu_pair *change)
+{
+    const struct mu_request request = {.type = MU_REQUEST_ATTRIBUTE,
+                                       .request = mu_outbox_next_request(core),
+                                       .user = "musterd",
+                                       .node = node,
+                                       .name = change->name,
+                                       .value = change->value};
+    struct mu_body_request body = mu_body_request_make(&request, core->wall_ms);
+
+    (void)mu_outbox_send(core, MU_MSG_REQUEST, MU_LANE_RESULT,
+                         mu_body_encode(&core->scratch, mu_body_request, &body));
+}
+
+static int64_t
+settle_ms(enum mu_lease_state published, const struct mu_lease_status *status)
+{
+    if (status->state == MU_LEASE_LAPSED || published == MU_LEASE_LAPSED) {
+        return status->state == published ? SETTLE_MS : 0;
+    }
+    if (status->state == MU_LEASE_ARMED && !*status->missing) {
+        return 0;
+    }
+    return published == MU_LEASE_UNARMED && status->state > MU_LEASE_UNARMED ? BOUND_MS : SETTLE_MS;
+}
+
+static void
+publish(struct mu_core *core, const struct mu_state_node *self,
+        const struct mu_lease_status *status)
+{
+    struct mu_core_lease_report *own = &core->lease_report;
+    struct mu_pair changes[ATTRIBUTES_COUNT];
+    uint32_t count = changes_list(core, self, status, changes);
+
+    if (count == 0) {
+        own->differs = own->sent = (struct mu_instant){0};
+        return;
+    }
+    if (!has_lasted(core, &own->differs, settle_ms(published_read(self).state, status)) ||
+        (own->sent.ms != 0 && !has_lasted(core, &own->sent, RESEND_MS))) {
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        attribute_send(core, self->name, &changes[i]);
+    }
+    own->sent = core->now;
+    (void)has_lasted(core, &own->sent, RESEND_MS);
+}
+
+static void
+report_consider(struct mu_core *core, const struct mu_state_node *self)
+{
+    struct mu_core_lease_report *own = &core->lease_report;
+    bool is_waiting = !mu_arming_is_open(core) && mu_execution_has_waiting_work(core);
+    bool is_busy = core->arming.was_holding && !is_waiting;
+    bool is_lapsed = published_read(self).state == MU_LEASE_LAPSED;
+    const char *block = block_explain(core, is_waiting);
+    struct mu_lease_status status = status_make(core, block);
+
+    if (!is_waiting) {
+        own->waits = (struct mu_instant){0};
+    } else if (has_lasted(core, &own->waits, GIVE_BACK_MS) && is_lapsed) {
+        mu_execution_give_back(core);
+    }
+    if (!block) {
+        own->blocked = (struct mu_instant){0};
+    } else if (!has_lasted(core, &own->blocked, is_busy ? MOVE_MS : SETTLE_MS)) {
+        return;
+    }
+    publish(core, self, &status);
+}
+
+void
+mu_lease_report_consider(struct mu_core *core)
+{
+    const struct mu_state_node *self =
+        core->phase == MU_CORE_ACTIVE ? mu_state_find_node(&core->state, core->node_id) : NULL;
+
+    core->lease_report.due = (struct mu_instant){0};
+    if (self && (self->state == MU_NODE_STATE_ACTIVE || self->state == MU_NODE_STATE_LEAVING) &&
+        (core->arming.policy.is_on || mu_arming_is_gated(core) ||
+         mu_state_get_attribute(self, MU_LEASE_ATTRIBUTE))) {
+        report_consider(core, self);
+    } else {
+        core->lease_report = (struct mu_core_lease_report){0};
+    }
+}
+
+struct mu_instant
+mu_lease_report_deadline(const struct mu_core *core)
+{
+    return core->lease_report.due.ms != 0 ? core->lease_report.due : MU_INSTANT_NEVER;
+}

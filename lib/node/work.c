@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/work.h"
+
+#include <string.h>
+
+#include "replica/safety.h"
+
+static bool
+is_device(const struct mu_agent_spec *agent)
+{
+    return strcmp(agent->class_name, "stonith") == 0;
+}
+
+bool
+mu_work_is_launch(const struct mu_pending_op *op)
+{
+    return (op->task == MU_TASK_START || op->task == MU_TASK_PROMOTE ||
+            op->task == MU_TASK_MIGRATE_TO || op->task == MU_TASK_MIGRATE_FROM) &&
+           !is_device(&op->agent);
+}
+
+/* SOME outweighs UNKNOWN, which outweighs NONE. */
+static enum mu_guard_work
+join(enum mu_guard_work a, enum mu_guard_work b)
+{
+    return a == MU_GUARD_WORK_NONE || b == MU_GUARD_WORK_SOME ? b : a;
+}
+
+static enum mu_guard_work
+pending_assess(const struct mu_state *state, const struct mu_state_node *node)
+{
+    enum mu_guard_work work = MU_GUARD_WORK_NONE;
+
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *op = &state->pending_ops[i];
+
+        if (op->task == MU_TASK_MIGRATE_TO && strcmp(op->migrate_target, node->name) == 0) {
+            return MU_GUARD_WORK_SOME;
+        }
+        if (op->node_id == node->id && !is_device(&op->agent)) {
+            work = join(work, mu_work_is_launch(op) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_UNKNOWN);
+        }
+    }
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        if (state->moves[i].target_id == node->id) {
+            return MU_GUARD_WORK_SOME;
+        }
+    }
+    return work;
+}
+
+/* A live migration leaves its row on the source, so the rows of all nodes count. */
+static enum mu_guard_work
+history_assess(const struct mu_state *state, const struct mu_state_node *node)
+{
+    struct mu_state_history_cursor cursor = {0};
+    enum mu_guard_work work = MU_GUARD_WORK_NONE;
+    const struct mu_state_history *row;
+
+    while (work != MU_GUARD_WORK_SOME && (row = mu_state_next_history(state, &cursor))) {
+        enum mu_hold hold = MU_HOLD_NO;
+
+        if (row->slot != MU_SLOT_LAST) {
+            continue;
+        }
+        if (row->node_id == node->id && !is_device(&row->agent)) {
+            hold = mu_evidence_hold(state, row);
+        } else if (*row->migrate_target && strcmp(row->migrate_target, node->name) == 0) {
+            hold = mu_safety_hold(state, node, row->op.resource);
+        }
+        if (hold != MU_HOLD_NO) {
+            work = hold == MU_HOLD_YES ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_UNKNOWN;
+        }
+    }
+    return work;
+}
+
+static bool
+has_history(const struct mu_state *state, uint32_t node_id, const char *id)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+    size_t length = strlen(id);
+
+    if (mu_evidence_find_last(state, node_id, id)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        const char *resource = history->rows[i].op.resource;
+
+        if (strncmp(resource, id, length) == 0 && resource[length] == ':') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only the scheduler knows where resource-discovery allows a probe. */
+static bool
+may_probe_follow(const struct mu_state *state, uint32_t node_id)
+{
+    if (state->is_plan_dropped || state->plan_version != state->version) {
+        return true;
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        if (action->node_id == node_id && action->task == MU_TASK_MONITOR &&
+            action->op.interval_ms == 0 && action->run != MU_RUN_DONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_probed(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_config *config = state->config;
+    bool has_gap = false;
+
+    for (uint32_t i = 0; config && i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            has_history(state, node_id, resource->id)) {
+            continue;
+        }
+        if (mu_safety_is_probed_everywhere(config, i)) {
+            return false;
+        }
+        has_gap = true;
+    }
+    return !has_gap || !may_probe_follow(state, node_id);
+}
+
+enum mu_guard_work
+mu_work_assess(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+    enum mu_guard_work work;
+
+    /* Whoever has asked for this node to be fenced expects a reset. */
+    if (node && node->state == MU_NODE_STATE_UNCLEAN) {
+        return MU_GUARD_WORK_SOME;
+    }
+    if (!node || (node->state != MU_NODE_STATE_ACTIVE && node->state != MU_NODE_STATE_LEAVING)) {
+        return MU_GUARD_WORK_UNKNOWN;
+    }
+    work = mu_safety_has_runs(state, node_id) ? MU_GUARD_WORK_SOME : pending_assess(state, node);
+    if (work != MU_GUARD_WORK_SOME) {
+        work = join(work, history_assess(state, node));
+    }
+    return work == MU_GUARD_WORK_NONE && !is_probed(state, node_id) ? MU_GUARD_WORK_UNKNOWN : work;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_WORK_H
+#define MU_NODE_WORK_H
+
+/* Work: whether a node runs anything that its lease must cover.
+ *
+ * Work is every resource except fence devices, and every run of a job.
+ *
+ * Invariant: the answer is NONE only with proof, because a node without work is not reset. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "guard/control.h"
+#include "replica/state.h"
+
+/* Tells whether 'op' makes a resource active or promoted on its node, or moves it live. */
+bool mu_work_is_launch(const struct mu_pending_op *op);
+
+/* Returns what 'state' shows of the member 'node_id'. */
+enum mu_guard_work mu_work_assess(const struct mu_state *state, uint32_t node_id);
+
+#endif /* MU_NODE_WORK_H */
