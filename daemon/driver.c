@@ -28,6 +28,7 @@
 #include "daemon/services/alerts.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
+#include "daemon/services/guard_link.h"
 #include "daemon/services/node_reply.h"
 #include "daemon/services/notify.h"
 #include "daemon/services/pcmk_files.h"
@@ -75,6 +76,7 @@ struct mu_driver {
     struct mu_job_transfers *transfers;
     struct mu_notify notify;
     struct mu_watchdog watchdog;
+    struct mu_guard_link *guard;
     struct mu_loop_timer deadline; /* Of the core. */
     struct mu_loop_timer changed;  /* Subscribers are told. */
     struct mu_loop_timer stand;    /* Alerts hear how things stand. */
@@ -328,6 +330,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_job_link_perform(driver->jobs, effect, own_name(driver));
         break;
     case MU_EFFECT_GUARD_ORDER:
+        mu_guard_link_send(driver->guard, effect->guard_order);
         break;
     case MU_EFFECT_UNBLOCK_QUORUM:
         mu_ring_unblock(driver->node_id, &driver->device_votes);
@@ -373,6 +376,8 @@ driver_step(struct mu_driver *driver, struct mu_event *event)
                     "event loop blocked for %lld ms while processing one event",
                     (long long)took_ms);
     }
+    mu_exec_watchdog_set(driver->exec, driver->watchdog.timeout_ms > 0 ||
+                                           mu_core_get_guarding(driver->core).is_bound);
     for (uint32_t i = 0; i < effects.count; i++) {
         effect_perform(driver, &effects.items[i]);
         mu_pcmk_files_note(driver->pcmk_files, &effects.items[i]);
@@ -380,6 +385,7 @@ driver_step(struct mu_driver *driver, struct mu_event *event)
     driver->is_stepping = false;
     mu_ring_flush(driver->ring);
     mu_pcmk_files_update(driver->pcmk_files);
+    mu_guard_link_update(driver->guard);
     mu_loop_timer_arm(&driver->deadline, mu_core_deadline(driver->core));
     arm_once(&driver->trim, TRIM_DELAY_MS);
 }
@@ -826,7 +832,7 @@ request_refuse(struct mu_driver *driver, uint64_t client, uint64_t request)
 }
 
 static void
-job_step(void *user, struct mu_event *event)
+service_step(void *user, struct mu_event *event)
 {
     struct mu_driver *driver = user;
 
@@ -845,8 +851,17 @@ open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
     mu_text_format(folder, sizeof(folder), "%s/jobs",
                    driver->config.settings->state_folder);
     return mu_job_link_new(
-        &(struct mu_job_link_config){driver->config.loop, folder, job_step, driver},
+        &(struct mu_job_link_config){driver->config.loop, folder, service_step, driver},
         &driver->jobs, err);
+}
+
+static int
+open_guard(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    return mu_guard_link_new(
+        &(struct mu_guard_link_config){driver->config.loop, driver->config.settings, driver->core,
+                                       &driver->watchdog, service_step, driver},
+        &driver->guard, err);
 }
 
 static void
@@ -966,6 +981,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
     driver->is_booted = true;
     driver_step(driver, &event);
     free(moved);
+    mu_guard_link_start(driver->guard);
 }
 
 static void
@@ -1145,10 +1161,18 @@ on_ring_event(void *context, struct mu_event *event)
     }
 }
 
+static void
+on_site(void *context, const struct mu_site *site)
+{
+    const struct mu_driver *driver = context;
+
+    mu_guard_link_take_site(driver->guard, site);
+}
+
 static int
 open_ring(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    const struct mu_ring_handler handler = {driver, on_map, on_ring_event};
+    const struct mu_ring_handler handler = {driver, on_map, on_ring_event, on_site};
 
     driver->ring = mu_ring_new(driver->config.loop, &handler);
     if (!driver->ring) {
@@ -1258,7 +1282,6 @@ mu_driver_new(const struct mu_driver_config *config,
     driver->core = mu_core_new();
     driver->pcmk_files = mu_pcmk_files_new(config->loop, driver->core);
     driver->next_request = 1;
-    driver->watchdog.fd = -1;
     mu_loop_timer_init(&driver->deadline, config->loop, on_deadline, driver);
     mu_loop_timer_init(&driver->changed, config->loop, on_changed, driver);
     mu_loop_timer_init(&driver->stand, config->loop, on_stand, driver);
@@ -1266,11 +1289,10 @@ mu_driver_new(const struct mu_driver_config *config,
     mu_loop_timer_init(&driver->trim, config->loop, on_trim, driver);
     mu_loop_timer_init(&driver->again, config->loop, on_again, driver);
     mu_notify_init(&driver->notify, config->loop);
-    mu_loop_timer_init(&driver->watchdog.timer, config->loop, NULL, NULL);
+    mu_watchdog_init(&driver->watchdog, config->loop, config->settings->watchdog);
     error = open_store(driver, err);
     if (!error) {
-        error = mu_watchdog_init(&driver->watchdog, config->loop,
-                                 config->settings->watchdog, err);
+        error = open_guard(driver, err);
     }
     if (!error) {
         error = open_exec(driver, err);
@@ -1343,6 +1365,7 @@ mu_driver_free(struct mu_driver *driver)
         return;
     }
     mu_ring_free(driver->ring);
+    mu_guard_link_free(driver->guard);
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);
@@ -1360,7 +1383,7 @@ mu_driver_free(struct mu_driver *driver)
     if (driver->store) {
         mu_store_close(driver->store);
     }
-    mu_watchdog_done(&driver->watchdog);
+    mu_watchdog_release(&driver->watchdog);
     mu_pcmk_files_free(driver->pcmk_files);
     mu_notify_done(&driver->notify);
     mu_loop_timer_disarm(&driver->deadline);

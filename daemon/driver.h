@@ -13,6 +13,7 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
+#include "node/effect.h"
 #include "sys/loop.h"
 #include "sys/settings.h"
 
@@ -31,7 +32,7 @@ enum mu_driver_exit {
     MU_DRIVER_EXIT_FAILED = 1, /* Could not start; the log says why. */
     MU_DRIVER_EXIT_USAGE = 2,  /* Wrong options or settings. */
     MU_DRIVER_EXIT_BUSY = 3,   /* Another musterd runs here. */
-    MU_DRIVER_EXIT_AGAIN = 4,  /* Something changed that needs a new start. */
+    MU_DRIVER_EXIT_AGAIN = MU_EFFECT_EXIT_AGAIN, /* Something changed that needs a new start. */
     MU_DRIVER_EXIT_RETIRED = 5, /* The state was another cluster's; run a new driver. */
 };
 

@@ -154,7 +154,7 @@ int
 main(void)
 {
     struct watcher watcher = {0};
-    const struct mu_ring_handler handler = {&watcher, on_map, on_event};
+    const struct mu_ring_handler handler = {&watcher, on_map, on_event, NULL};
 
     mu_log_init(&(struct mu_log_config){.name = "ring_watch",
                                         .level_min = MU_TRACE_INFO,

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "daemon/corosync/ring_pings.h"
 #include "daemon/corosync/ring_queue.h"
+#include "daemon/corosync/ring_site.h"
 #include "daemon/corosync/ring_view.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -428,7 +429,8 @@ open_cmap(struct mu_ring *ring)
     /* Not all of "quorum.": Corosync 3.1.7 dies when cancel_wait_for_all is set while a
      * client tracks that key. */
     static const char *const prefixes[] = {"nodelist.", "quorum.device.net.algorithm",
-                                           "quorum.last_man_standing"};
+                                           "quorum.last_man_standing",
+                                           "config.totemconfig_reload_in_progress"};
     cs_error_t error = cmap_initialize(&ring->cmap);
 
     if (error == CS_OK && cmap_fd_get(ring->cmap, &ring->cmap_fd) != CS_OK) {
@@ -528,24 +530,45 @@ open_cfg(struct mu_ring *ring)
     return error == CS_OK ? corosync_cfg_trackstart(ring->cfg, 0) : error;
 }
 
+/* Corosync can be too busy to answer; it is asked again until it does. */
+static void
+ring_read_site(struct mu_ring *ring)
+{
+    const struct mu_site *site;
+    struct mu_arena arena;
+
+    if (!ring->handler.site) {
+        return;
+    }
+    mu_arena_init(&arena, 1 << 20);
+    site = mu_ring_site_read(&arena, ring->cmap, ring->cfg, &ring->map);
+    if (site) {
+        ring->handler.site(ring->handler.context, site);
+    } else {
+        mu_loop_timer_arm(&ring->settle, mu_instant_after(mu_clock_now(), MAP_SETTLE_MS));
+    }
+    mu_arena_done(&arena);
+}
+
 /* Reads the map and tells it when it is new. */
 static cs_error_t
 ring_read_map(struct mu_ring *ring)
 {
     struct mu_ring_map map;
     int error = mu_ring_map_read(ring->cmap, &map);
+    bool is_new;
 
     if (error) {
         return error == -ENOMEM ? CS_ERR_NO_MEMORY : CS_ERR_LIBRARY;
     }
-    if (ring->is_map_told && mu_ring_map_is_equal(&map, &ring->map)) {
-        mu_ring_map_done(&map);
-        return CS_OK;
-    }
+    is_new = !ring->is_map_told || !mu_ring_map_is_equal(&map, &ring->map);
     mu_ring_map_done(&ring->map);
     ring->map = map;
     ring->is_map_told = true;
-    ring->handler.map(ring->handler.context, ring->node_id, &ring->map);
+    if (is_new) {
+        ring->handler.map(ring->handler.context, ring->node_id, &ring->map);
+    }
+    ring_read_site(ring);
     return CS_OK;
 }
 

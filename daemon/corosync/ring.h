@@ -37,6 +37,9 @@ struct mu_ring_handler {
     /* Something happened. 'now' and 'wall_ms' are not set; what it points to
      * is borrowed. The function may call mu_ring_send(). */
     void (*event)(void *context, struct mu_event *event);
+
+    /* Corosync's part of the site, after 'map' and after each reload; borrowed. Can be null. */
+    void (*site)(void *context, const struct mu_site *site);
 };
 
 /* Allocates a ring that connects from 'loop' on. Null without memory. */

@@ -35,15 +35,27 @@ watchdog_meal(void *user)
                                                            MEALS_IN_TIMEOUT));
 }
 
-int
-mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop,
-                 const char *path, struct mu_errbuf *err)
+void
+mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop, const char *path)
 {
+    *watchdog = (struct mu_watchdog){
+        .path = path, .fd = -1, .timeout_ms = *path ? TIMEOUT_S * 1000 : 0, .is_fed = true};
+    mu_loop_timer_init(&watchdog->timer, loop, watchdog_meal, watchdog);
+}
+
+bool
+mu_watchdog_is_released(const struct mu_watchdog *watchdog)
+{
+    return *watchdog->path && watchdog->fd < 0;
+}
+
+int
+mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err)
+{
+    const char *path = watchdog->path;
     int timeout_s = TIMEOUT_S;
 
-    *watchdog = (struct mu_watchdog){.fd = -1, .is_fed = true};
-    mu_loop_timer_init(&watchdog->timer, loop, watchdog_meal, watchdog);
-    if (path[0] == '\0') {
+    if (!mu_watchdog_is_released(watchdog)) {
         return 0;
     }
     watchdog->fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -91,7 +103,7 @@ mu_watchdog_reset(void)
 }
 
 void
-mu_watchdog_done(struct mu_watchdog *watchdog)
+mu_watchdog_release(struct mu_watchdog *watchdog)
 {
     mu_loop_timer_disarm(&watchdog->timer);
     if (watchdog->fd < 0) {

@@ -19,17 +19,22 @@
 
 struct mu_watchdog {
     struct mu_loop_timer timer; /* Next meal. */
-    int fd;                     /* Of the device, or -1: there is none. */
+    const char *path;
+    int fd;                     /* Of the device, or -1: it is not open. */
     int64_t timeout_ms;         /* After which the device resets us; 0 without
                                    a device. */
     bool is_fed;
 };
 
-/* Opens 'path' and feeds it from now on; an empty path means no watchdog.
- * 0 or a negative errno with a sentence. */
-MU_NODISCARD int mu_watchdog_init(struct mu_watchdog *watchdog,
-                                  struct mu_loop *loop, const char *path,
-                                  struct mu_errbuf *err);
+/* 'path' is borrowed; an empty one means no watchdog. */
+void mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop, const char *path);
+
+/* Opens the device, if there is one, and feeds it from now on. 0 or a negative errno with a
+ * sentence. */
+MU_NODISCARD int mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err);
+
+/* Tells whether there is a device, and it is not open. */
+bool mu_watchdog_is_released(const struct mu_watchdog *watchdog);
 
 /* Feeds it from now on, or starves it. */
 void mu_watchdog_feed(struct mu_watchdog *watchdog, bool is_fed);
@@ -39,6 +44,6 @@ void mu_watchdog_feed(struct mu_watchdog *watchdog, bool is_fed);
 void mu_watchdog_reset(void);
 
 /* Disarms a device that is fed and closes it; a starved one stays armed. */
-void mu_watchdog_done(struct mu_watchdog *watchdog);
+void mu_watchdog_release(struct mu_watchdog *watchdog);
 
 #endif /* MU_DAEMON_SERVICES_WATCHDOG_H */

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/corosync/ring_site.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+enum { KEY_SIZE_MAX = 8192 }; /* Twice what Corosync accepts. */
+
+static bool
+address_convert(const corosync_cfg_node_address_t *from, struct mu_guard_address *to)
+{
+    struct sockaddr_in6 six;
+    struct sockaddr_in four;
+
+    memcpy(&six, from->address, sizeof(six));
+    memcpy(&four, from->address, sizeof(four));
+    *to = (struct mu_guard_address){.port = MU_GUARD_PORT};
+    if (four.sin_family == AF_INET) {
+        to->ip[10] = to->ip[11] = 0xff;
+        memcpy(to->ip + 12, &four.sin_addr, sizeof(four.sin_addr));
+    } else {
+        memcpy(to->ip, &six.sin6_addr, sizeof(to->ip));
+    }
+    return four.sin_family == AF_INET || six.sin6_family == AF_INET6;
+}
+
+static bool
+addresses_read(corosync_cfg_handle_t cfg, struct mu_site_node *node)
+{
+    corosync_cfg_node_address_t links[MU_GUARD_LINKS_MAX] = {0};
+    int count = 0;
+    cs_error_t error = corosync_cfg_get_node_addrs(cfg, node->id, MU_GUARD_LINKS_MAX, &count, links);
+
+    for (int i = 0; error == CS_OK && i < count && i < MU_GUARD_LINKS_MAX; i++) {
+        node->addresses_count += address_convert(&links[i], &node->addresses[node->addresses_count]);
+    }
+    return error == CS_OK || error == CS_ERR_NOT_EXIST;
+}
+
+/* The configured votes, because votequorum knows only those of the nodes that it has seen. */
+static void
+votes_read(cmap_handle_t cmap, struct mu_site_node *nodes, uint32_t count)
+{
+    for (unsigned position = 0; position < MU_MEMBERS_COUNT_MAX; position++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        uint32_t id;
+
+        mu_text_format(key, sizeof(key), "nodelist.node.%u.nodeid", position);
+        if (cmap_get_uint32(cmap, key, &id) != CS_OK) {
+            return;
+        }
+        mu_text_format(key, sizeof(key), "nodelist.node.%u.quorum_votes", position);
+        for (uint32_t i = 0; i < count; i++) {
+            if (nodes[i].id == id) {
+                (void)cmap_get_uint32(cmap, key, &nodes[i].votes);
+            }
+        }
+    }
+}
+
+static uint32_t
+tie_breaker_read(cmap_handle_t cmap, const struct mu_ring_map *map)
+{
+    char *choice = NULL;
+    uint32_t id = 0;
+
+    /* Without a choice, and for "lowest", the default of the terms applies. */
+    if (map->nodes_count == 0 ||
+        cmap_get_string(cmap, "quorum.auto_tie_breaker_node", &choice) != CS_OK) {
+        return 0;
+    }
+    if (strcmp(choice, "highest") == 0) {
+        id = map->nodes[map->nodes_count - 1].id;
+    }
+    for (char *at = choice; id == 0 && *(at += strcspn(at, "0123456789"));) {
+        uint32_t listed = (uint32_t)strtoul(at, &at, 10);
+
+        id = mu_ring_map_find(map, listed) ? listed : 0;
+    }
+    free(choice);
+    return id;
+}
+
+static const char *
+key_read(struct mu_arena *arena, const char *path, struct mu_digest *ret_key)
+{
+    unsigned char *key = mu_arena_new(arena, unsigned char, KEY_SIZE_MAX);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    ssize_t size = fd < 0 ? -1 : read(fd, key, KEY_SIZE_MAX);
+    const char *cause = size < 0 ? strerror(errno) : "the file is empty";
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    if (size > 0) {
+        *ret_key = mu_guard_derive_key((struct mu_span){key, (size_t)size});
+    }
+    explicit_bzero(key, KEY_SIZE_MAX);
+    return size > 0 ? NULL
+                    : mu_text_make(arena,
+                                   "cannot read Corosync's key \"%s\": %s; run \"corosync-keygen\", "
+                                   "copy the key to all nodes, and run \"corosync-cfgtool -R\"",
+                                   path, cause);
+}
+
+const struct mu_site *
+mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handle_t cfg,
+                  const struct mu_ring_map *map)
+{
+    struct mu_site *site = mu_arena_new(arena, struct mu_site, 1);
+    struct mu_site_node *nodes = mu_arena_new(arena, struct mu_site_node, map->nodes_count + 1);
+    const char *identity = mu_text_make(arena, "%s\n%s", map->cluster_name, map->identity.uuid);
+    uint32_t token_ms;
+    uint32_t consensus_ms;
+    uint8_t is_last_man_standing = 0;
+
+    if (cmap_get_uint32(cmap, "runtime.config.totem.token", &token_ms) != CS_OK ||
+        cmap_get_uint32(cmap, "runtime.config.totem.consensus", &consensus_ms) != CS_OK) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < map->nodes_count; i++) {
+        nodes[i] = (struct mu_site_node){
+            .id = map->nodes[i].id, .votes = 1, .name = map->nodes[i].name};
+        if (!addresses_read(cfg, &nodes[i])) {
+            return NULL;
+        }
+    }
+    votes_read(cmap, nodes, map->nodes_count);
+    (void)cmap_get_uint8(cmap, "quorum.last_man_standing", &is_last_man_standing);
+    *site = (struct mu_site){.nodes = nodes,
+                             .nodes_count = map->nodes_count,
+                             .tie_breaker_id = tie_breaker_read(cmap, map),
+                             .detection_ms = (int64_t)token_ms + consensus_ms,
+                             .is_last_man_standing = is_last_man_standing,
+                             .cluster = mu_digest_of(identity, strlen(identity)).low};
+    site->fault = key_read(arena, map->identity.key_file, &site->key);
+    return site;
+}
