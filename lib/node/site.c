@@ -92,15 +92,35 @@ nodes_add(struct mu_arena *arena, const struct mu_site *site, bool has_witness,
 }
 
 static const char *
+owner_find(const struct mu_guard_terms *terms, const struct mu_witness_address *address)
+{
+    for (uint32_t i = 0; i < terms->voters_count; i++) {
+        for (uint32_t k = 0; k < terms->voters[i].addresses_count; k++) {
+            if (memcmp(terms->voters[i].addresses[k].ip, address->ip, sizeof(address->ip)) == 0) {
+                return terms->voters[i].name;
+            }
+        }
+    }
+    return NULL;
+}
+
+static const char *
 witness_add(struct mu_arena *arena, const char *text, struct mu_guard_terms *terms)
 {
-    struct mu_guard_voter *voter = &terms->voters[terms->voters_count++];
+    struct mu_guard_voter *voter = &terms->voters[terms->voters_count];
     struct mu_witness_address address;
     const char *fault = mu_witness_parse(text, &address);
 
     if (fault) {
         return mu_text_make(arena, "invalid self-fencing-witness: \"%s\" %s", text, fault);
     }
+    if (owner_find(terms, &address)) {
+        return mu_text_make(arena,
+                            "self-fencing-witness is an address of node \"%s\"; run the witness "
+                            "on a machine outside the cluster",
+                            owner_find(terms, &address));
+    }
+    terms->voters_count++;
     *voter = (struct mu_guard_voter){.id = MU_GUARD_WITNESS_ID,
                                      .weight = MU_VOTES_WITNESS_WEIGHT,
                                      .name = "witness",
