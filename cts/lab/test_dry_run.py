@@ -31,6 +31,7 @@ OWN_LEVELS = {"cib", "cibstatus", "options", "ra", "history", "report"}
 # What this cluster would refuse, a dry run refuses with the same words.
 REFUSED = {
     "node fence": "fencing is disabled",
+    "fence check": "self-fencing is off",
     "node clearstate": "it is a cluster member",
     "job retry": "job 1 has no failed tasks",
 }
@@ -116,6 +117,7 @@ CHANGING = {
     "node maintenance": [["node2"]],
     "node ready": [["node2"]],
     "node fence": [["node2"]],
+    "fence check": [["--watchdog", "node3"]],
     "node clearstate": [["node2"]],
     "node delete": [["node2"]],
     "node attribute": [["node2", "set", "x", "1"]],

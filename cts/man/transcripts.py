@@ -39,6 +39,7 @@ WITHOUT = {"top": "it is a full screen",
            # These change machines: cts/lab/test_setup.py runs them.
            "cluster init": "a new machine", "cluster join": "another one",
            "cluster add": "a code of chance", "cluster remove": "a node less",
+           "fence witness-key": "a secret, in doc/self-fencing.md",
            "cluster destroy": "no cluster", "cluster backup": "root's keys",
            "cluster restore": "a new machine",
            "cluster adopt": "a Pacemaker cluster, in cts/lab/test_adopt.py"}

@@ -5,11 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/fence_lease.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/services/watchdog_test.h"
 #include "model/device.h"
+#include "model/lease.h"
 #include "model/params.h"
 #include "replica/fence.h"
+#include "sys/agent_lease.h"
 
 enum {
     /* For a device; the asker waits a little longer. */
@@ -22,6 +26,7 @@ struct mu_fence_checks {
     mu_fence_check_function *function;
     void *user;
     struct check *first;
+    struct mu_watchdog_test *watchdog_test;
 };
 
 /* One device and one node. */
@@ -59,7 +64,16 @@ mu_fence_checks_new(struct mu_exec *exec, mu_fence_check_function *function,
     mu_assert(checks);
     *checks = (struct mu_fence_checks){
         .exec = exec, .function = function, .user = user};
+    checks->watchdog_test =
+        mu_watchdog_test_new(mu_exec_get_config(exec)->loop, function, user);
     return checks;
+}
+
+void
+mu_fence_checks_test_watchdog(struct mu_fence_checks *checks,
+                              const struct mu_effect_node_query *query)
+{
+    mu_watchdog_test_start(checks->watchdog_test, query);
 }
 
 static void
@@ -86,6 +100,7 @@ mu_fence_checks_free(struct mu_fence_checks *checks)
         checks->first = check->next;
         check_free(check);
     }
+    mu_watchdog_test_free(checks ? checks->watchdog_test : NULL);
     free(checks);
 }
 
@@ -185,11 +200,34 @@ way_ask(struct check *check, const struct sight *sight,
 }
 
 static void
+way_check(struct check *check, const struct sight *sight,
+          const struct mu_state_node *target, const struct mu_fence_way *way)
+{
+    const struct mu_config_resource *device =
+        way->device == MU_CONFIG_NONE ? NULL
+                                      : &sight->state->config->resources[way->device];
+    json_t *row;
+
+    /* Beside a running sbd, the real agent does the fencing. */
+    if (!way->is_lease ||
+        (device && mu_lease_classify(device->type) == MU_LEASE_AGENT_SBD &&
+         mu_sbd_is_running())) {
+        way_ask(check, sight, target, way);
+        return;
+    }
+    row = json_pack("{s:s, s:s, s:i}", "node", target->name, "device",
+                    device ? device->id : MU_LEASE_DEVICE, "level", (int)way->level);
+    mu_assert(row);
+    mu_fence_lease_check(row, sight->state);
+    (void)json_array_append_new(check->ways, row);
+}
+
+static void
 hint_add(struct check *check, const struct sight *sight, const char *target)
 {
     static const char *const remedies[] = {
-        [MU_DEVICE_NONE] = "configure or enable a fence device; to list the agents, run "
-                           "\"muster ra list stonith\"",
+        [MU_DEVICE_NONE] = "set the property self-fencing=true, or configure or enable a "
+                           "fence device; to list the agents, run \"muster ra list stonith\"",
         [MU_DEVICE_MISSES] = "add the node to pcmk_host_list or pcmk_host_map of a fence device",
         [MU_DEVICE_KNOWS] = "correct the node's fencing levels; run "
                             "\"muster configure edit fencing_topology\"",
@@ -235,7 +273,7 @@ mu_fence_checks_begin(struct mu_fence_checks *checks,
             if (ways[k].executor_id == node_id ||
                 (ways[k].executor_id == 0 && state->members_count > 0 &&
                  state->members[0].node_id == node_id)) {
-                way_ask(check, &sight, &state->nodes[i], &ways[k]);
+                way_check(check, &sight, &state->nodes[i], &ways[k]);
             }
         }
     }

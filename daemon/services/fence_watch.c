@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/fence_answers.h"
+#include "api/fence_lease.h"
 #include "base/panic.h"
 #include "node/fence_schedule.h"
 #include "replica/state.h"
@@ -124,6 +125,19 @@ mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
     json_decref(found);
 }
 
+/* Devices are asked once an hour, but the state of a lease is always at hand. */
+static void
+leases_refresh(json_t *facts, const struct mu_state *state)
+{
+    json_t *ways = json_object_get(facts, "fencing");
+
+    for (size_t i = 0; i < json_array_size(ways); i++) {
+        if (json_object_get(json_array_get(ways, i), "lease")) {
+            mu_fence_lease_check(json_array_get(ways, i), state);
+        }
+    }
+}
+
 json_t *
 mu_fence_watch_judge(const struct mu_fence_watch *watch)
 {
@@ -136,6 +150,7 @@ mu_fence_watch_judge(const struct mu_fence_watch *watch)
         const struct mu_state_node *node = &state->nodes[i];
         bool is_member = mu_state_find_member(state, node->id);
 
+        leases_refresh(json_object_get(watch->answers, node->name), state);
         (void)json_array_append_new(
             machines,
             json_pack("{s:s, s:b, s:O?}", "node", node->name, "member",

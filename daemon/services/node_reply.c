@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/services/node_reply.h"
 
+#include <string.h>
+
 #include "api/node_query.h"
 #include "daemon/corosync/nodelist.h"
+#include "replica/feature.h"
 #include "sys/log.h"
 
 struct call {
@@ -25,6 +28,22 @@ fencing_reply(const struct call *call)
     mu_fence_watch_asked(context->fence_watch);
     mu_fence_checks_begin(context->fence_checks, context->state, context->host.node_id,
                           call->effect);
+    return NULL;
+}
+
+/* Release 0.2 lets any writer send this query, but its clusters have no self-fencing. */
+static char *
+watchdog_test_reply(const struct call *call)
+{
+    const struct mu_node_reply_context *context = call->context;
+
+    if (mu_state_level(context->state) < MU_FEATURE_LEASE) {
+        return strdup("{\"text\": \"self-fencing requires that all nodes are upgraded\"}");
+    }
+    if (strcmp(call->query.text, "start") != 0) {
+        return strdup("{}");
+    }
+    mu_fence_checks_test_watchdog(context->fence_checks, call->effect);
     return NULL;
 }
 

@@ -305,8 +305,8 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
 }
 
 static int
-change_authorize(const struct mu_authorize_client *client, struct mu_request *change,
-                 struct mu_arena *scratch, struct mu_errbuf *err)
+request_authorize(const struct mu_authorize_client *client, struct mu_request *change,
+                  struct mu_arena *scratch, struct mu_errbuf *err)
 {
     struct mu_acl_view *view = client->view;
     const struct mu_doc_element *status;
@@ -314,9 +314,6 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
     const char *path;
     int rc = 0;
 
-    if (change->type == MU_REQUEST_NODE_QUERY) {
-        return node_query_authorize(client, change->name, err);
-    }
     if (!view) {
         return 0;
     }
@@ -346,6 +343,24 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
         rc = mu_acl_check_write(view->acl, found.items[i], "change", err);
     }
     return rc;
+}
+
+static int
+change_authorize(const struct mu_authorize_client *client, struct mu_request *change,
+                 struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    struct mu_node_query query;
+    struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = query.node};
+
+    if (change->type != MU_REQUEST_NODE_QUERY) {
+        return request_authorize(client, change, scratch, err);
+    }
+    if (mu_node_query_permission(change->name) != MU_NODE_PERMISSION_FENCE) {
+        return node_query_authorize(client, change->name, err);
+    }
+    return mu_node_query_parse(change->name, &query, err) < 0
+               ? -EACCES
+               : request_authorize(client, &fence, scratch, err);
 }
 
 int

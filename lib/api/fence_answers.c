@@ -54,10 +54,11 @@ way_add(json_t *ways, const json_t *way, const char *node, const char *by,
         mu_arena_init(&arena, 64 << 20);
         fault = mu_phrase_translate(&arena, fault);
         (void)json_array_append_new(
-            ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?}", "device",
+            ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
                             text_of(way, "device"), "level", level_of(way),
                             "by", by, "state", text_of(way, "state"), "good",
-                            !fault, "text", fault));
+                            !fault, "text", fault, "lease",
+                            json_object_get(way, "lease")));
         mu_arena_done(&arena);
     }
 }

@@ -40,11 +40,12 @@ enum mu_node_query_argument {
     MU_NODE_ARGUMENT_RUN,       /* RUN OFFSET NODE */
 };
 
-/* What a client needs. Each one includes those before it; root has all but DENIED. */
+/* What a client needs. All but READ include WRITE; root has all but DENIED. */
 enum mu_node_query_permission {
     MU_NODE_PERMISSION_READ,        /* Read access to the whole CIB. */
     MU_NODE_PERMISSION_WRITE,       /* Root or the group muster. */
     MU_NODE_PERMISSION_WRITE_NODES, /* With ACLs, write access to the nodes section. */
+    MU_NODE_PERMISSION_FENCE,       /* With ACLs, the right to fence the query's node. */
     MU_NODE_PERMISSION_ROOT,
     MU_NODE_PERMISSION_DENIED,
 };

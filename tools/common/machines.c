@@ -120,7 +120,7 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
         json_decref(answer.result);
     }
     if (!code) {
-        code = answers_read(tool, ipc, machines, members,
+        code = answers_read(tool, ipc, machines, query && query->node[0] ? 1 : members,
                             query ? DEVICES_MS : ANSWERS_MS);
     }
     if (code) {

@@ -25,6 +25,9 @@
 mu_tool_function mu_muster_configure_run;
 mu_tool_function mu_muster_simulate_run;
 
+/* "fence check --watchdog" for the one node in 'argv'. */
+mu_tool_function mu_muster_fence_watchdog;
+
 /* Says that the configuration is not at revision 'since' any more, and who
  * changed what. Returns MU_TOOL_MOVED. */
 int mu_muster_revisions_moved(struct mu_tool *tool, const char *since);

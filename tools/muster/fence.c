@@ -4,8 +4,11 @@
  * answers mean is judged in lib/api/fence_answers. Also lists past fencing. */
 
 #include <jansson.h>
+#include <string.h>
 
 #include "api/fence_answers.h"
+#include "base/seconds.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/error.h"
 #include "tools/common/field.h"
@@ -16,7 +19,46 @@
 #include "tools/muster/commands.h"
 
 static void
-print_node(const json_t *node)
+print_list(const json_t *list, const char *title)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        mu_output_format("    %s%s\n", title, json_string_value(json_array_get(list, i)));
+    }
+}
+
+static void
+print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
+{
+    const char *fault = mu_field_text(way, "text");
+    const char *problem = mu_field_text(lease, "problem");
+    const char *test = mu_field_text(lease, "last_test");
+
+    mu_output_format("  %s (lease): ", mu_field_text(way, "device"));
+    if (fault) {
+        mu_output_line(fault);
+    } else {
+        mu_output_format("armed%s%s\n"
+                         "    fenced after %s; survives a network outage of %s\n",
+                         problem ? ", but cannot start resources: " : "", problem ? problem : "",
+                         mu_seconds_format(arena, mu_field_number(lease, "wait_ms")),
+                         mu_seconds_format(arena, mu_field_number(lease, "outage_ms")));
+    }
+    if (test && strstr(test, ": ")) {
+        test = strstr(test, ": ") + 2;
+    }
+    if (mu_field_text(lease, "watchdog")) {
+        mu_output_format("    watchdog %s, last test: %s\n", mu_field_text(lease, "watchdog"),
+                         test ? test : "none");
+    }
+    if (mu_field_text(lease, "witness")) {
+        mu_output_format("    witness %s\n", mu_field_text(lease, "witness"));
+    }
+    print_list(json_object_get(lease, "disks"), "disk ");
+    print_list(json_object_get(lease, "missing"), "missing: ");
+}
+
+static void
+print_node(struct mu_arena *arena, const json_t *node)
 {
     const json_t *way;
     const json_t *ways = json_object_get(node, "devices");
@@ -30,6 +72,10 @@ print_node(const json_t *node)
     {
         const char *text = mu_field_text(way, "text");
 
+        if (json_object_get(way, "lease")) {
+            print_lease(arena, way, json_object_get(way, "lease"));
+            continue;
+        }
         mu_output_format("  %s (checked from %s): %s\n",
                          mu_field_text(way, "device"), mu_field_text(way, "by"),
                          text ? text : "ok");
@@ -93,15 +139,18 @@ is_good(const json_t *node)
 
     json_array_foreach(json_object_get(node, "devices"), i, way)
     {
-        if (!mu_field_is_true(way, "good")) {
+        const json_t *lease = json_object_get(way, "lease");
+
+        if (!mu_field_is_true(way, "good") || mu_field_text(lease, "problem") ||
+            json_array_size(json_object_get(lease, "missing")) > 0) {
             return false;
         }
     }
     return mu_field_is_true(node, "can_be_fenced");
 }
 
-int
-mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
+static int
+devices_check(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *nodes = NULL;
     const json_t *node;
@@ -122,11 +171,24 @@ mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
         json_array_foreach(nodes, i, node)
         {
-            print_node(node);
+            print_node(&tool->arena, node);
         }
     }
     json_decref(nodes);
     return code;
+}
+
+int
+mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
+{
+    if (!mu_arguments_has(tool, "--watchdog")) {
+        return devices_check(tool, argc, argv);
+    }
+    if (argc != 1) {
+        return argc == 0 ? mu_error_missing(tool, "NODE")
+                         : mu_error_unexpected(tool, argv[1]);
+    }
+    return mu_muster_fence_watchdog(tool, argc, argv);
 }
 
 static void

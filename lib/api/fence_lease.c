@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/fence_lease.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "model/lease.h"
+
+static const size_t arena_size_max = 16 << 20;
+
+static json_t *
+lines_json(const char *text)
+{
+    json_t *lines = json_array();
+
+    while (*(text += strspn(text, "\n"))) {
+        size_t length = strcspn(text, "\n");
+
+        (void)json_array_append_new(lines, json_stringn(text, length));
+        text += length;
+    }
+    return lines;
+}
+
+static json_t *
+text_json(const char *text)
+{
+    return *text ? json_string(text) : NULL;
+}
+
+static json_t *
+time_json(int64_t ms)
+{
+    return ms > 0 ? json_integer(ms) : NULL;
+}
+
+static json_t *
+lease_json(const struct mu_state *state, const struct mu_lease_status *status,
+           struct mu_arena *arena)
+{
+    const struct mu_lease_policy policy =
+        mu_lease_read_policy(arena, state->config, state->wall_ms);
+    bool is_delayed = status->wait_ms > 0 && policy.least_ms > status->wait_ms;
+
+    return json_pack("{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?}", "state",
+                     mu_lease_state_name(status->state), "problem", text_json(status->problem),
+                     "watchdog", text_json(status->watchdog), "outage_ms",
+                     time_json(status->outage_ms), "wait_ms",
+                     time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness",
+                     policy.witness, "disks", lines_json(status->disks), "missing",
+                     lines_json(status->missing), "last_test", text_json(status->last_test));
+}
+
+/* A node without a lease runs nothing and is still armed, so its expiry can be proven. */
+static const char *
+fault_explain(const struct mu_state *state, const struct mu_state_node *node,
+              const struct mu_lease_status *status, struct mu_arena *arena)
+{
+    if (status->state == MU_LEASE_UNKNOWN) {
+        return mu_state_find_member(state, node->id)
+                   ? "the node has not reported whether it is armed"
+                   : "the node is offline, so it is unknown whether it is armed";
+    }
+    if (status->state == MU_LEASE_UNARMED) {
+        return mu_text_make(arena, "not armed%s%s", *status->problem ? ": " : "", status->problem);
+    }
+    if (status->state == MU_LEASE_DEGRADED) {
+        return *status->problem ? status->problem : "the expiry of the lease cannot be confirmed";
+    }
+    return state->members_count > (mu_state_find_member(state, node->id) ? 1 : 0)
+               ? NULL
+               : "no other node is online to confirm the expiry of the lease";
+}
+
+void
+mu_fence_lease_check(json_t *way, const struct mu_state *state)
+{
+    const char *name = json_string_value(json_object_get(way, "node"));
+    const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
+    struct mu_lease_status status;
+    struct mu_arena arena;
+    const char *fault;
+
+    if (!node || !state->config) {
+        return;
+    }
+    mu_arena_init(&arena, arena_size_max);
+    status = mu_lease_read_status(mu_state_node_status(state, node->id, &arena));
+    fault = fault_explain(state, node, &status, &arena);
+    (void)json_object_set_new(way, "state", json_string(fault ? "failed" : "on"));
+    (void)json_object_set_new(way, "text", fault ? json_string(fault) : json_null());
+    (void)json_object_set_new(way, "lease", lease_json(state, &status, &arena));
+    mu_arena_done(&arena);
+}
