@@ -24,4 +24,16 @@
 #define IGNORES_ALL IGNORES(MU_ARGUMENTS_CHANGE_OPTIONS)
 #define HINTS(...) .hints = (const char *const[]){__VA_ARGS__, NULL}
 
+/* Of cluster init, join and add. */
+#define SELF_FENCING_OPTIONS                                                   \
+    FLAG("--self-fencing", NULL,                                               \
+         "let a node that loses contact reset itself by watchdog,\n"           \
+         "so that a failover needs no fence device"),                          \
+        FLAG("--no-self-fencing", NULL, "do not use or offer self-fencing"),   \
+        VALUE("--outage", NULL, DURATION, "TIME",                              \
+              "use self-fencing, and survive a total network outage of\n"      \
+              "this length; a failover takes a little longer than TIME"),      \
+        VALUE("--witness", NULL, TEXT, "ADDR[:PORT]",                          \
+              "use self-fencing, with this witness as the third voter")
+
 #endif /* MU_TOOLS_MUSTER_COMMAND_ROW_H */

@@ -36,7 +36,8 @@ const struct mu_refused mu_refused_items[] = {
     {"corosync",
      USE("cluster init") " to set up Corosync; see also corosync.conf(5), "
                          "corosync-cfgtool(8) and corosync-quorumtool(8)"},
-    {"sbd", "SBD fencing is not supported; configure a fence device instead"},
+    {"sbd", USE("fence disk") " for SBD disks, or set the property "
+                              "self-fencing=true; see muster-setup(7)"},
     {"job schedule", SCHEDULE},
     {"schedule", SCHEDULE},
     {"script", "put the commands in a file and run \"muster -f FILE\""},

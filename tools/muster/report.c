@@ -74,7 +74,9 @@ static const struct {
     {"system/routes.txt", {"ip", "route", NULL}},
     {"system/clock.txt", {"timedatectl", NULL}},
     {"system/units.txt",
-     {"systemctl", "--no-pager", "status", "musterd", "corosync", NULL}},
+     {"systemctl", "--no-pager", "status", "musterd", "muster-guard",
+      "corosync", NULL}},
+    {"system/guard.txt", {"muster-guard", "--status", NULL}},
     {"system/packages.txt",
      {"dpkg-query", "-W", "corosync", "libqb100", "libxml2", "fence-agents*",
       "resource-agents*", NULL}},
@@ -89,6 +91,8 @@ static const struct {
 } files[] = {
     {"corosync/corosync.conf", "/etc/corosync/corosync.conf"},
     {"muster.conf", "/etc/muster/muster.conf"},
+    {"sbd.default", "/etc/default/sbd"},
+    {"sbd.sysconfig", "/etc/sysconfig/sbd"},
     {"logs/corosync.log", "/var/log/corosync/corosync.log"},
     {"logs/corosync-cluster.log", "/var/log/cluster/corosync.log"},
     {"logs/musterd.log", "/var/log/musterd.log"},
@@ -436,6 +440,7 @@ add_journal(struct report *report)
     const char *const words[] = {
         "journalctl", "--no-pager", "-o", "short-iso-precise",
         "-u",         "musterd",    "-u", "corosync",
+        "-u",         "muster-guard",
         "--since",    since,        NULL};
 
     add_command(report, "logs/journal.txt", words);

@@ -27,6 +27,7 @@
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
+#include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 
 enum {
@@ -230,6 +231,11 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
     }
     if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
         mu_ringconf_read(&tool->arena, text, &conf);
+    }
+    if (mu_field_is_true(hello, "no_self_fencing") &&
+        mu_setup_self_fencing_is_on(tool)) {
+        mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
+        text = NULL;
     }
     if (!text || !candidate_read(hello, &conf, &node, &err) ||
         node_add(admit, &conf, &node, round_trip_us, &err)) {
@@ -445,9 +451,11 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
 int
 mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
 {
+    struct mu_setup_self_fencing self_fencing;
     struct mu_setup_machine machine;
     const char *span = mu_arguments_text(tool, "--for");
     int64_t open_ms = mu_arguments_number(tool, "--for", 0);
+    int code;
 
     if (span && open_ms <= 0) {
         return mu_tool_usage(tool,
@@ -465,12 +473,14 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
-    if (tool->is_dry_run) {
+    code = tool->is_dry_run ? MU_TOOL_OK : mu_setup_machine_begin(tool, &machine);
+    code = code ? code : mu_setup_self_fencing_read(tool, &self_fencing);
+    if (!code && tool->is_dry_run) {
         mu_output_line("This node would accept join requests, one machine at a "
                        "time, each with its own join code.");
+        mu_setup_self_fencing_preview(tool, &self_fencing, NULL);
         return MU_TOOL_OK;
     }
-    return mu_setup_machine_begin(tool, &machine)
-               ? MU_TOOL_FAILED
-               : mu_setup_admit_begin(tool, open_ms);
+    code = code ? code : mu_setup_self_fencing_apply(tool, &self_fencing);
+    return code ? code : mu_setup_admit_begin(tool, open_ms);
 }

@@ -14,10 +14,12 @@
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
+#include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
@@ -80,6 +82,9 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
                        ? "  stop and disable musterd; keep Corosync and its "
                          "files, because Proxmox VE or Pacemaker uses them"
                        : "  stop and disable musterd and Corosync");
+    if (mu_setup_self_fencing_is_on(tool)) {
+        mu_output_line("  disarm self-fencing, and stop and disable muster-guard");
+    }
     mu_output_format("  move the state%s to %s/retired\n",
                      destroy->keeps_corosync ? ""
                                              : ", corosync.conf and the key",
@@ -159,6 +164,10 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
                                "still be running on other nodes; no files were "
                                "moved; check \"muster status\" on those nodes, "
                                "then run this command again");
+    }
+    /* Without Corosync, the other nodes would fence a node that is still armed. */
+    if (!code) {
+        code = mu_setup_guard_stop(tool);
     }
     if (!code && !destroy->keeps_corosync) {
         code = corosync_stop(tool, &machine->conf);

@@ -11,6 +11,7 @@
 #include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
@@ -18,6 +19,7 @@ struct init {
     struct mu_setup_machine machine;
     struct mu_ringconf conf;
     struct mu_ringconf_node node;
+    struct mu_setup_self_fencing self_fencing;
     const char *name;     /* As given, or null. */
     const char *failover; /* As given, or null. */
     const char *address;  /* As given, or null. */
@@ -238,6 +240,7 @@ say_plan(const struct init *init)
     if (init->is_again) {
         mu_output_format("This machine is already node %s of cluster \"%s\".\n",
                          init->machine.name, init->conf.cluster_name);
+        mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing, NULL);
         return;
     }
     mu_output_format("Create cluster \"%s\" with this machine as its first "
@@ -260,6 +263,8 @@ say_plan(const struct init *init)
                          mu_setup_state_directory(init->machine.tool));
     }
     mu_output_line("  enable and start corosync and musterd");
+    mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing,
+                                  &init->conf);
 }
 
 static int
@@ -319,6 +324,9 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_setup_machine_begin(tool, &init.machine);
     if (!code) {
+        code = mu_setup_self_fencing_read(tool, &init.self_fencing);
+    }
+    if (!code) {
         code = plan(tool, &init);
     }
     if (code) {
@@ -335,7 +343,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         mu_output_format("Cluster \"%s\" is running and has quorum.\n",
                          init.conf.cluster_name);
-        code = mu_setup_admit_begin(tool, 0);
+        code = mu_setup_self_fencing_apply(tool, &init.self_fencing);
     }
-    return code;
+    return code ? code : mu_setup_admit_begin(tool, 0);
 }

@@ -11,6 +11,7 @@
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 
 enum { MEMBERS_MS = 180000, NEXT_MS = 60000 };
@@ -19,6 +20,7 @@ struct join {
     struct mu_setup_machine machine;
     struct mu_setup_channel *channel;
     struct mu_ringconf_node node;
+    struct mu_setup_self_fencing self_fencing;
     const char *cluster; /* Of the corosync.conf that is here, or null. */
     json_t *package;     /* What the member hands over. */
 };
@@ -72,8 +74,9 @@ hello_send(struct join *join)
     }
     return mu_setup_channel_send(
         join->channel,
-        json_pack("{s:s, s:o, s:s?}", "name", join->machine.name, "addresses",
-                  addresses, "cluster", join->cluster));
+        json_pack("{s:s, s:o, s:s?, s:b}", "name", join->machine.name,
+                  "addresses", addresses, "cluster", join->cluster,
+                  "no_self_fencing", join->self_fencing.is_declined));
 }
 
 /* Says who we are and answers until the member hands the package over. */
@@ -162,18 +165,22 @@ set_up(struct mu_tool *tool, struct join *join)
     return code;
 }
 
-/* Tells the member what came of it, and people what to do next. */
-static void
-finish(struct join *join, int code)
+/* Tells the member what came of it, and people what to do next. Returns an exit
+ * code. */
+static int
+finish(struct mu_tool *tool, struct join *join, int code)
 {
     json_t *message = NULL;
     const char *next;
+    int result;
 
     if (mu_setup_channel_send(join->channel,
                               json_pack("{s:b}", "joined", code == 0)) ||
         mu_setup_channel_receive(join->channel, NEXT_MS, &message)) {
-        return;
+        message = NULL;
     }
+    /* It can ask a question, for which the member must not wait. */
+    result = code ? code : mu_setup_self_fencing_apply(tool, &join->self_fencing);
     next = mu_field_text(message, "next");
     if (next) {
         mu_output_format("%s\n    %s\n",
@@ -183,6 +190,7 @@ finish(struct join *join, int code)
                          next);
     }
     json_decref(message);
+    return result;
 }
 
 static int
@@ -217,7 +225,7 @@ run(struct mu_tool *tool, struct join *join, const char *address,
         if (!code) {
             mu_output_format("This node is now a member of the cluster.\n");
         }
-        finish(join, code);
+        code = finish(tool, join, code);
     }
     json_decref(join->package);
     mu_setup_channel_free(join->channel);
@@ -245,18 +253,25 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
                        : MU_TOOL_OK;
     }
     if (!code) {
+        code = mu_setup_self_fencing_read(tool, &join.self_fencing);
+    }
+    if (!code) {
         code = look(tool, &join, &is_done);
     }
-    if (code || is_done) {
+    if (code) {
         return code;
     }
-    if (tool->is_dry_run) {
+    if (tool->is_dry_run && !is_done) {
         mu_output_format(
             "This machine would join as node %s: it would fetch " MU_SETUP_CONF
             " and the key from %s, then enable and "
             "start corosync and musterd.\n",
             join.machine.name, argv[0]);
+    }
+    if (tool->is_dry_run) {
+        mu_setup_self_fencing_preview(tool, &join.self_fencing, NULL);
         return MU_TOOL_OK;
     }
-    return run(tool, &join, argv[0], argv[1]);
+    return is_done ? mu_setup_self_fencing_apply(tool, &join.self_fencing)
+                   : run(tool, &join, argv[0], argv[1]);
 }

@@ -13,6 +13,7 @@
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 
 enum { LEAVE_MS = 600000, RELOAD_MS = 60000 };
@@ -21,6 +22,7 @@ struct removal {
     char *name;
     const struct mu_ringconf_node *node; /* Its entry in corosync.conf. */
     const char *warning;                 /* About the new file, or null. */
+    const char *fencing_warning;         /* About self-fencing, or null. */
     bool is_moving;                      /* --move */
     uint32_t id; /* Corosync's, which the file need not state. */
     bool is_online;
@@ -191,6 +193,8 @@ edit_check(struct mu_tool *tool, struct removal *removal)
                             removal->name);
     }
     removal->warning = mu_ringconf_warning(&tool->arena, after);
+    removal->fencing_warning =
+        mu_setup_self_fencing_warning(tool, conf.nodes_count - 1);
     return MU_TOOL_OK;
 }
 
@@ -281,6 +285,9 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (!code && removal.warning) {
         mu_tool_warn(tool, "%s", removal.warning);
+    }
+    if (!code && removal.fencing_warning) {
+        mu_tool_warn(tool, "%s", removal.fencing_warning);
     }
     return code;
 }

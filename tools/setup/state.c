@@ -16,12 +16,13 @@
 #include "client/connection.h"
 #include "sys/retire.h"
 #include "sys/settings.h"
+#include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 
 enum { ASK_MS = 5000, STOP_MS = 30 * 60 * 1000, PAUSE_US = 100000 };
 
-const char *
-mu_setup_state_directory(struct mu_tool *tool)
+static struct mu_settings
+settings_read(struct mu_tool *tool)
 {
     struct mu_settings settings;
     struct mu_errbuf err;
@@ -32,7 +33,23 @@ mu_setup_state_directory(struct mu_tool *tool)
     if (error && error != -ENOENT) {
         mu_tool_warn(tool, "/etc/muster/muster.conf: %s", err.text);
     }
+    return settings;
+}
+
+const char *
+mu_setup_state_directory(struct mu_tool *tool)
+{
+    struct mu_settings settings = settings_read(tool);
+
     return mu_arena_strdup(&tool->arena, settings.state_folder);
+}
+
+const char *
+mu_setup_state_run_directory(struct mu_tool *tool)
+{
+    struct mu_settings settings = settings_read(tool);
+
+    return mu_arena_strdup(&tool->arena, settings.run_folder);
 }
 
 bool
@@ -161,7 +178,11 @@ exchange(struct mu_tool *tool, const char *directory, const char *back,
 int
 mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
 {
-    return exchange(tool, mu_setup_state_directory(tool), NULL, ret_path);
+    int code = mu_setup_guard_stop(tool);
+
+    *ret_path = NULL;
+    return code ? code
+                : exchange(tool, mu_setup_state_directory(tool), NULL, ret_path);
 }
 
 int
@@ -174,7 +195,9 @@ mu_setup_state_retire_in(struct mu_tool *tool, const char *directory,
 void
 mu_setup_state_reinstate(struct mu_tool *tool, const char *path)
 {
-    mu_setup_state_reinstate_in(tool, mu_setup_state_directory(tool), path);
+    if (!mu_setup_guard_stop(tool)) {
+        mu_setup_state_reinstate_in(tool, mu_setup_state_directory(tool), path);
+    }
 }
 
 void

@@ -15,6 +15,9 @@
 /* Returns the state directory, as muster.conf sets it. */
 const char *mu_setup_state_directory(struct mu_tool *tool);
 
+/* Returns the run directory, likewise. */
+const char *mu_setup_state_run_directory(struct mu_tool *tool);
+
 /* Returns whether the directory holds a stored configuration. */
 bool mu_setup_state_has_config(struct mu_tool *tool);
 
@@ -22,8 +25,9 @@ bool mu_setup_state_has_config(struct mu_tool *tool);
  */
 MU_NODISCARD int mu_setup_state_stop_daemon(struct mu_tool *tool);
 
-/* Retires the state. '*ret_path' is where it is now, or null if there was none.
- * Returns an exit code. */
+/* Disarms and stops the guard, whose record is part of the state, and retires
+ * the state. '*ret_path' is where it is now, or null if there was none. Returns
+ * an exit code. */
 MU_NODISCARD int mu_setup_state_retire(struct mu_tool *tool,
                                        const char **ret_path);
 
