@@ -76,14 +76,22 @@ wait_ms(const struct mu_guard *guard)
            (device->is_unkept ? device->timeout_ms + device->timeout_ms / 8 : 0);
 }
 
-/* The paths count, so that a heartbeat on a disk that the node has given up proves nothing. */
+/* A disk or a witness that the node has given up might have missed the release. So the id
+ * covers what tells them apart: the paths, and the key and address of the witness. */
 static struct mu_guard_binding
 binding_make(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     struct mu_guard_binding binding = {.set_id = mu_guard_set_id(terms), .wait_ms = wait_ms(guard)};
     struct mu_digest digest = {binding.set_id, (uint64_t)binding.wait_ms};
+    int witness = mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID);
 
+    for (uint32_t i = 0; witness >= 0 && i < terms->voters[witness].addresses_count; i++) {
+        const struct mu_guard_address *address = &terms->voters[witness].addresses[i];
+
+        digest.high ^= mu_guard_key_id(terms->key) + address->port;
+        digest = mu_digest_keyed(digest, address->ip, sizeof(address->ip));
+    }
     for (uint32_t i = 0; i < terms->disks_count; i++) {
         digest = mu_digest_keyed(digest, terms->disks[i], strlen(terms->disks[i]));
     }

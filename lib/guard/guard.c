@@ -32,12 +32,16 @@ mu_guard_free(struct mu_guard *guard)
     }
 }
 
+/* The next process concludes from the memory that the watchdog runs, so that must be true. */
 static void
 remember(struct mu_guard *guard)
 {
     const struct mu_guard_memory *now = &guard->memory;
     struct mu_guard_memory *kept = &guard->remembered;
 
+    if (mu_guard_must_watch(guard) && !guard->device.is_running) {
+        return;
+    }
     if (now->lease_id != kept->lease_id || now->deadline_ms != kept->deadline_ms ||
         now->is_holding != kept->is_holding || now->has_lapsed != kept->has_lapsed) {
         *kept = *now;
@@ -87,8 +91,7 @@ boot(struct mu_guard *guard, const struct mu_guard_boot *event)
     guard->is_witness = event->is_witness;
     mu_guard_record_load(guard, event->record);
     if (event->is_witness) {
-        guard->policy.has_former_key = true;
-        guard->policy.former_key = event->witness_key;
+        guard->keys = (struct mu_guard_keys){.has_present = true, .present = event->witness_key};
         return;
     }
     if (event->memory) {
@@ -132,12 +135,8 @@ policy_take(struct mu_guard *guard, const struct mu_guard_order *order)
           policy->is_start_clean == order->is_start_clean && policy->action == order->action))) {
         return;
     }
-    if (policy->terms.voters_count > 0 &&
-        (!is_on || !mu_digest_is_equal(policy->terms.key, order->terms.key))) {
-        policy->former_key = policy->terms.key;
-        policy->has_former_key = true;
-    }
     if (is_on) {
+        mu_guard_keys_change(guard, order->terms.key);
         mu_guard_copy_terms(&policy->terms, &order->terms);
     } else {
         policy->terms.voters_count = policy->terms.disks_count = 0;
@@ -171,22 +170,6 @@ order_take(struct mu_guard *guard, const struct mu_guard_order *order)
                            order ? order->revocations_count : 0);
 }
 
-static const struct mu_digest *
-key_find(const struct mu_guard *guard, uint64_t key_id)
-{
-    const struct mu_digest *keys[] = {
-        guard->arming.terms.voters_count > 0 ? &guard->arming.terms.key : NULL,
-        guard->policy.terms.voters_count > 0 ? &guard->policy.terms.key : NULL,
-        guard->policy.has_former_key ? &guard->policy.former_key : NULL};
-
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-        if (keys[i] && mu_guard_key_id(*keys[i]) == key_id) {
-            return keys[i];
-        }
-    }
-    return NULL;
-}
-
 static void
 datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
 {
@@ -198,7 +181,7 @@ datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
     if (!mu_guard_decode_packet(datagram->bytes, &packet)) {
         return;
     }
-    key = key_find(guard, packet.key_id);
+    key = mu_guard_keys_find(guard, packet.key_id);
     if (packet.type != MU_GUARD_WRONG_KEY && key && !mu_guard_is_authentic(datagram->bytes, *key)) {
         return;
     }
@@ -218,6 +201,7 @@ datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
     mu_guard_add(guard, MU_GUARD_EFFECT_SEND)->send = (struct mu_guard_datagram){
         mu_guard_encode_packet(&reply, key ? *key : (struct mu_digest){0}, &guard->scratch),
         datagram->peer};
+    mu_guard_keys_retire(guard);
 }
 
 static void
@@ -275,12 +259,24 @@ report_consider(struct mu_guard *guard)
     }
 }
 
+/* An exit can feed the watchdog, because systemd closes the descriptor of a stopped unit. */
+static bool
+may_exit(const struct mu_guard *guard)
+{
+    bool must_watch = mu_guard_must_watch(guard);
+
+    if (must_watch && !mu_guard_watchdog_fits(guard, guard->memory.deadline_ms)) {
+        return false;
+    }
+    return guard->now_ms >= guard->leave_ms ||
+           (!mu_guard_voter_is_needed(guard) && guard->store.writing == 0 &&
+            !(must_watch && guard->arming.phase == MU_GUARD_RELEASING));
+}
+
 static void
 leave_consider(struct mu_guard *guard)
 {
-    if (guard->leave_ms != 0 &&
-        (guard->now_ms >= guard->leave_ms ||
-         (!mu_guard_voter_is_needed(guard) && guard->store.writing == 0))) {
+    if (guard->leave_ms != 0 && may_exit(guard)) {
         mu_guard_watchdog_leave(guard);
         (void)mu_guard_add(guard, MU_GUARD_EFFECT_EXIT);
         guard->has_ended = true;
@@ -348,7 +344,7 @@ mu_guard_deadline(const struct mu_guard *guard)
 bool
 mu_guard_is_listening(const struct mu_guard *guard)
 {
-    return guard->arming.terms.voters_count > 0 || guard->policy.has_former_key;
+    return guard->keys.has_present;
 }
 
 bool
@@ -356,5 +352,5 @@ mu_guard_is_addressed(const struct mu_guard *guard, struct mu_span bytes)
 {
     struct mu_guard_packet packet;
 
-    return mu_guard_decode_packet(bytes, &packet) && key_find(guard, packet.key_id);
+    return mu_guard_decode_packet(bytes, &packet) && mu_guard_keys_find(guard, packet.key_id);
 }

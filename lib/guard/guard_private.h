@@ -26,9 +26,15 @@ struct mu_guard_policy {
     bool may_drop;
     enum mu_guard_work work;
     uint64_t lease_id;
-    struct mu_digest former_key; /* Nodes that are still bound with it need their grants. */
-    bool has_former_key;
     struct mu_guard_terms terms;
+};
+
+/* The keys that this guard accepts, besides that of its binding (keys.c). */
+struct mu_guard_keys {
+    bool has_present; /* It is kept when self-fencing is switched off. */
+    bool has_former;
+    struct mu_digest present;
+    struct mu_digest former;
 };
 
 /* What this voter knows of a holder (voter.c). */
@@ -47,6 +53,7 @@ struct mu_guard_peer {
     uint64_t expired_lease_id; /* The same when this voter last answered EXPIRED. */
     uint64_t fenced_lease_id;
     bool may_leave;
+    bool has_present_key; /* It has used that key since the key has changed. */
 };
 
 struct mu_guard_peers {
@@ -191,6 +198,7 @@ struct mu_guard {
 
     struct mu_guard_memory memory; /* The deadline is INT64_MAX unless the node is bound. */
     struct mu_guard_memory remembered;
+    struct mu_guard_keys keys;
     struct mu_guard_store store;
     struct mu_guard_device device;
     struct mu_guard_holder holder;
@@ -209,6 +217,13 @@ static inline bool
 mu_guard_is_bound(const struct mu_guard *guard)
 {
     return guard->arming.phase == MU_GUARD_BOUND || guard->arming.phase == MU_GUARD_RELEASING;
+}
+
+/* Tells whether the watchdog has to run. */
+static inline bool
+mu_guard_must_watch(const struct mu_guard *guard)
+{
+    return mu_guard_is_bound(guard) && guard->memory.is_holding;
 }
 
 static inline bool
@@ -236,7 +251,17 @@ uint64_t mu_guard_record_touch(struct mu_guard *guard);
 void mu_guard_record_stored(struct mu_guard *guard, const char *fault);
 void mu_guard_record_consider(struct mu_guard *guard);
 
+/* keys.c */
+void mu_guard_keys_change(struct mu_guard *guard, struct mu_digest key);
+/* Returns null if this guard does not accept the key. */
+const struct mu_digest *mu_guard_keys_find(const struct mu_guard *guard, uint64_t key_id);
+/* Forgets the former key if no node needs it any more. */
+void mu_guard_keys_retire(struct mu_guard *guard);
+/* Returns a second key with which this holder addresses 'voter_id', or null. */
+const struct mu_digest *mu_guard_keys_second(const struct mu_guard *guard, uint32_t voter_id);
+
 /* voter.c */
+struct mu_guard_peer *mu_guard_voter_find(struct mu_guard *guard, uint32_t id);
 struct mu_guard_peer *mu_guard_voter_add(struct mu_guard *guard, uint32_t id);
 /* Returns false if 'renew' gets no answer. */
 bool mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew,

@@ -178,11 +178,13 @@ void
 mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
+    const struct mu_digest *second = mu_guard_keys_second(guard, reply->voter_id);
     int voter = mu_guard_find_voter(terms, reply->voter_id);
 
     if (voter < 0 || reply->voter_id == terms->self_id || reply->holder_id != terms->self_id ||
         reply->session != guard->session || reply->stamp_ms > guard->holder.stamp_ms ||
-        reply->key_id != mu_guard_key_id(terms->key)) {
+        (reply->key_id != mu_guard_key_id(terms->key) &&
+         !(second && reply->key_id == mu_guard_key_id(*second)))) {
         return;
     }
     if (reply->type == MU_GUARD_WRONG_KEY) {
@@ -224,12 +226,23 @@ mu_guard_holder_due_ms(const struct mu_guard *guard)
 }
 
 static void
+renew_send(struct mu_guard *guard, struct mu_guard_packet *renew, struct mu_digest key,
+           const struct mu_guard_voter *voter)
+{
+    struct mu_span bytes = mu_guard_encode_packet(renew, key, &guard->scratch);
+
+    for (uint32_t i = 0; i < voter->addresses_count; i++) {
+        mu_guard_add(guard, MU_GUARD_EFFECT_SEND)->send =
+            (struct mu_guard_datagram){bytes, voter->addresses[i]};
+    }
+}
+
+static void
 round_send(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     bool is_bound = mu_guard_is_bound(guard);
-    bool needs_leavers =
-        is_bound && guard->memory.is_holding && !mu_guard_holder_is_viable(guard, 0);
+    bool needs_leavers = mu_guard_must_watch(guard) && !mu_guard_holder_is_viable(guard, 0);
     struct mu_guard_packet renew = {
         .type = MU_GUARD_RENEW,
         .holder_id = terms->self_id,
@@ -245,7 +258,7 @@ round_send(struct mu_guard *guard)
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         const struct mu_guard_voter *voter = &terms->voters[i];
         struct mu_guard_link *link = &guard->holder.links[i];
-        struct mu_span bytes;
+        const struct mu_digest *second = mu_guard_keys_second(guard, voter->id);
 
         if (voter->id == terms->self_id) {
             link->granted_ms = link->recorded_ms = link->replied_ms = guard->now_ms;
@@ -254,10 +267,9 @@ round_send(struct mu_guard *guard)
         renew.voter_id = voter->id;
         renew.challenge = link->challenge;
         renew.may_leave = link->is_leaving && !needs_leavers;
-        bytes = mu_guard_encode_packet(&renew, terms->key, &guard->scratch);
-        for (uint32_t k = 0; k < voter->addresses_count; k++) {
-            mu_guard_add(guard, MU_GUARD_EFFECT_SEND)->send =
-                (struct mu_guard_datagram){bytes, voter->addresses[k]};
+        renew_send(guard, &renew, terms->key, voter);
+        if (second) {
+            renew_send(guard, &renew, *second, voter);
         }
     }
     mu_guard_disks_submit(guard);
@@ -267,7 +279,7 @@ static void
 danger_consider(struct mu_guard *guard)
 {
     struct mu_guard_holder *holder = &guard->holder;
-    bool is_in_danger = mu_guard_is_bound(guard) && guard->memory.is_holding &&
+    bool is_in_danger = mu_guard_must_watch(guard) &&
                         guard->memory.deadline_ms - guard->now_ms < lease_ms(guard) - DANGER_MS;
     const char *text = is_in_danger ? danger_describe(guard) : NULL;
     uint64_t id = text ? mu_digest_of(text, strlen(text)).low | 1 : 0;

@@ -35,6 +35,14 @@ mu_guard_is_record_bound(struct mu_span record)
 }
 
 static void
+visit_key(struct mu_archive *archive, bool *is_set, struct mu_digest *key)
+{
+    mu_archive_bool(archive, is_set);
+    mu_archive_u64(archive, &key->high);
+    mu_archive_u64(archive, &key->low);
+}
+
+static void
 visit_own(struct mu_archive *archive, struct mu_guard *guard)
 {
     struct mu_guard_policy *policy = &guard->policy;
@@ -45,9 +53,8 @@ visit_own(struct mu_archive *archive, struct mu_guard *guard)
     mu_archive_bool(archive, &policy->is_outage_default);
     mu_archive_bool(archive, &policy->is_start_clean);
     policy->action = mu_archive_enum(archive, policy->action, MU_GUARD_CRASHDUMP + 1);
-    mu_archive_bool(archive, &policy->has_former_key);
-    mu_archive_u64(archive, &policy->former_key.high);
-    mu_archive_u64(archive, &policy->former_key.low);
+    visit_key(archive, &guard->keys.has_present, &guard->keys.present);
+    visit_key(archive, &guard->keys.has_former, &guard->keys.former);
     mu_guard_visit_terms(archive, &arming->terms);
     mu_guard_visit_binding(archive, &arming->binding);
     mu_archive_i64(archive, &arming->asked_ms);
@@ -90,6 +97,7 @@ mu_guard_record_load(struct mu_guard *guard, struct mu_span record)
     }
     guard->policy.terms.voters_count = guard->policy.terms.disks_count = 0;
     guard->arming.terms.voters_count = guard->arming.terms.disks_count = 0;
+    guard->keys = (struct mu_guard_keys){0};
     guard->peers.count = 0;
     (void)mu_guard_record_touch(guard);
     mu_guard_trace(guard, MU_TRACE_ERROR,

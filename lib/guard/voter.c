@@ -10,8 +10,8 @@
 static const int64_t COPY_MS = 200;
 static const int64_t SILENT_MS = 2 * MU_GUARD_PERIOD_MS;
 
-static struct mu_guard_peer *
-peer_find(struct mu_guard *guard, uint32_t id)
+struct mu_guard_peer *
+mu_guard_voter_find(struct mu_guard *guard, uint32_t id)
 {
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         if (guard->peers.items[i].id == id) {
@@ -77,8 +77,8 @@ void
 mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
                       struct mu_guard_entry *entry)
 {
-    const struct mu_guard_peer *asker = peer_find(guard, asker_id);
-    struct mu_guard_peer *target = peer_find(guard, entry->target_id);
+    const struct mu_guard_peer *asker = mu_guard_voter_find(guard, asker_id);
+    struct mu_guard_peer *target = mu_guard_voter_find(guard, entry->target_id);
     int64_t now_ms = guard->now_ms;
 
     entry->binding_id = target ? target->binding.id : 0;
@@ -131,7 +131,7 @@ bool
 mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew,
                      struct mu_guard_packet *ret_reply)
 {
-    struct mu_guard_peer *peer = peer_find(guard, renew->holder_id);
+    struct mu_guard_peer *peer = mu_guard_voter_find(guard, renew->holder_id);
 
     peer = peer ? peer : mu_guard_voter_add(guard, renew->holder_id);
     if (!peer || renew->session == 0) {
@@ -159,6 +159,7 @@ mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew
     }
     peer->lease_id = renew->lease_id != 0 ? renew->lease_id : peer->lease_id;
     peer->may_leave = renew->may_leave;
+    peer->has_present_key |= renew->key_id == mu_guard_key_id(guard->keys.present);
     ret_reply->grant = grant_decide(guard, peer, renew);
     ret_reply->blocker_id = peer->blocker_id;
     ret_reply->is_recorded =

@@ -12,12 +12,6 @@ static const int64_t RETRY_MS = 5000;
 static const int64_t EARLY_MS = 25;
 static const int64_t TEST_TIMEOUT_MS = 3000;
 
-static bool
-must_run(const struct mu_guard *guard)
-{
-    return mu_guard_is_bound(guard) && guard->memory.is_holding;
-}
-
 static void
 device_open(struct mu_guard *guard, int64_t timeout_ms, bool is_running)
 {
@@ -54,7 +48,7 @@ void
 mu_guard_watchdog_boot(struct mu_guard *guard)
 {
     if (mu_guard_is_bound(guard)) {
-        device_open(guard, guard->arming.asked_ms, must_run(guard));
+        device_open(guard, guard->arming.asked_ms, mu_guard_must_watch(guard));
     } else {
         device_close(guard);
     }
@@ -87,7 +81,7 @@ mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog 
     device->state = MU_GUARD_BROKEN;
     device->retry_ms = guard->now_ms + RETRY_MS;
     device->test = MU_GUARD_NO_TEST;
-    if (!must_run(guard)) {
+    if (!mu_guard_must_watch(guard)) {
         device_close(guard);
     }
 }
@@ -105,7 +99,7 @@ mu_guard_watchdog_fed(struct mu_guard *guard)
     if (device->test == MU_GUARD_TEST_WANTED) {
         device->test = MU_GUARD_TESTING;
         mu_guard_add(guard, MU_GUARD_EFFECT_TEST)->text = NULL;
-    } else if (must_run(guard) && late_ms > MU_GUARD_LATE_MS) {
+    } else if (mu_guard_must_watch(guard) && late_ms > MU_GUARD_LATE_MS) {
         mu_guard_reset(guard, guard->policy.action,
                        mu_text_make(&guard->scratch,
                                     "muster-guard stalled for %lld ms while it fed the watchdog, "
@@ -187,7 +181,7 @@ mu_guard_watchdog_consider(struct mu_guard *guard)
     if (device->state == MU_GUARD_OPENING || device->test == MU_GUARD_TESTING) {
         return;
     }
-    if (must_run(guard)) {
+    if (mu_guard_must_watch(guard)) {
         if (feed_due_ms(guard) <= guard->now_ms) {
             device_feed(guard);
         }
@@ -213,7 +207,7 @@ mu_guard_watchdog_consider(struct mu_guard *guard)
 void
 mu_guard_watchdog_leave(struct mu_guard *guard)
 {
-    if (!must_run(guard) && !guard->is_witness) {
+    if (!mu_guard_must_watch(guard) && !guard->is_witness) {
         device_close(guard);
     }
 }
@@ -221,5 +215,5 @@ mu_guard_watchdog_leave(struct mu_guard *guard)
 int64_t
 mu_guard_watchdog_due_ms(const struct mu_guard *guard)
 {
-    return must_run(guard) ? feed_due_ms(guard) : INT64_MAX;
+    return mu_guard_must_watch(guard) ? feed_due_ms(guard) : INT64_MAX;
 }
