@@ -233,13 +233,26 @@ launch_consider(struct machine *machine)
     }
 }
 
+/* A node that might have been fenced must not confirm a lease while it is alone. */
+static bool
+is_alone(const struct machine *machine)
+{
+    for (uint32_t i = 0; i < world.nodes_count; i++) {
+        if (i != machine->index && world.network.cut_ms[i][machine->index] <= world.now_ms) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void
 confirmation_consider(struct machine *machine)
 {
     struct daemon *daemon = &machine->daemon;
 
     if (daemon->report.lease_id != 0 && daemon->report.lease_id != daemon->asked_id &&
-        world.now_ms >= daemon->probed_ms && !is_unclean(machine)) {
+        world.now_ms >= daemon->probed_ms && !is_unclean(machine) &&
+        !(daemon->report.has_lapsed && is_alone(machine))) {
         daemon->asked_id = daemon->report.lease_id;
         world_post(EVENT_CONFIRMED, machine,
                    world_between(1, world.now_ms < world.network.slow_ms ? 3000 : 10),
