@@ -328,6 +328,24 @@ mu_sbd_disk_write(struct mu_sbd_disk *disk, const struct mu_sbd_slot *slot, enum
 }
 
 int
+mu_sbd_disk_is_blank(struct mu_sbd_disk *disk, struct mu_errbuf *err)
+{
+    struct window window = {.end = MU_SBD_SECTORS_COUNT};
+
+    for (uint32_t i = 0; i < MU_SBD_SECTORS_COUNT; i++) {
+        const unsigned char *sector = sector_get(disk, &window, i, err);
+
+        if (!sector) {
+            return -EIO;
+        }
+        if (sector[0] != 0 || memcmp(sector, sector + 1, disk->sector_size - 1) != 0) {
+            return 0;
+        }
+    }
+    return 1;
+}
+
+int
 mu_sbd_disk_format(struct mu_sbd_disk *disk, struct mu_sbd_header header, struct mu_errbuf *err)
 {
     uint32_t step = BUFFER_SIZE / disk->sector_size;

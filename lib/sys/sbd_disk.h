@@ -63,6 +63,9 @@ const struct mu_sbd_slot *mu_sbd_disk_find(const struct mu_sbd_disk *disk, const
 MU_NODISCARD int mu_sbd_disk_write(struct mu_sbd_disk *disk, const struct mu_sbd_slot *slot,
                                    enum mu_sbd_part part, struct mu_errbuf *err);
 
+/* Returns 1 if all the sectors that a format would erase are zero, else 0. */
+MU_NODISCARD int mu_sbd_disk_is_blank(struct mu_sbd_disk *disk, struct mu_errbuf *err);
+
 /* Erases all slots, writes 'header' with a new UUID, and reads the disk. */
 MU_NODISCARD int mu_sbd_disk_format(struct mu_sbd_disk *disk, struct mu_sbd_header header,
                                     struct mu_errbuf *err);
