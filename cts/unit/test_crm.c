@@ -727,7 +727,7 @@ START_TEST(verify_names_options_without_effect)
         "\"web\": utilization has no effect while",
         "\"gamma\": standby=maybe has no effect",
         "\"maintenance-mode\" has no special meaning; did you mean \"maintenance\"?",
-        "\"theirs\": stonith-watchdog-timeout=10s has no effect"};
+        "\"theirs\": have-watchdog=true has no effect"};
     struct mu_verify_options options = {0};
 
     ck_assert_int_eq(
@@ -740,7 +740,7 @@ START_TEST(verify_names_options_without_effect)
               "meta clone-max=2 utilization cpu=2\n"
               "node 3: gamma attributes standby=maybe maintenance-mode=true "
               "utilization cpu=4\n"
-              "property theirs: stonith-watchdog-timeout=10s of-an-agent=1\n"
+              "property theirs: have-watchdog=true of-an-agent=1\n"
               "op_defaults enabled=false"),
         0);
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);

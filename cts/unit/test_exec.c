@@ -18,6 +18,7 @@
 #include "base/prng.h"
 #include "cts/unit/stage.h"
 #include "daemon/exec/exec.h"
+#include "sys/agent_lease.h"
 #include "sys/clock.h"
 
 enum { RESULTS_COUNT_MAX = 64 };
@@ -940,6 +941,42 @@ START_TEST(fence_device_is_registered_by_start_and_forgotten_by_stop)
 }
 END_TEST
 
+/* No such program is in the stage. */
+START_TEST(lease_device_needs_no_agent_and_never_claims_a_fencing)
+{
+    static const char *const names[] = {"monitor", "start", "monitor", "check",
+                                        "stop",    "monitor", "reboot"};
+    static const int32_t rcs[] = {7, 0, 0, 0, 0, 7};
+
+    for (uint32_t i = 0; i < 7; i++) {
+        mu_exec_start(executor, &(struct mu_exec_request){.exec_id = i + 1,
+                                                          .agent_class = MU_AGENT_FENCE,
+                                                          .type = "fence_watchdog",
+                                                          .op = {"watchdog", names[i], 0},
+                                                          .timeout_ms = MU_STAGE_WAIT_MS});
+        wait_for(i + 1);
+    }
+    for (uint32_t i = 0; i < 6; i++) {
+        ck_assert_int_eq(outcomes[i].rc, rcs[i]);
+    }
+    ck_assert_int_eq(outcomes[6].end, MU_OP_END_NOT_INSTALLED);
+}
+END_TEST
+
+START_TEST(only_the_daemon_counts_as_a_running_sbd)
+{
+    char path[256];
+
+    snprintf(path, sizeof(path), "%s/41", stage.folder);
+    ck_assert_int_eq(mkdir(path, 0755), 0);
+    mu_stage_write(&stage, "41/comm", "sbd\n", 0644);
+    mu_stage_write(&stage, "41/cmdline", "sbd -d /dev/disk list", 0644);
+    ck_assert(!mu_sbd_is_running_in(stage.folder));
+    mu_stage_write(&stage, "41/cmdline", "sbd: inquisitor", 0644);
+    ck_assert(mu_sbd_is_running_in(stage.folder));
+}
+END_TEST
+
 /* Management boards are slow to answer the first time; the documented default
  * is to try twice. */
 START_TEST(failed_fence_agent_is_tried_again)
@@ -1239,6 +1276,8 @@ main(void)
     tcase_add_test(tcase,
                    fence_device_is_registered_by_start_and_forgotten_by_stop);
     tcase_add_test(tcase, failed_fence_agent_is_tried_again);
+    tcase_add_test(tcase, lease_device_needs_no_agent_and_never_claims_a_fencing);
+    tcase_add_test(tcase, only_the_daemon_counts_as_a_running_sbd);
     tcase_add_test(tcase, agent_without_reboot_switches_off_and_on);
     tcase_add_test(tcase, agent_that_unfences_only_switches_off);
     tcase_add_test(tcase, agent_that_lets_in_its_own_node_runs_nowhere_else);
