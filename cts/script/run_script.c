@@ -7,9 +7,10 @@
  * command that made something happen. With REWRITE=1 in the environment the
  * expectations are written anew instead of compared.
  *
- *   nodes N [two_node|lms|cloned|watchdog]
+ *   nodes N [two_node|lms|cloned|watchdog] [guards]
  *                          a cluster of N machines without power; what runs there
- *                          may run on all of them; each has a watchdog
+ *                          may run on all of them; each has a watchdog; each has
+ *                          a guard, and 192.0.2.100 is a witness
  *   boot NODE...|all       they get power
  *   install NODE LEVEL     its next daemon announces that feature level; 0: the newest
  *   configure NODE FILE    a client of the node asks for a configuration
@@ -22,6 +23,10 @@
  *                          "disks", to the disks of a node that runs on
  *   cut NODE, kill NODE, freeze NODE, thaw NODE
  *                          power off; kill -9, stop and continue the daemon
+ *   fence NODE TARGET      a client of the node asks for a fencing
+ *   unguard NODE SECONDS   kill -9 of its guard, which is away for so long
+ *   leases                 shows what each node reports about its lease
+ *   fencings               shows the fencing history
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   damage NODE            its disk cannot be read any more
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
@@ -54,6 +59,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "model/lease.h"
 #include "node/core.h"
 #include "replica/safety.h"
 #include "replica/state.h"
@@ -132,7 +138,7 @@ is_shown(const char *text)
 {
     static const char *const kinds[] = {
         "agent: ",  "loses power", "boots",  "daemon",   "client h",
-        "is reset", "FAILED",      "evicts", "corosync",
+        "is reset", "FAILED",      "evicts", "corosync", "proves",
     };
 
     if (strncmp(text, "agent: monitor", 14) == 0) {
@@ -323,6 +329,33 @@ show_tickets(const struct script *script)
 }
 
 static void
+show_leases(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+
+    for (uint32_t i = 0; state && i < state->nodes_count; i++) {
+        const char *lease = mu_state_get_attribute(&state->nodes[i], MU_LEASE_ATTRIBUTE);
+
+        fprintf(script->out, "  %s: %s\n", state->nodes[i].name, lease ? lease : "none");
+    }
+}
+
+static void
+show_fencings(const struct script *script)
+{
+    static const char *const words[] = {"running", "pausing", "done", "cancelled"};
+    const struct mu_state *state = state_of_any(script->sim);
+
+    for (uint32_t i = 0; state && i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+
+        fprintf(script->out, "  %s n%" PRIu32 " with %s: %s%s%s%s\n", fence->action,
+                fence->target_id, fence->device, words[fence->state],
+                fence->is_by_lease ? " by lease" : "", *fence->reason ? "; " : "", fence->reason);
+    }
+}
+
+static void
 make_nodes(struct script *script, char **words, unsigned count)
 {
     struct mu_sim *sim = calloc(1, sizeof(*sim));
@@ -343,6 +376,7 @@ make_nodes(struct script *script, char **words, unsigned count)
     if (count > 2 && strcmp(words[2], "watchdog") == 0) {
         sim->options.watchdog_ms = 10000;
     }
+    sim->options.has_guards = strcmp(words[count - 1], "guards") == 0;
     if (sim->options.nodes_count < 1 ||
         sim->options.nodes_count > MU_SIM_NODES_MAX) {
         refuse(script, "1 to 7 nodes");
@@ -547,6 +581,10 @@ act(struct script *script, char **words, unsigned count)
         mu_sim_disk_damage(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "kill", 2)) {
         mu_sim_node_kill(sim, node_of(script, words[1]));
+    } else if (is_command(words, count, "fence", 3)) {
+        mu_sim_client_fence(sim, node_of(script, words[1]), node_of(script, words[2]));
+    } else if (is_command(words, count, "unguard", 3)) {
+        mu_sim_guard_kill(sim, node_of(script, words[1]), seconds_of(script, words[2]));
     } else if (is_command(words, count, "reconnect", 2)) {
         mu_sim_node_reconnect(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "freeze", 2)) {
@@ -620,6 +658,10 @@ play_line(struct script *script, char *line)
         show_locks(script);
     } else if (is_command(words, count, "tickets", 1)) {
         show_tickets(script);
+    } else if (is_command(words, count, "leases", 1)) {
+        show_leases(script);
+    } else if (is_command(words, count, "fencings", 1)) {
+        show_fencings(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (!act(script, words, count)) {

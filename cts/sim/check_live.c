@@ -33,7 +33,7 @@ living_count(const struct mu_sim *sim)
 static uint32_t
 witness(const struct mu_sim *sim)
 {
-    return sim->survivor.node != 0 ? sim->survivor.node : 1;
+    return sim->survivor.node != 0 ? sim->survivor.node : sim->lease.victim == 1 ? 2 : 1;
 }
 
 /* Operators switch on what a fencing has switched off, and start what has
@@ -113,6 +113,9 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     }
     if (is_fencing(state)) {
         return wait_for(sim, node, "a fencing");
+    }
+    if (mu_sim_lease_is_arming(sim, node)) {
+        return wait_for(sim, node, "its guard to be armed");
     }
     if (mu_check_jobs_end(sim, node)) {
         return wait_for(sim, node, mu_check_jobs_end(sim, node));
@@ -285,7 +288,9 @@ stage_end(struct mu_sim *sim)
 {
     if (sim->options.drill == MU_SIM_DRILL_VERDICT) {
         mu_check_verdict_begin(sim);
-    } else if (sim->survivor.node != 0 && mu_sim_survivor_advance(sim)) {
+    } else if (sim->options.drill == MU_SIM_DRILL_LEASE
+                   ? mu_sim_lease_advance(sim)
+                   : sim->survivor.node != 0 && mu_sim_survivor_advance(sim)) {
         sim->options.heal_us = sim->world.now_us;
         sim->checks.well_us = 0;
         mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_look});

@@ -33,7 +33,7 @@ struct board {
     uint32_t passed;
     uint32_t faults_count; /* Of the newest run alone that came to its end. */
     char failure[512]; /* Likewise. */
-    uint64_t virtual_ms, steps, ops, shots, rings, acked, digests, twice;
+    uint64_t virtual_ms, steps, ops, shots, proofs, rings, acked, digests, twice;
     uint64_t fingerprint; /* Sum of the hashes of all runs. */
     unsigned char results[SEEDS_MAX];
 };
@@ -47,6 +47,7 @@ static const char *const default_seeds[] = {"1-200", "10000001-10000020",
                                             "600000001-600000010",
                                             "700000001-700000010",
                                             "800000001-800000010",
+                                            "900000001-900000020",
                                             "1000000001-1000000020"};
 #else
 static const char *const default_seeds[] = {"1-1000", "10000001-10000100",
@@ -54,6 +55,7 @@ static const char *const default_seeds[] = {"1-1000", "10000001-10000100",
                                             "600000001-600000060",
                                             "700000001-700000060",
                                             "800000001-800000060",
+                                            "900000001-900000150",
                                             "1000000001-1000000100"};
 #endif
 
@@ -170,6 +172,7 @@ count_run(const struct mu_sim *sim)
     __atomic_add_fetch(&board->ops, sim->agents.ops_count, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->shots, sim->agents.shots_count,
                        __ATOMIC_RELAXED);
+    __atomic_add_fetch(&board->proofs, sim->lease.proofs_count, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->rings, sim->ring.reforms_count,
                        __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->acked, sim->clients.acked_count,
@@ -416,11 +419,11 @@ summarise(int64_t real_ms, bool is_brief)
     }
     printf("%" PRIu32 " seeds in %.1f s: %.1f h of virtual time, %" PRIu64
            " events, %" PRIu64 " rings, %" PRIu64 " operations, %" PRIu64
-           " shots, %" PRIu64 " configurations acknowledged, %" PRIu64
+           " shots, %" PRIu64 " expired leases, %" PRIu64 " configurations acknowledged, %" PRIu64
            " digests compared, %" PRIu64 " run twice; fingerprint %016" PRIx64 "\n",
            seeds_count, (double)real_ms / 1e3,
            (double)board->virtual_ms / 3.6e6, board->steps, board->rings,
-           board->ops, board->shots, board->acked, board->digests,
+           board->ops, board->shots, board->proofs, board->acked, board->digests,
            board->twice, board->fingerprint);
     printf("%" PRIu32 " passed, %" PRIu32 " failed\n", seeds_count - failed,
            failed);

@@ -20,7 +20,9 @@
 #include "cts/sim/sim_client.h"
 #include "cts/sim/sim_config.h"
 #include "cts/sim/sim_faults.h"
+#include "cts/sim/sim_guard.h"
 #include "cts/sim/sim_job.h"
+#include "cts/sim/sim_lease.h"
 #include "cts/sim/sim_node.h"
 #include "cts/sim/sim_partial.h"
 #include "cts/sim/sim_ring.h"
@@ -35,6 +37,7 @@ enum mu_sim_drill {
     MU_SIM_DRILL_AGENTS,   /* See sim_partial.h. */
     MU_SIM_DRILL_VERDICT,  /* See check_verdict.c. */
     MU_SIM_DRILL_SURVIVOR, /* See sim_survivor.h. */
+    MU_SIM_DRILL_LEASE,    /* See sim_lease.h. */
 };
 
 struct mu_sim_options {
@@ -52,6 +55,11 @@ struct mu_sim_options {
     int64_t scene_us; /* When it begins. */
     enum mu_sim_drill drill;
     struct mu_sim_ring_options ring;
+    bool has_guards;      /* See sim_guard.h. */
+    bool has_witness;     /* The configuration names it. */
+    uint32_t loss_chance; /* Of each datagram of a guard, per thousand. */
+    int32_t outage_s;     /* self-fencing-outage; 0: the default. */
+    enum mu_sim_lease_device device;
 };
 
 struct mu_sim {
@@ -68,6 +76,8 @@ struct mu_sim {
     struct mu_sim_jobs jobs;
     struct mu_sim_faults faults;
     struct mu_sim_survivor survivor;
+    struct mu_sim_guards guards;
+    struct mu_sim_lease lease;
     struct mu_check checks;
     bool is_failed;
     bool is_finished;

@@ -112,6 +112,13 @@ write_options(struct mu_sim *sim, struct mu_text_buffer *text)
                  wishes->has_fencing ? "true" : "false");
     write_option(text, "stonith-action", wishes->fence_action);
     write_option(text, "stonith-timeout", "20s");
+    if (sim->options.has_guards) {
+        write_option(text, "self-fencing", "true");
+        write_number(text, "self-fencing-outage", sim->options.outage_s);
+    }
+    if (sim->options.has_witness) {
+        write_option(text, "self-fencing-witness", MU_SIM_WITNESS_ADDRESS);
+    }
     if (wishes->is_in_maintenance) {
         write_option(text, "maintenance-mode", "true");
     }
@@ -126,6 +133,12 @@ write_options(struct mu_sim *sim, struct mu_text_buffer *text)
         write_number(text, "shutdown-lock-limit", sim->configs.lock_limit_s);
     }
     mu_text_buffer_add(text, "</cluster_property_set></crm_config>");
+}
+
+static bool
+has_devices(const struct mu_sim *sim)
+{
+    return sim->configs.wishes.has_fencing && sim->options.device != MU_SIM_LEASE_DEVICE_NONE;
 }
 
 static void
@@ -275,10 +288,10 @@ write_resources(struct mu_sim *sim, struct mu_text_buffer *text)
             write_primitive(sim, text, i);
         }
     }
-    if (wishes->has_fencing && !wishes->has_own_devices) {
+    if (has_devices(sim) && !wishes->has_own_devices) {
         write_device(sim, text, 0);
     }
-    for (uint32_t node = 1; wishes->has_fencing && wishes->has_own_devices &&
+    for (uint32_t node = 1; has_devices(sim) && wishes->has_own_devices &&
                             node <= sim->options.nodes_count;
          node++) {
         write_device(sim, text, node);
@@ -465,7 +478,7 @@ mu_sim_config_init(struct mu_sim *sim)
     uint32_t count = (uint32_t)draw(sim, 2, COUNT);
 
     wishes->policy = policies[draw(sim, 0, 5)];
-    wishes->has_fencing = chance(sim, 900);
+    wishes->has_fencing = chance(sim, 900) || sim->options.has_guards;
     wishes->has_own_devices = chance(sim, 500);
     wishes->is_serial = chance(sim, 200);
     wishes->fence_action = chance(sim, 800) ? "reboot" : "off";

@@ -45,6 +45,11 @@ static const struct {
     [MU_SIM_FAULT_HUNG_FENCE] = {"hung-fence", 0},
     [MU_SIM_FAULT_ROLE] = {"role", 0},
     [MU_SIM_FAULT_MIGRATION] = {"migration", 0},
+    [MU_SIM_FAULT_GUARD_KILL] = {"guard-kill", 0},
+    [MU_SIM_FAULT_GUARD_RESTART] = {"guard-restart", 0},
+    [MU_SIM_FAULT_GUARD_LOSS] = {"guard-loss", 0},
+    [MU_SIM_FAULT_WITNESS_KILL] = {"witness-kill", 0},
+    [MU_SIM_FAULT_WITNESS_CUT] = {"witness-cut", 0},
 };
 
 static enum mu_sim_fault_kind
@@ -340,6 +345,13 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
     case MU_SIM_FAULT_HUNG_FENCE:
         begin_scene_trouble(sim, fault);
         break;
+    case MU_SIM_FAULT_GUARD_KILL:
+    case MU_SIM_FAULT_GUARD_RESTART:
+    case MU_SIM_FAULT_GUARD_LOSS:
+    case MU_SIM_FAULT_WITNESS_KILL:
+    case MU_SIM_FAULT_WITNESS_CUT:
+        mu_sim_lease_begin_fault(sim, fault);
+        break;
     case MU_SIM_FAULT_CHURN:
     case MU_SIM_FAULT_COUNT:
         break; /* See on_churn(). */
@@ -449,6 +461,11 @@ on_over(struct mu_sim *sim, const struct mu_sim_event *event)
     case MU_SIM_FAULT_DISK_FULL:
     case MU_SIM_FAULT_DISK_FAIL:
     case MU_SIM_FAULT_CLOCK:
+    case MU_SIM_FAULT_GUARD_KILL:
+    case MU_SIM_FAULT_GUARD_RESTART:
+    case MU_SIM_FAULT_GUARD_LOSS:
+    case MU_SIM_FAULT_WITNESS_KILL:
+    case MU_SIM_FAULT_WITNESS_CUT:
     case MU_SIM_FAULT_COUNT:
         break; /* Over by themselves, or for good. */
     }

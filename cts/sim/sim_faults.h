@@ -51,6 +51,12 @@ enum mu_sim_fault_kind {
     MU_SIM_FAULT_HUNG_FENCE,
     MU_SIM_FAULT_ROLE,      /* Promotes, demotes or notifications are slow, hang or fail; */
     MU_SIM_FAULT_MIGRATION, /* or one half of live moves. */
+    /* Only with guards: */
+    MU_SIM_FAULT_GUARD_KILL,
+    MU_SIM_FAULT_GUARD_RESTART,
+    MU_SIM_FAULT_GUARD_LOSS, /* Half of a guard's datagrams are lost. */
+    MU_SIM_FAULT_WITNESS_KILL,
+    MU_SIM_FAULT_WITNESS_CUT, /* One node does not reach the witness. */
     MU_SIM_FAULT_COUNT,
 };
 

@@ -94,6 +94,7 @@ mu_sim_node_power_on(struct mu_sim *sim, uint32_t node)
     self->pid = 500; /* W15: the next boot will use the same. */
     mu_sim_ring_start(sim, node);
     later(sim, node, mu_sim_world_draw_wide(&sim->prng, 1000, 400000), on_boot);
+    mu_sim_guard_power_on(sim, node);
 }
 
 static void
@@ -117,6 +118,7 @@ forget_daemon(struct mu_sim *sim, uint32_t node)
     mu_check_live_lost(sim);
     mu_sim_disk_crash(sim, node);
     mu_sim_client_lost(sim, node);
+    mu_sim_guard_daemon_lost(sim, node);
 }
 
 void
@@ -130,6 +132,7 @@ mu_sim_node_power_off(struct mu_sim *sim, uint32_t node)
     self->is_powered = false;
     mu_sim_ring_stop(sim, node, true);
     mu_sim_agent_power_lost(sim, node);
+    mu_sim_guard_power_off(sim, node);
     forget_daemon(sim, node);
 }
 
@@ -190,6 +193,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     mu_sim_story_tell(sim, node, "daemon starts, pid %" PRIu32 "%s", self->pid,
                       event.boot.is_damaged ? ", disk damaged" : "");
     mu_sim_node_push(sim, node, &event);
+    mu_sim_guard_daemon_started(sim, node);
     later(sim, node, mu_sim_world_draw_wide(&sim->prng, 1000, 50000),
           on_connect);
 }
@@ -450,7 +454,8 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         perform_watchdog(sim, node, effect->watchdog_feed);
         break;
     case MU_EFFECT_GUARD_ORDER:
-        break; /* No guard is connected. */
+        mu_sim_guard_order(sim, node, effect->guard_order);
+        break;
     case MU_EFFECT_UNBLOCK_QUORUM:
         mu_sim_story_tell(sim, node, "asks Corosync for quorum");
         mu_sim_votes_unblock(sim, node);

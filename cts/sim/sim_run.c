@@ -83,8 +83,10 @@ draw_drill(struct mu_prng *prng, struct mu_sim_options *options)
         options->seed < DRILLS_SEED ? 0 : 1 + (options->seed - DRILLS_SEED) / DRILL_SEEDS;
 
     options->drill =
-        drill <= MU_SIM_DRILL_SURVIVOR ? (enum mu_sim_drill)drill : MU_SIM_DRILL_NONE;
-    if (options->drill == MU_SIM_DRILL_NONE || mu_sim_world_chance(prng, 750)) {
+        drill <= MU_SIM_DRILL_LEASE ? (enum mu_sim_drill)drill : MU_SIM_DRILL_NONE;
+    if (options->drill == MU_SIM_DRILL_LEASE) {
+        mu_sim_lease_draw(prng, options);
+    } else if (options->drill == MU_SIM_DRILL_NONE || mu_sim_world_chance(prng, 750)) {
         mu_sim_votes_draw(options);
     }
     if (options->drill == MU_SIM_DRILL_AGENTS) {
@@ -168,6 +170,7 @@ mu_sim_init(struct mu_sim *sim)
     mu_sim_ring_init(sim, &sim->options.ring);
     mu_sim_votes_init(sim);
     mu_check_rings_begin(sim);
+    mu_sim_guard_init(sim);
 }
 
 /* A newer version is installed, and the daemon begins anew with it. */
@@ -229,6 +232,9 @@ prepare(struct mu_sim *sim)
     if (sim->options.scene) {
         mu_sim_scenes_init(sim, sim->options.scene, sim->options.scene_us);
     }
+    if (sim->options.drill == MU_SIM_DRILL_LEASE) {
+        mu_sim_lease_init(sim);
+    }
     mu_sim_client_init(sim, sim->options.changes_count, sim->options.faults_us);
     if (has_jobs(&sim->options)) {
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
@@ -260,6 +266,7 @@ on_heal(struct mu_sim *sim, const struct mu_sim_event *event)
         mu_sim_survivor_begin(sim);
     }
     mu_sim_faults_heal(sim);
+    mu_sim_lease_heal(sim);
     mu_check_live_begin(sim);
 }
 
@@ -296,6 +303,7 @@ mu_sim_done(struct mu_sim *sim)
         mu_core_free(sim->nodes[node].core);
         sim->nodes[node].core = NULL;
     }
+    mu_sim_guard_done(sim);
     mu_arena_done(&sim->checks.scratch);
     mu_sim_world_done(&sim->world);
 }
