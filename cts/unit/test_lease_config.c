@@ -18,7 +18,8 @@
 #define ON "property self-fencing=true "
 #define THIRD "\nnode 3: n3"
 #define SBD "primitive s stonith:fence_sbd params "
-#define POWER "\nprimitive p stonith:fence_x params pcmk_host_list=\"n1 n2 n3\"\n"
+#define POWER "\nprimitive p stonith:fence_x params pcmk_host_list=\"n1 n2 n3\" " \
+              "op monitor interval=1h\n"
 
 static struct mu_arena arena;
 static struct mu_report report;

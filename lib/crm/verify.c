@@ -874,6 +874,17 @@ timeout_check(struct verify *verify, const struct mu_doc_element *primitive,
     }
 }
 
+/* Such a device needs no monitor: each node reports the state of its guard. */
+static bool
+is_lease_device(struct verify *verify, const struct mu_doc_element *primitive)
+{
+    const struct mu_doc_element *source = agent_source(verify, primitive);
+    const char *type = source ? mu_doc_get(source, "type") : NULL;
+
+    return type && mu_text_equal_or_null(mu_doc_get(source, "class"), "stonith") &&
+           mu_lease_classify(type) != MU_LEASE_AGENT_NONE;
+}
+
 static void
 operations_check(struct verify *verify, const struct mu_doc_element *primitive,
                  const struct mu_verify_agent *agent)
@@ -900,7 +911,7 @@ operations_check(struct verify *verify, const struct mu_doc_element *primitive,
         }
     }
     if (!has_monitor && mu_doc_is(primitive, "primitive") &&
-        !is_connection(verify, primitive)) {
+        !is_connection(verify, primitive) && !is_lease_device(verify, primitive)) {
         mu_report_warning(verify->report, NULL, id,
                           "resource \"%.80s\" has no monitor operation, so "
                           "failures will not be detected; run \"muster "
