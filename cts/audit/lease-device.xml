@@ -24,16 +24,19 @@
     <node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
       <transient_attributes id="1"><instance_attributes id="status-1">
         <nvpair id="status-1-0" name="#lease" value="armed 3000 4188"/>
+        <nvpair id="status-1-1" name="#lease-missing" value="n4: no answer"/>
       </instance_attributes></transient_attributes>
     </node_state>
     <node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member">
       <transient_attributes id="2"><instance_attributes id="status-2">
         <nvpair id="status-2-0" name="#lease" value="armed 3000 4188"/>
+        <nvpair id="status-2-1" name="#lease-missing" value="n4: no answer"/>
       </instance_attributes></transient_attributes>
     </node_state>
     <node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member">
       <transient_attributes id="3"><instance_attributes id="status-3">
         <nvpair id="status-3-0" name="#lease" value="armed 3000 4188"/>
+        <nvpair id="status-3-1" name="#lease-missing" value="n4: no answer"/>
       </instance_attributes></transient_attributes>
     </node_state>
     <node_state id="4" uname="n4" in_ccm="false" crmd="offline" join="down" expected="down"/>
@@ -51,6 +54,8 @@ Resources go down if
     db, web: the remaining nodes have no quorum (2 of 4 votes)
   the whole network fails for more than 3 s: 2 down
     db, web: n2, n3 lose their leases and reset themselves
+    the resources start again when the nodes have rebooted; to survive a longer
+      outage at the price of a slower failover, raise self-fencing-outage
 
 The cluster is degraded if
   fence device power fails

@@ -41,6 +41,8 @@ tolerates 1 node failure
 Resources go down if
   the whole network and the SBD disks fail for more than 3 s: 2 down
     db, web: n1, n2 lose their leases and reset themselves
+    the resources start again when the nodes have rebooted; to survive a longer
+      outage at the price of a slower failover, raise self-fencing-outage
 
 The cluster is degraded if
   SBD disk /dev/sdb fails

@@ -47,6 +47,8 @@ Resources go down if
     db, web: the remaining nodes have no quorum (1 of 3 votes)
   the whole network fails for more than 3 s: 1 down
     web: n1 loses its lease and resets itself
+    the resources start again when the nodes have rebooted; to survive a longer
+      outage at the price of a slower failover, raise self-fencing-outage
 
 All resources remain available if
   node n1 fails: 2 moved

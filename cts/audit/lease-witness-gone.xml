@@ -45,6 +45,8 @@ Resources go down if
     db, web: n1 loses its lease and resets itself
   the whole network fails for more than 3 s: 2 down
     db, web: n1, n2 lose their leases and reset themselves
+    the resources start again when the nodes have rebooted; to survive a longer
+      outage at the price of a slower failover, raise self-fencing-outage
 
 All resources remain available if
   node n1 is put in standby: 1 moved

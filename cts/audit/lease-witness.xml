@@ -37,6 +37,8 @@ tolerates 1 node failure
 Resources go down if
   the whole network fails for more than 3 s: 2 down
     db, web: n1, n2 lose their leases and reset themselves
+    the resources start again when the nodes have rebooted; to survive a longer
+      outage at the price of a slower failover, raise self-fencing-outage
 
 The cluster is degraded if
   witness 192.0.2.9 fails

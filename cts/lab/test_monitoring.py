@@ -141,6 +141,7 @@ class Monitoring(LabTest):
             "Location constraints": [CONSTRAINTS], "Failover duration": [{}, {}],
             "Resources moving, broken or down": [{"broken": 0, "moving": 0}, {"": 0}],
             "Operation duration": [{}], "Nodes whose failure would cause an outage": [{"": 1}],
+            "Self-fencing": [{}],
             # "pinned" can run on one node only.
             "alerts": {"MusterNoRedundancy": 1}}
         self.expect(healthy)

@@ -610,6 +610,46 @@ START_TEST(a_lost_node_without_a_fence_device_is_critical)
 }
 END_TEST
 
+START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
+{
+    const struct mu_alert_hazard witness = {"witness", "the witness grants no lease", true};
+    const struct mu_alert_stand bad = {.hazards = &witness, .hazards_count = 1};
+
+    incident_setup(OURS, "timeout", "30s");
+    for (int i = 0; i < 3; i++) {
+        ck_assert_uint_eq(after(0, &bad), 0);
+        ck_assert_uint_eq(after(GATHER_MS - 1, &bad), 0);
+        ck_assert_uint_eq(after(1, &idle_stand), 0);
+    }
+    ck_assert_uint_eq(after(GATHER_MS, &bad), 0);
+    ck_assert_uint_eq(after(GATHER_MS, &bad), 1);
+    assert_report("hazard:witness", "begin", "warning");
+    ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    ck_assert_str_eq(told(0, "CRM_alert_phase"), "end");
+}
+END_TEST
+
+START_TEST(each_reset_of_a_node_is_one_incident)
+{
+    struct mu_alert_reset reset = {"third", "its lease expired at noon"};
+    const struct mu_alert_stand back = {.resets = &reset, .resets_count = 1};
+
+    incident_setup(OURS, "timeout", "30s");
+    ck_assert_uint_eq(after(0, &back), 1);
+    assert_report("reset:third", "begin", "warning");
+    ck_assert_uint_eq(after(QUIET_MS, &back), 1);
+    ck_assert_str_eq(told(0, "CRM_alert_phase"), "end");
+    /* A restart of its daemon removes the report for a while. */
+    ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
+    ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
+    ck_assert_uint_eq(after(GATHER_MS, &back), 0);
+    reset.cause = "its lease expired at midnight";
+    ck_assert_uint_eq(after(0, &back), 1);
+    assert_report("reset:third", "begin", "warning");
+}
+END_TEST
+
 START_TEST(a_cluster_that_stays_busy_reports_in_time)
 {
     incident_setup(OURS, "enabled", "true");
@@ -735,6 +775,8 @@ main(void)
     tcase_add_test(tcase, maintenance_neither_begins_nor_ends_an_incident);
     tcase_add_test(tcase, a_failure_lasts_while_its_resource_is_blocked);
     tcase_add_test(tcase, a_lost_node_without_a_fence_device_is_critical);
+    tcase_add_test(tcase, a_lease_hazard_is_reported_only_if_it_lasts);
+    tcase_add_test(tcase, each_reset_of_a_node_is_one_incident);
     tcase_add_test(tcase, a_cluster_that_stays_busy_reports_in_time);
     tcase_add_test(tcase, every_event_is_available_on_request);
     tcase_add_test(tcase, an_exit_reason_is_sent_without_secrets);

@@ -121,6 +121,59 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: 'The quorum device is not voting; run "corosync-qdevice-tool -s".'
+  - name: a node is not armed, which is intended once it is alone
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x40'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="a",status="online",type="member"}', values: '1x40'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="b",status="online",type="member"}', values: '1x20 0x20'}
+      - {series: 'muster_lease_state{instance="a",node="a",state="armed"}', values: '1x10 0x30'}
+      - {series: 'muster_lease_state{instance="a",node="b",state="armed"}', values: '1x20 stale'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterSelfFencingDegraded}
+      - eval_time: 17m
+        alertname: MusterSelfFencingDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, node: a}
+            exp_annotations:
+              summary: 'Self-fencing does not work on node a; run "muster status".'
+      - {eval_time: 30m, alertname: MusterSelfFencingDegraded}
+  - name: the witness and a disk fail
+    interval: 1m
+    input_series:
+      - {series: 'muster_witness_granting{instance="a"}', values: '1x10 0x20'}
+      - {series: 'muster_witness_granting{instance="b"}', values: '1x10 0x20'}
+      - {series: 'muster_sbd_disk_granting{instance="a",path="/dev/sdb"}', values: '1x10 0x20'}
+      - {series: 'muster_sbd_disk_granting{instance="a",path="/dev/sdc"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterWitnessMissing}
+      - {eval_time: 14m, alertname: MusterSbdDiskMissing}
+      - eval_time: 17m
+        alertname: MusterWitnessMissing
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'The witness grants no leases; run "muster status".'
+      - eval_time: 17m
+        alertname: MusterSbdDiskMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, path: /dev/sdb}
+            exp_annotations:
+              summary: 'SBD disk /dev/sdb grants no leases; run "muster status".'
+  - name: a reset is reported for an hour
+    interval: 1m
+    input_series:
+      - {series: 'muster_node_self_reset{instance="a",node="b"}', values: '0x10 1x80'}
+      - {series: 'muster_node_self_reset{instance="b",node="b"}', values: '0x10 1x80'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: MusterNodeResetItself}
+      - eval_time: 12m
+        alertname: MusterNodeResetItself
+        exp_alerts:
+          - exp_labels: {severity: warning, node: b}
+            exp_annotations:
+              summary: 'Node b has reset itself; run "muster why b".'
+      - {eval_time: 75m, alertname: MusterNodeResetItself}
   - name: a link fails
     interval: 1m
     input_series:

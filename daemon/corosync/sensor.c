@@ -16,11 +16,13 @@
 #include <unistd.h>
 
 #include "base/panic.h"
+#include "base/text.h"
 #include "daemon/corosync/ring_map.h"
 
 enum {
     INTERVAL_MS = 1000,
     FREE_BYTES_MIN = 64 << 10, /* With less, a disk counts as full. */
+    LINKS_COUNT_MAX = 8,
     STACK_SIZE = 1 << 20,
 };
 
@@ -105,6 +107,21 @@ nodes_read(const struct connection *connection)
     return nodes;
 }
 
+/* All nodes have the same links. */
+static int
+links_count(cmap_handle_t map)
+{
+    int count = 0;
+
+    for (unsigned i = 0; i < LINKS_COUNT_MAX; i++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+
+        (void)mu_text_format(key, sizeof(key), "nodelist.node.0.ring%u_addr", i);
+        count += cmap_get(map, key, NULL, NULL, NULL) == CS_OK;
+    }
+    return count;
+}
+
 static void
 connection_close(struct connection *connection)
 {
@@ -145,7 +162,7 @@ votes_read(struct connection *connection)
         return NULL;
     }
     return json_pack(
-        "{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o}", "expected",
+        "{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o, s:i}", "expected",
         (json_int_t)(own.total_votes > own.highest_expected
                          ? own.total_votes
                          : own.highest_expected),
@@ -155,7 +172,8 @@ votes_read(struct connection *connection)
             ? string_get(connection->map, "quorum.auto_tie_breaker_node",
                          "lowest")
             : NULL,
-        "device", device_read(connection->map, &own), "nodes", nodes);
+        "device", device_read(connection->map, &own), "nodes", nodes, "links",
+        links_count(connection->map));
 }
 
 static json_t *

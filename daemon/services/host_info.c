@@ -27,6 +27,7 @@
 #include "sys/agent.h"
 #include "sys/agent_lease.h"
 #include "daemon/exec/agent_unit.h"
+#include "daemon/services/host_guard.h"
 #include "model/twin.h"
 
 enum { ARENA_SIZE_MAX = 1 << 17, PATH_SIZE = 512, LINKS_COUNT_MAX = 8 };
@@ -480,6 +481,21 @@ ring_add(json_t *facts, uint32_t node_id)
     (void)cmap_finalize(handle);
 }
 
+/* musterd's unit wants muster-guard, so only masking keeps that from starting. */
+static json_t *
+self_fencing_build(void)
+{
+    json_t *facts = mu_host_guard_build();
+    char target[PATH_SIZE] = "";
+
+    (void)!readlink("/etc/systemd/system/muster-guard.service", target, sizeof(target) - 1);
+    (void)json_object_set_new(facts, "guard_at_boot",
+                              json_boolean(strcmp(target, "/dev/null") != 0));
+    (void)json_object_set_new(facts, "sbd_at_boot",
+                              json_boolean(unit_is_wanted("/etc/systemd/system", "sbd.service")));
+    return facts;
+}
+
 char *
 mu_host_info_make(const struct mu_host_info_context *context)
 {
@@ -504,6 +520,7 @@ mu_host_info_make(const struct mu_host_info_context *context)
     }
     (void)json_object_set_new(facts, "services",
                               services_build(context->config));
+    (void)json_object_set_new(facts, "self_fencing", self_fencing_build());
     ring_add(facts, context->node_id);
     text = json_dumps(facts, JSON_COMPACT);
     json_decref(facts);

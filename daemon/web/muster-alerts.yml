@@ -54,6 +54,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The quorum device is not voting; run "corosync-qdevice-tool -s".'
+      # The only online node is disarmed on purpose.
+      - alert: MusterSelfFencingDegraded
+        expr: min without (instance, state) (muster_lease_state{state="armed"} and ignoring (node, state) ha_cluster_corosync_quorate == 1) == 0 and ignoring (node) count without (node) (max without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online"}) == 1) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Self-fencing does not work on node {{ $labels.node }}; run "muster status".'
+      - alert: MusterWitnessMissing
+        expr: min without (instance) (muster_witness_granting) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The witness grants no leases; run "muster status".'
+      - alert: MusterSbdDiskMissing
+        expr: min without (instance) (muster_sbd_disk_granting) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'SBD disk {{ $labels.path }} grants no leases; run "muster status".'
+      - alert: MusterNodeResetItself
+        expr: max without (instance) (muster_node_self_reset) == 1 unless max without (instance) (muster_node_self_reset offset 1h) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} has reset itself; run "muster why {{ $labels.node }}".'
       - alert: MusterLinkFaulty
         expr: ha_cluster_corosync_ring_errors > 0
         for: 5m

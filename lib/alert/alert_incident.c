@@ -801,6 +801,38 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
     return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
 }
 
+static bool
+has_lasted(const struct mu_alert_incidents *incidents, const char *id, struct mu_instant now)
+{
+    for (uint32_t i = 0; i < incidents->faults_count; i++) {
+        const struct mu_alert_fault *one = &incidents->faults[i];
+
+        if (one->type == MU_ALERT_FAULT_SLOW_HAZARD && strcmp(one->subject, id) == 0) {
+            return *one->incident || mu_instant_is_due(mu_instant_after(one->since, GATHER_MS), now);
+        }
+    }
+    return false;
+}
+
+struct mu_alert_stand
+mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
+                         const struct mu_alert_stand *stand, struct mu_instant now,
+                         struct mu_arena *scratch)
+{
+    struct mu_alert_hazard *hazards =
+        mu_arena_new(scratch, struct mu_alert_hazard, stand->hazards_count + 1);
+    struct mu_alert_stand settled = *stand;
+
+    settled.hazards = hazards;
+    settled.hazards_count = 0;
+    for (uint32_t i = 0; i < stand->hazards_count; i++) {
+        if (!stand->hazards[i].must_last || has_lasted(incidents, stand->hazards[i].id, now)) {
+            hazards[settled.hazards_count++] = stand->hazards[i];
+        }
+    }
+    return settled;
+}
+
 struct mu_instant
 mu_alert_incident_next(const struct mu_alert_incidents *incidents, struct mu_instant now)
 {

@@ -79,6 +79,11 @@ struct mu_alert_events mu_alert_incident_wait(struct mu_alert_incidents *inciden
                                               const char *awaited,
                                               struct mu_arena *scratch);
 
+/* Returns 'stand' without the hazards that must last and have not lasted yet; on 'scratch'. */
+struct mu_alert_stand mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
+                                               const struct mu_alert_stand *stand,
+                                               struct mu_instant now, struct mu_arena *scratch);
+
 /* Returns the next time after 'now' at which an update is due without any change. */
 struct mu_instant mu_alert_incident_next(const struct mu_alert_incidents *incidents,
                                          struct mu_instant now);

@@ -314,10 +314,12 @@ mu_alert_queue_compare(struct mu_alert_queue *book, const struct mu_state *state
 {
     const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
                                                   moment->now};
+    const struct mu_alert_stand settled =
+        mu_alert_incident_settle(&book->incidents, stand, moment->now, scratch);
     struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
 
     (void)events_tell(&telling, state,
-                      mu_alert_compare(&book->seen, stand, moment->now, scratch));
+                      mu_alert_compare(&book->seen, &settled, moment->now, scratch));
     return events_tell(&telling, state,
                        mu_alert_incident_update(&book->incidents, &input, stand, scratch));
 }

@@ -7,6 +7,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "sched/score.h"
 #include "sched/state.h"
@@ -274,6 +275,11 @@ mu_why_node(const struct mu_why *why, uint32_t node)
         return status->is_held ? "its musterd is temporarily unavailable"
                                : "the node is joining";
     }
+    if (state->has_no_lease) {
+        const char *problem = mu_lease_read_status(status).problem;
+
+        return mu_text_make(why->arena, "the node has no lease%s%s", *problem ? ": " : "", problem);
+    }
     if (state->is_standby_on_fail) {
         return mu_text_make(why->arena,
                             "the node is in standby because %s "
@@ -361,7 +367,8 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
 
     if (why->plan->lacks_fence_device) {
-        return "configure a fence device; run \"muster ra list stonith\" to list the agents";
+        return "configure a fence device (\"muster ra list stonith\" lists the agents); or: muster "
+               "configure property self-fencing=true";
     }
     if (node && about->is_blocked) {
         return mu_text_make(why->arena, "muster resource cleanup %s %s",

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/lease.h"
 #include "explain/why.h"
 
 enum {
@@ -213,7 +214,11 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
         return NULL;
     }
     if (first->kind == MU_ACTION_FENCE && first->task != MU_TASK_FENCE_ON) {
-        return "the resource might still be active there";
+        const struct mu_status_node *target = &why->snapshot->status->nodes[first->node];
+
+        return mu_lease_read_status(target).wait_ms > 0
+                   ? "the resource might be active there until the node's lease expires"
+                   : "the resource might still be active there";
     }
     if (is_probe(first)) {
         return first->primitive == then->primitive

@@ -274,6 +274,7 @@ mu_lease_read_status(const struct mu_status_node *node)
         .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
         .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
         .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
+        .is_left_to_sbd = *attribute_get(node, MU_LEASE_ATTRIBUTE_SBD) != '\0',
         .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};
 
     for (unsigned i = 0; i <= MU_LEASE_ARMED; i++) {

@@ -333,7 +333,8 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
     const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
     const char *unvoted = votes ? unvoted_names(votes, arena) : NULL;
     const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
-    const struct mu_hazard_list missing = mu_self_fencing_list_missing(leases, arena);
+    const struct mu_leases_absences missing =
+        leases ? mu_leases_list_absences(leases, arena) : (struct mu_leases_absences){0};
     hazard_vec list = {0};
 
     if (unvoted) {
@@ -348,7 +349,13 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
                       "run: corosync-qdevice-tool -s"};
     }
     for (uint32_t i = 0; i < missing.count; i++) {
-        *mu_vec_add(arena, &list) = missing.items[i];
+        const struct mu_leases_absence *one = &missing.items[i];
+
+        *mu_vec_add(arena, &list) = (struct mu_hazard){.what = one->title,
+                                                       .node = one->node,
+                                                       .text = one->text,
+                                                       .remedy = one->remedy,
+                                                       .is_of_lease = true};
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         node_add(sight, leases, &sight->state->nodes[i], arena, &list);
@@ -407,5 +414,6 @@ mu_hazard_read(const json_t *object, struct mu_arena *arena)
         count += faults[count].node != NULL;
     }
     return (struct mu_audit_facts){
-        votes_read(json_object_get(object, "votes"), arena), faults, count};
+        votes_read(json_object_get(object, "votes"), arena), faults, count,
+        number_get(json_object_get(object, "votes"), "links")};
 }

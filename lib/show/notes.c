@@ -40,6 +40,8 @@ struct link {
 struct seen_node {
     uint32_t id;
     enum mu_node_state state;
+    enum mu_lease_state lease;
+    bool has_reset;   /* It reports that its guard ended its previous boot. */
     struct link link; /* Of its newest note. */
 };
 
@@ -283,6 +285,41 @@ node_state_text(enum mu_node_state state)
                                                : mu_state_node_word(state);
 }
 
+static struct mu_lease_status
+lease_of(const struct mu_state_node *node)
+{
+    return mu_lease_read_status(&(struct mu_status_node){
+        .attributes = node->attributes, .attributes_count = node->attributes_count});
+}
+
+/* The version of the state makes the id, as a lease can change many times in one view. */
+static void
+compare_lease(struct pass *pass, const struct mu_state_node *node, const struct seen_node *seen)
+{
+    static const char *const texts[] = {
+        [MU_LEASE_UNARMED] = "is not armed",
+        [MU_LEASE_LAPSED] = "has no lease",
+        [MU_LEASE_DEGRADED] = "is armed, but cannot be fenced by lease",
+        [MU_LEASE_ARMED] = "is armed"};
+    const struct mu_lease_status lease = lease_of(node);
+    const struct about about = {.kind = "lease", .node = node->name};
+    char text[LINE_SIZE];
+    struct link link;
+
+    if (*lease.last_reset && !seen->has_reset) {
+        link = link_make(NULL, "lr%" PRIu32 ".%" PRIu64, node->id, pass->state->view);
+        mu_text_format(text, sizeof(text), "%s had reset itself: %s", node->name, lease.last_reset);
+        note(pass, &about, &link, text);
+    }
+    if (lease.state != seen->lease && lease.state != MU_LEASE_UNKNOWN) {
+        link = link_make(NULL, "l%" PRIu32 ".%" PRIu64 ".%" PRIu64, node->id, pass->state->view,
+                         (uint64_t)pass->state->version);
+        mu_text_format(text, sizeof(text), "%s %s%s%s", node->name, texts[lease.state],
+                       *lease.problem ? ": " : "", lease.problem);
+        note(pass, &about, &link, text);
+    }
+}
+
 static void
 compare_nodes(struct pass *pass)
 {
@@ -296,6 +333,9 @@ compare_nodes(struct pass *pass)
 
         for (uint32_t j = 0; j < history->nodes_count; j++) {
             seen = history->nodes[j].id == node->id ? &history->nodes[j] : seen;
+        }
+        if (seen) {
+            compare_lease(pass, node, seen);
         }
         if (seen && seen->state == node->state) {
             continue;
@@ -921,7 +961,10 @@ remember_nodes(struct mu_notes *history, const struct mu_state *state)
 
     for (uint32_t i = 0; i < state->nodes_count && count < MU_NODES_COUNT_MAX;
          i++) {
-        kept[count] = (struct seen_node){.id = state->nodes[i].id};
+        const struct mu_lease_status lease = lease_of(&state->nodes[i]);
+
+        kept[count] = (struct seen_node){
+            .id = state->nodes[i].id, .lease = lease.state, .has_reset = *lease.last_reset};
         for (uint32_t j = 0; j < history->nodes_count; j++) {
             if (history->nodes[j].id == kept[count].id) {
                 kept[count].link = history->nodes[j].link;

@@ -5,7 +5,6 @@
 
 #include "base/seconds.h"
 #include "base/text.h"
-#include "base/vec.h"
 #include "show/show.h"
 
 static const char subject[] = "self-fencing";
@@ -24,23 +23,28 @@ ms_build(int64_t ms)
 }
 
 static json_t *
-arbiter_build(const struct mu_leases *leases, const struct mu_leases_arbiter *arbiter,
+arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences missing,
               struct mu_arena *arena)
 {
-    const struct mu_leases_absence absence = mu_leases_find_absence(leases, arbiter->key, arena);
+    const char *cause = NULL;
 
+    for (uint32_t i = 0; i < missing.count; i++) {
+        cause = strcmp(missing.items[i].title, arbiter->title) == 0 ? missing.items[i].cause : cause;
+    }
     return json_pack("{s:s?, s:o, s:s?}", arbiter->is_witness ? "address" : "path",
                      clean(arbiter->address, arena), "granting",
-                     arbiter->is_known ? json_boolean(!absence.nodes) : json_null(), "problem",
-                     clean(absence.cause, arena));
+                     arbiter->is_known ? json_boolean(!cause) : json_null(), "problem",
+                     clean(cause, arena));
 }
 
 json_t *
 mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
 {
+    struct mu_leases_absences missing;
     struct mu_leases_times times;
     json_t *witness = NULL;
     json_t *disks;
+    bool has_sbd = false;
     int online = 0;
     int armed = 0;
     int unknown = 0;
@@ -51,15 +55,20 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_leases_node *node = &leases->nodes[i];
 
-        if (node->is_member && node->is_covered) {
+        has_sbd |= node->is_left_to_sbd;
+        if (node->is_member && node->is_covered && !node->is_left_to_sbd) {
             online++;
-            armed += node->status.state > MU_LEASE_UNARMED;
+            armed += node->is_bound;
             unknown += node->status.state == MU_LEASE_UNKNOWN;
         }
     }
+    if (has_sbd && online == 0) {
+        return json_null();
+    }
+    missing = mu_leases_list_absences(leases, arena);
     disks = json_array();
     for (uint32_t i = 0; i < leases->arbiters_count; i++) {
-        json_t *one = arbiter_build(leases, &leases->arbiters[i], arena);
+        json_t *one = arbiter_build(&leases->arbiters[i], missing, arena);
 
         if (leases->arbiters[i].is_witness) {
             witness = one;
@@ -81,6 +90,7 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
 
     /* The report of a node that has left cleanly is kept, but is no longer true. */
     if (!leases || node == MU_CONFIG_NONE || !leases->nodes[node].is_covered ||
+        leases->nodes[node].is_left_to_sbd ||
         leases->snapshot->status->nodes[node].expected == MU_EXPECTED_DOWN) {
         return json_null();
     }
@@ -129,9 +139,9 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
     hazard.node = leases->snapshot->status->nodes[node].name;
     fault = mu_leases_explain(leases, node, arena);
     if (status->state == MU_LEASE_LAPSED) {
-        hazard.text = mu_text_make(arena, "the node has no lease and cannot run resources%s%s",
+        hazard.text = mu_text_make(arena, "the node has no lease and cannot start resources%s%s",
                                    *status->problem ? ": " : "", status->problem);
-        hazard.remedy = "the node runs resources again as soon as it has a lease";
+        hazard.remedy = "the node can start resources again as soon as it has a lease";
     } else if (fault && !leases->nodes[node].is_bound && mu_leases_is_alone(leases, node)) {
         hazard.is_intended = true;
         hazard.text = "not armed, because no other node is online to take over";
@@ -141,53 +151,6 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
         hazard.remedy = consequence_of(leases, node, is_fenceable);
     }
     return hazard;
-}
-
-static struct mu_hazard
-arbiter_hazard(const struct mu_leases_arbiter *arbiter, struct mu_leases_absence absence,
-               struct mu_arena *arena)
-{
-    return (struct mu_hazard){
-        .what = arbiter->title,
-        .text = mu_text_make(arena, "grants no lease to %s: %s", absence.nodes, absence.cause),
-        .remedy = arbiter->is_witness
-                      ? "check the network and the firewall; on the witness, check the output of "
-                        "\"systemctl status muster-witness\""
-                      : "check the storage paths of these nodes; to read the disk, run: muster "
-                        "fence disk list",
-        .is_of_lease = true};
-}
-
-struct mu_hazard_list
-mu_self_fencing_list_missing(const struct mu_leases *leases, struct mu_arena *arena)
-{
-    MU_VEC(struct mu_hazard) list = {0};
-
-    for (uint32_t i = 0; leases && i < leases->arbiters_count; i++) {
-        const struct mu_leases_arbiter *one = &leases->arbiters[i];
-        const struct mu_leases_absence absence = mu_leases_find_absence(leases, one->key, arena);
-
-        if (absence.nodes) {
-            *mu_vec_add(arena, &list) = arbiter_hazard(one, absence, arena);
-        }
-    }
-    /* A node that is offline is a problem of its own. */
-    for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
-        const char *name = leases->snapshot->status->nodes[i].name;
-        const struct mu_leases_absence absence = mu_leases_find_absence(leases, name, arena);
-
-        if (absence.nodes && leases->nodes[i].is_member) {
-            *mu_vec_add(arena, &list) = (struct mu_hazard){
-                .what = "muster-guard",
-                .node = name,
-                .text = mu_text_make(arena, "grants no lease to %s: %s", absence.nodes,
-                                     absence.cause),
-                .remedy = "on that node, check the firewall and the output of \"systemctl status "
-                          "muster-guard\"",
-                .is_of_lease = true};
-        }
-    }
-    return (struct mu_hazard_list){list.items, (uint32_t)list.count};
 }
 
 const char *

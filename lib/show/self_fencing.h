@@ -22,10 +22,6 @@ json_t *mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node
 struct mu_hazard mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node,
                                             bool is_fenceable, struct mu_arena *arena);
 
-/* Returns a hazard for each voter and disk that a member misses; on 'arena'. */
-struct mu_hazard_list mu_self_fencing_list_missing(const struct mu_leases *leases,
-                                                   struct mu_arena *arena);
-
 /* Returns what a pending fencing waits for apart from fence devices, or null. */
 const char *mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target,
                                           struct mu_arena *arena);

@@ -904,6 +904,10 @@ mu_audit_advice(struct mu_arena *arena, const struct mu_audit_outcome *outcome)
 {
     const struct mu_shifts *shifts = &outcome->shifts;
 
+    if (outcome->event.kind == MU_AUDIT_NETWORK) {
+        return "the resources start again when the nodes have rebooted; to survive a longer "
+               "outage at the price of a slower failover, raise self-fencing-outage";
+    }
     return shifts->count == 0
                ? NULL
                : mu_text_make(arena,

@@ -33,6 +33,7 @@ struct mu_audit_facts {
     const struct mu_votes *votes; /* Null: see mu_votes_assume(). */
     const struct mu_audit_fault *faults;
     uint32_t faults_count;
+    uint32_t links_count; /* Corosync's; 0: unknown. */
 };
 
 enum mu_audit_kind {

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "whatif/fenceable.h"
 
 /* When an action runs. */
 struct timing {
@@ -133,6 +134,25 @@ measure(struct estimate *estimate)
     }
 }
 
+/* Returns the wait for the lease of 'node', or 0. It is counted in full, although the detection
+ * of a loss overlaps it. A fence device that is known to be faster ends it earlier. */
+static int64_t
+lease_wait_of(const struct estimate *estimate, uint32_t node, int64_t measured_ms)
+{
+    const struct mu_leases *leases = mu_leases_make(estimate->arena, estimate->snapshot, NULL);
+    const struct mu_fenceable devices = {.snapshot = estimate->snapshot};
+    int64_t wait_ms;
+
+    if (!leases || mu_leases_explain(leases, node, estimate->arena)) {
+        return 0;
+    }
+    wait_ms = mu_leases_get_times(leases, node).failover_ms;
+    return measured_ms >= 0 && measured_ms < wait_ms &&
+                   mu_fenceable_test(&devices, node, estimate->arena)
+               ? 0
+               : wait_ms;
+}
+
 static int64_t
 duration_of(const struct estimate *estimate, const struct mu_action *action,
             bool *ret_measured)
@@ -140,6 +160,7 @@ duration_of(const struct estimate *estimate, const struct mu_action *action,
     const struct mu_status *status = estimate->snapshot->status;
     const char *name = action->op.resource;
     uint32_t id;
+    int64_t ms;
 
     *ret_measured = true;
     if (action->kind == MU_ACTION_PSEUDO || action->kind == MU_ACTION_NODE ||
@@ -151,9 +172,15 @@ duration_of(const struct estimate *estimate, const struct mu_action *action,
         name = status->nodes[action->node].name;
     }
     id = mu_index_find(&estimate->known, name);
-    if (id != MU_INDEX_NONE &&
-        estimate->measured.items[id].ms[action->task] >= 0) {
-        return estimate->measured.items[id].ms[action->task];
+    ms = id == MU_INDEX_NONE ? -1 : estimate->measured.items[id].ms[action->task];
+    if (action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON &&
+        action->node < status->nodes_count) {
+        int64_t wait_ms = lease_wait_of(estimate, action->node, ms);
+
+        ms = wait_ms > 0 ? wait_ms : ms;
+    }
+    if (ms >= 0) {
+        return ms;
     }
     *ret_measured = false;
     return action->timeout_ms;

@@ -7,8 +7,8 @@
  *
  * Walks the order of the plan with the time that each operation took when it
  * was last seen to succeed. An operation that was never seen counts with its
- * timeout, and the answer names it. It does not know limits of parallel work,
- * nor how long a failure goes unnoticed.
+ * timeout, and the answer names it. A fencing by lease counts with the lease's
+ * wait. It does not know limits of parallel work, nor how long a failure goes unnoticed.
  *
  * Invariant: times count from the beginning of the plan; services come in the
  * order of their names. */

@@ -15,6 +15,7 @@
 #include "model/params.h"
 #include "whatif/audit.h"
 #include "whatif/fenceable.h"
+#include "whatif/finding_lease.h"
 #include "whatif/rebalance.h"
 
 static const char *
@@ -419,6 +420,9 @@ mu_finding_judge_config(const struct mu_finding_view *view,
                        "whether resources and fence devices run");
     }
     judge_fencing(view, findings);
+    if (view->leases) {
+        mu_finding_lease_check_reports(view->leases, findings);
+    }
     judge_race(view, findings);
     judge_shifts(view, findings);
     judge_moves(view, findings);
@@ -990,4 +994,7 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
     judge_pace(machines, count, findings);
     judge_links(machines, count, findings);
     judge_addresses(view, machines, count, findings);
+    if (view->leases) {
+        mu_finding_lease_check_machines(view->leases, machines, count, findings);
+    }
 }

@@ -58,6 +58,21 @@ struct mu_machine_quorum {
     bool has_device_vote; /* The device votes for this machine now. */
 };
 
+/* What matters to self-fencing on one machine. */
+struct mu_machine_guard {
+    bool is_off_at_boot; /* systemd would not start muster-guard. */
+    bool is_sbd_enabled; /* systemd would start sbd. */
+    bool is_virtual;
+    bool has_kdump;
+    const char *runtime_watchdog; /* systemd's RuntimeWatchdogSec; null if it is off. */
+    const char *sbd_path;         /* Of the SBD settings; null without the file. */
+    const char *sbd_problem;      /* An invalid setting; or null. */
+    const struct mu_pair *sbd_settings; /* Those that all nodes should share. */
+    uint32_t sbd_settings_count;
+    const char *const *sbd_ignored; /* A sentence for each ignored setting. */
+    uint32_t sbd_ignored_count;
+};
+
 /* What one machine says of itself. */
 struct mu_machine {
     const char *node;    /* Name in the cluster. */
@@ -87,6 +102,7 @@ struct mu_machine {
     const struct mu_machine_service *services;
     uint32_t services_count;
     const struct mu_machine_quorum *quorum; /* Null: unknown. */
+    const struct mu_machine_guard *guard;   /* Null: unknown. */
 };
 
 struct mu_finding {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/vec.h"
 
 static const char witness_key[] = "witness";
 
@@ -97,6 +98,21 @@ disks_add(struct mu_leases *leases, struct mu_arena *arena)
     }
 }
 
+/* Tells whether sbd has the disks, so that nothing is known about them. */
+static bool
+has_sbd(const struct mu_leases *leases)
+{
+    bool is_found = false;
+
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        if (leases->nodes[i].is_member && leases->nodes[i].is_bound) {
+            return false;
+        }
+        is_found |= leases->nodes[i].is_left_to_sbd;
+    }
+    return is_found;
+}
+
 static void
 arbiters_add(struct mu_leases *leases, struct mu_arena *arena)
 {
@@ -109,7 +125,9 @@ arbiters_add(struct mu_leases *leases, struct mu_arena *arena)
             .title = mu_text_make(arena, "witness %s", leases->policy.witness),
             .is_witness = true};
     }
-    disks_add(leases, arena);
+    if (!has_sbd(leases)) {
+        disks_add(leases, arena);
+    }
     /* An unarmed node that misses nothing might have no guard at all. */
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_leases_node *node = &leases->nodes[i];
@@ -134,7 +152,9 @@ node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const stru
 
     result.voter = result.voter < MU_MEMBERS_COUNT_MAX ? result.voter : MU_CONFIG_NONE;
     result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers(arena, &context);
-    result.is_bound = result.status.state > MU_LEASE_UNARMED;
+    result.is_voting = node->is_member || node->expected == MU_EXPECTED_DOWN;
+    /* A node whose guard does not answer has no lease, and no times. */
+    result.is_bound = result.status.state > MU_LEASE_UNARMED && result.status.wait_ms > 0;
     return result;
 }
 
@@ -165,12 +185,32 @@ mu_leases_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                  .is_assumed = !votes};
     for (uint32_t i = 0; i < count; i++) {
         nodes[i] = node_read(arena, snapshot, &all, i);
+        nodes[i].is_left_to_sbd =
+            nodes[i].status.is_left_to_sbd && policy.disk_device != MU_CONFIG_NONE;
         leases->is_assumed &= nodes[i].status.state == MU_LEASE_UNKNOWN;
     }
     arbiters_add(leases, arena);
     terms->disks_count = leases->arbiters_count - (policy.witness != NULL);
     for (uint32_t i = 0; leases->is_assumed && i < count; i++) {
         nodes[i].is_bound = nodes[i].is_covered && mu_guard_has_third_voter(terms);
+        nodes[i].is_voting = nodes[i].is_member;
+    }
+    return leases;
+}
+
+struct mu_leases *
+mu_leases_follow(struct mu_arena *arena, const struct mu_leases *before,
+                 const struct mu_snapshot *after)
+{
+    struct mu_leases *leases = mu_arena_copy(arena, before, sizeof(*before));
+
+    leases->snapshot = after;
+    leases->nodes = mu_arena_new(arena, struct mu_leases_node, after->status->nodes_count + 1);
+    for (uint32_t i = 0; i < after->status->nodes_count; i++) {
+        leases->nodes[i] = before->nodes[i];
+        if (before->nodes[i].is_member && !after->status->nodes[i].is_member) {
+            leases->nodes[i].is_member = leases->nodes[i].is_voting = false;
+        }
     }
     return leases;
 }
@@ -194,7 +234,7 @@ reach_of(const struct mu_leases *leases, uint32_t node, uint32_t other)
         const char *name = status->nodes[i].name;
 
         if (leases->nodes[i].voter != MU_CONFIG_NONE) {
-            reach.voters[leases->nodes[i].voter] = leases->nodes[i].is_member &&
+            reach.voters[leases->nodes[i].voter] = leases->nodes[i].is_voting &&
                                                    !missing_find(first, name) &&
                                                    !missing_find(second, name);
         }
@@ -255,7 +295,7 @@ arming_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *a
 {
     const struct mu_lease_status *status = &leases->nodes[node].status;
 
-    if (status->state == MU_LEASE_UNARMED) {
+    if (status->state != MU_LEASE_UNKNOWN && !leases->nodes[node].is_bound) {
         return mu_text_make(arena, "it is not armed%s%s", *status->problem ? ": " : "",
                             status->problem);
     }
@@ -265,10 +305,7 @@ arming_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *a
     if (status->state == MU_LEASE_UNKNOWN && !leases->is_assumed) {
         return "it has not reported whether it is armed";
     }
-    return mu_guard_has_third_voter(leases->terms)
-               ? NULL
-               : "a lease needs a third voter; add a node, a witness (self-fencing-witness) or an "
-                 "SBD disk";
+    return mu_guard_has_third_voter(leases->terms) ? NULL : MU_LEASES_NO_THIRD_VOTER;
 }
 
 const char *
@@ -277,6 +314,9 @@ mu_leases_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena
     const char *fault = leases->nodes[node].is_covered ? arming_explain(leases, node, arena)
                                                        : "self-fencing does not apply to it";
 
+    if (leases->nodes[node].is_covered && leases->nodes[node].is_left_to_sbd) {
+        return NULL;
+    }
     if (fault) {
         return fault;
     }
@@ -303,11 +343,12 @@ mu_leases_is_alone(const struct mu_leases *leases, uint32_t node)
     return true;
 }
 
-struct mu_leases_absence
-mu_leases_find_absence(const struct mu_leases *leases, const char *key, struct mu_arena *arena)
+/* Fills in the cause and the text; returns false if no member misses 'key'. */
+static bool
+absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *arena,
+             struct mu_leases_absence *absence)
 {
     const struct mu_status *status = leases->snapshot->status;
-    struct mu_leases_absence absence = {0};
     struct mu_text_buffer names;
 
     mu_text_buffer_init(&names, arena);
@@ -318,12 +359,46 @@ mu_leases_find_absence(const struct mu_leases *leases, const char *key, struct m
             continue;
         }
         mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", status->nodes[i].name);
-        if (!absence.cause) {
-            absence.cause = mu_arena_strndup(arena, cause, strcspn(cause, "\n"));
+        if (!absence->cause) {
+            absence->cause = mu_arena_strndup(arena, cause, strcspn(cause, "\n"));
         }
     }
-    absence.nodes = names.data;
-    return absence;
+    if (names.data) {
+        absence->text = mu_text_make(arena, "grants no lease to %s: %s", names.data, absence->cause);
+    }
+    return names.data != NULL;
+}
+
+struct mu_leases_absences
+mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
+{
+    MU_VEC(struct mu_leases_absence) list = {0};
+
+    for (uint32_t i = 0; i < leases->arbiters_count; i++) {
+        struct mu_leases_absence one = {
+            .title = leases->arbiters[i].title,
+            .remedy = leases->arbiters[i].is_witness
+                          ? "check the network, the firewall, and the output of \"systemctl status "
+                            "muster-witness\" on the witness"
+                          : "check the storage paths of these nodes; to read the disk, run: muster "
+                            "fence disk list"};
+
+        if (absence_find(leases, leases->arbiters[i].key, arena, &one)) {
+            *mu_vec_add(arena, &list) = one;
+        }
+    }
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        struct mu_leases_absence one = {
+            .title = "muster-guard",
+            .node = leases->snapshot->status->nodes[i].name,
+            .remedy = "check the firewall and the output of \"systemctl status muster-guard\" on "
+                      "that node"};
+
+        if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &one)) {
+            *mu_vec_add(arena, &list) = one;
+        }
+    }
+    return (struct mu_leases_absences){list.items, (uint32_t)list.count};
 }
 
 struct mu_leases_times

@@ -7,13 +7,16 @@
  * Applies the arithmetic of guard/terms.h to the nodes of a snapshot and to what their guards
  * have reported (model/lease.h). To ask what a loss would do, inject it into the snapshot first.
  *
- * Invariant: a voter counts only if its node is a member and no guard concerned misses it. The
- * guard of a node that was stopped might still vote, but nothing relies on that. */
+ * Invariant: a voter counts only if its node is not lost and no guard concerned misses it. The
+ * guard of a node that has left the cluster counts for as long as the others hear it. */
 
 #include "guard/terms.h"
 #include "model/lease.h"
 #include "model/snapshot.h"
 #include "model/votes.h"
+
+#define MU_LEASES_NO_THIRD_VOTER \
+    "a lease needs a third voter; add a node, a witness (self-fencing-witness) or an SBD disk"
 
 enum { MU_LEASES_ARBITERS_MAX = 1 + MU_LEASE_DISKS_MAX };
 
@@ -22,7 +25,9 @@ struct mu_leases_node {
     uint32_t voter;  /* Index into terms->voters, or MU_CONFIG_NONE. */
     bool is_covered; /* A fencing of the node includes the lease step. */
     bool is_member;  /* The node takes part in the cluster. */
+    bool is_voting;  /* Its guard votes, unless a report misses it. */
     bool is_bound;   /* The node may run work only under a lease. */
+    bool is_left_to_sbd; /* The SBD agent fences the node, and leases play no part. */
 };
 
 /* The witness or a disk. */
@@ -38,7 +43,7 @@ struct mu_leases {
     const struct mu_snapshot *snapshot;
     struct mu_lease_policy policy;
     const struct mu_guard_terms *terms; /* Only ids, weights and the number of disks. */
-    const struct mu_leases_node *nodes; /* Indexed like status->nodes. */
+    struct mu_leases_node *nodes;       /* Indexed like status->nodes. */
     struct mu_leases_arbiter arbiters[MU_LEASES_ARBITERS_MAX];
     uint32_t arbiters_count;
     uint32_t failed; /* The index of an arbiter that counts as failed, or MU_CONFIG_NONE. */
@@ -49,6 +54,11 @@ struct mu_leases {
  * cluster; with null they are assumed, and so is arming if no node has reported. */
 struct mu_leases *mu_leases_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                  const struct mu_votes *votes);
+
+/* Returns a copy on 'arena' for 'after', a later snapshot in which the reports are not updated.
+ * A node that is no longer a member there has stopped voting. */
+struct mu_leases *mu_leases_follow(struct mu_arena *arena, const struct mu_leases *before,
+                                   const struct mu_snapshot *after);
 
 /* Tells whether the voters and disks that are left would grant the lease of 'node'. */
 bool mu_leases_is_granted(const struct mu_leases *leases, uint32_t node);
@@ -61,14 +71,23 @@ const char *mu_leases_explain(const struct mu_leases *leases, uint32_t node,
  * it is disarmed on purpose. */
 bool mu_leases_is_alone(const struct mu_leases *leases, uint32_t node);
 
+/* A voter or a disk from which members get no grant. The strings are not null, but for 'node'. */
 struct mu_leases_absence {
-    const char *nodes; /* The members that get no grant, "n1, n2"; null if there is none. */
+    const char *title; /* That of the arbiter, or "muster-guard". */
+    const char *node;  /* The node of that guard; null for an arbiter. */
     const char *cause; /* As the first of those members reports it. */
+    const char *text;  /* "grants no lease to n1, n2: CAUSE". */
+    const char *remedy;
 };
 
-/* Returns which members miss the voter or disk that the reports name 'key'; on 'arena'. */
-struct mu_leases_absence mu_leases_find_absence(const struct mu_leases *leases, const char *key,
-                                                struct mu_arena *arena);
+struct mu_leases_absences {
+    const struct mu_leases_absence *items;
+    uint32_t count;
+};
+
+/* Returns them on 'arena', except for the guards of nodes that are not members. */
+struct mu_leases_absences mu_leases_list_absences(const struct mu_leases *leases,
+                                                  struct mu_arena *arena);
 
 struct mu_leases_times {
     int64_t outage_ms;   /* The shortest network outage that resets an armed member. */

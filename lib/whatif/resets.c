@@ -52,24 +52,18 @@ mu_resets_follow(struct mu_arena *arena, const struct mu_leases *before,
                  const struct mu_snapshot *after, const struct mu_plan *plan, uint32_t failed)
 {
     uint32_t nodes_count = after->status->nodes_count;
-    struct mu_leases *leases = mu_arena_copy(arena, before, sizeof(*before));
-    struct mu_leases_node *nodes = mu_arena_new(arena, struct mu_leases_node, nodes_count + 1);
+    struct mu_leases *leases = mu_leases_follow(arena, before, after);
+    struct mu_leases_node *nodes = leases->nodes;
     uint32_t *reset = mu_arena_new(arena, uint32_t, nodes_count + 1);
     uint32_t count = 0;
 
-    for (uint32_t i = 0; i < nodes_count; i++) {
-        nodes[i] = before->nodes[i];
-        nodes[i].is_member &= after->status->nodes[i].is_member;
-    }
-    leases->snapshot = after;
-    leases->nodes = nodes;
     leases->failed = failed;
     for (uint32_t known = UINT32_MAX; known != count;) {
         known = count;
         for (uint32_t i = 0; i < nodes_count; i++) {
             if (nodes[i].is_member && !mu_leases_is_granted(leases, i) &&
                 can_reset(leases, plan, i)) {
-                nodes[i].is_member = false;
+                nodes[i].is_member = nodes[i].is_voting = false;
                 reset[count++] = i;
             }
         }

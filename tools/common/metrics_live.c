@@ -133,6 +133,93 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
     }
 }
 
+static void
+add_sample(struct mu_text_buffer *text, const char *name, const char *label, const char *value,
+           bool holds)
+{
+    mu_text_buffer_add(text, "%s{%s=\"", name, label);
+    mu_metrics_live_add_value(text, value);
+    mu_text_buffer_add(text, "\"} %d\n", holds);
+}
+
+static void
+add_leases(const json_t *nodes, struct mu_text_buffer *text)
+{
+    static const char *const states[] = {"armed", "degraded", "no-lease", "unarmed", "unknown"};
+    const json_t *node;
+    size_t i;
+
+    add_head(text, "muster_lease_state", "gauge",
+             "Whether the self-fencing of an online node is in the given state (1) or not (0)");
+    json_array_foreach(nodes, i, node)
+    {
+        const json_t *lease = json_object_get(node, "lease");
+
+        for (size_t k = 0; json_is_object(lease) && mu_field_is_true(node, "online") &&
+                           k < sizeof(states) / sizeof(states[0]);
+             k++) {
+            mu_text_buffer_add(text, "muster_lease_state{node=\"");
+            mu_metrics_live_add_value(text, mu_field_text(node, "name"));
+            mu_text_buffer_add(text, "\",state=\"%s\"} %d\n", states[k],
+                               mu_field_is(lease, "state", states[k]));
+        }
+    }
+    add_head(text, "muster_node_self_reset", "gauge",
+             "Whether the previous boot of a node was ended by its own muster-guard");
+    json_array_foreach(nodes, i, node)
+    {
+        const json_t *lease = json_object_get(node, "lease");
+
+        if (json_is_object(lease) && !mu_field_is(lease, "state", "unknown")) {
+            add_sample(text, "muster_node_self_reset", "node", mu_field_text(node, "name"),
+                       mu_field_text(lease, "last_reset") != NULL);
+        }
+    }
+}
+
+static void
+add_seconds(struct mu_text_buffer *text, const char *name, const char *help, int64_t ms)
+{
+    if (ms > 0) {
+        add_head(text, name, "gauge", help);
+        mu_text_buffer_add(text, "%s %" PRId64 ".%03" PRId64 "\n", name, ms / 1000, ms % 1000);
+    }
+}
+
+/* What is unknown has no sample. */
+static void
+add_self_fencing(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *summary = json_object_get(json_object_get(status, "cluster"), "self_fencing");
+    const json_t *witness = json_object_get(json_object_get(summary, "witness"), "granting");
+    const json_t *disk;
+    size_t i;
+
+    if (!json_is_object(summary)) {
+        return;
+    }
+    add_leases(json_object_get(status, "nodes"), text);
+    add_seconds(text, "muster_lease_failover_seconds",
+                "Time from the loss of an armed node until its lease has expired",
+                mu_field_number(summary, "failover_ms"));
+    add_seconds(text, "muster_lease_outage_seconds",
+                "Longest network outage that resets no armed node",
+                mu_field_number(summary, "outage_ms"));
+    if (json_is_boolean(witness)) {
+        add_gauge(text, "muster_witness_granting",
+                  "Whether the witness grants leases to all online nodes", json_is_true(witness));
+    }
+    add_head(text, "muster_sbd_disk_granting", "gauge",
+             "Whether an SBD disk grants leases to all online nodes");
+    json_array_foreach(json_object_get(summary, "disks"), i, disk)
+    {
+        if (json_is_boolean(json_object_get(disk, "granting"))) {
+            add_sample(text, "muster_sbd_disk_granting", "path", mu_field_text(disk, "path"),
+                       mu_field_is_true(disk, "granting"));
+        }
+    }
+}
+
 void
 mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
 {
@@ -154,6 +241,7 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
                   "Whether the quorum device is voting for all members",
                   mu_field_is_true(device, "voting"));
     }
+    add_self_fencing(status, text);
     add_resources(status, text);
     add_down(status, text);
     add_overrides(status, text);

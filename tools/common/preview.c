@@ -13,6 +13,7 @@
 #include "sched/sched.h"
 #include "show/show.h"
 #include "tools/common/audit_run.h"
+#include "tools/common/lease_preview.h"
 #include "tools/common/output.h"
 #include "tools/common/scrub.h"
 #include "tools/common/snapshot.h"
@@ -550,6 +551,16 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     }
 }
 
+static void
+add_self_fencing(const char *consequence, json_t *answer, struct mu_text_buffer *text)
+{
+    if (consequence && answer) {
+        (void)json_object_set_new(answer, "self_fencing", json_string(consequence));
+    } else if (consequence) {
+        mu_text_buffer_add(text, "self-fencing: %s\n", consequence);
+    }
+}
+
 int
 mu_preview_show(const struct mu_cib_edit *edit)
 {
@@ -587,6 +598,7 @@ mu_preview_show(const struct mu_cib_edit *edit)
         plan = mu_snapshot_plan_change(tool, snapshot, before);
         alarm = mu_audit_run_alarm(tool, before, snapshot);
         add_plans(edit, snapshot, plan, answer, &text);
+        add_self_fencing(mu_lease_preview_change(tool, before, snapshot), answer, &text);
         if (answer) {
             (void)json_object_set_new(answer, "alarm",
                                       alarm ? json_string(alarm)

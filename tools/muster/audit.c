@@ -8,6 +8,7 @@
 
 #include "explain/why.h"
 #include "show/hazard.h"
+#include "sys/hypervisor.h"
 #include "tools/common/audit_run.h"
 #include "tools/common/field.h"
 #include "tools/common/job_loss.h"
@@ -17,6 +18,7 @@
 #include "tools/common/table.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/job_look.h"
+#include "whatif/finding_lease.h"
 
 enum { NAMES_MAX = 4, INDENT = 4 };
 
@@ -28,6 +30,7 @@ struct report {
     uint32_t folded; /* Events that tell nothing new. */
     const struct mu_snapshot *snapshot;
     json_t *jobs; /* That run now; null: none, or a file is looked at. */
+    struct mu_findings warnings; /* What no single event shows. */
     struct mu_text_buffer text;
 };
 
@@ -90,6 +93,7 @@ static void
 print_json(const struct report *report)
 {
     json_t *events = json_array();
+    json_t *warnings = json_array();
     json_t *answer;
 
     for (uint32_t i = 0; i < report->count; i++) {
@@ -102,6 +106,13 @@ print_json(const struct report *report)
                        "survives", report->run->summary.figure, "nodes",
                        (int)report->run->audit->members, "votes",
                        (int)report->run->audit->votes, "events", events);
+    for (size_t i = 0; i < report->warnings.list.count; i++) {
+        const struct mu_finding *one = &report->warnings.list.items[i];
+
+        (void)json_array_append_new(
+            warnings, json_pack("{s:s, s:s}", "text", one->text, "remedy", one->remedy));
+    }
+    (void)json_object_set_new(answer, "warnings", warnings);
     mu_tool_print_json(answer);
     json_decref(answer);
 }
@@ -238,6 +249,20 @@ section_of(const struct report *report, uint32_t index)
 }
 
 static void
+write_warnings(struct report *report)
+{
+    for (size_t i = 0; i < report->warnings.list.count; i++) {
+        const struct mu_finding *one = &report->warnings.list.items[i];
+
+        mu_text_buffer_add(&report->text, "%s  ", i == 0 ? "\nLimits of self-fencing\n" : "");
+        mu_table_wrap(one->text, 2, INDENT + 2, report->tool->width, &report->text);
+        mu_text_buffer_add(&report->text, "\n%*s", INDENT, "");
+        mu_table_wrap(one->remedy, INDENT, INDENT + 2, report->tool->width, &report->text);
+        mu_text_buffer_add(&report->text, "\n");
+    }
+}
+
+static void
 write_text(struct report *report)
 {
     const struct mu_verdict *verdict = report->run->summary.verdict;
@@ -272,6 +297,7 @@ write_text(struct report *report)
             write_event(report, index);
         }
     }
+    write_warnings(report);
     if (report->folded > 0) {
         mu_text_buffer_add(&report->text,
                            "\n%u more scenario%s without new findings; use -v to show %s\n",
@@ -323,6 +349,13 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
     report.snapshot = snapshot;
     report.jobs = mu_job_look_running(tool);
     jobs_add(&report);
+    report.warnings.arena = &tool->arena;
+    if (run.audit->leases && !tool->file) {
+        mu_finding_lease_check_site(
+            run.audit->leases,
+            (struct mu_finding_site){"cluster", facts.links_count, mu_hypervisor_is_present()},
+            &report.warnings);
+    }
     order_make(&report);
     if (tool->is_json) {
         print_json(&report);

@@ -10,10 +10,12 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "sched/sched.h"
+#include "show/hazard.h"
 #include "tools/common/accounts.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+#include "tools/common/live.h"
 #include "tools/common/machines.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
@@ -112,6 +114,37 @@ quorum_read(struct mu_arena *arena, const json_t *object)
     return quorum;
 }
 
+static const struct mu_machine_guard *
+guard_read(struct check *check, const json_t *object)
+{
+    const json_t *sbd = json_object_get(object, "sbd");
+    json_t *settings = json_object_get(sbd, "settings");
+    struct mu_arena *arena = &check->tool->arena;
+    struct mu_pair *pairs = mu_arena_new(arena, struct mu_pair, json_object_size(settings) + 1);
+    struct mu_machine_guard *guard = mu_arena_new(arena, struct mu_machine_guard, 1);
+    const char *name;
+    json_t *value;
+
+    *guard = (struct mu_machine_guard){
+        .is_off_at_boot = json_is_false(json_object_get(object, "guard_at_boot")),
+        .is_sbd_enabled = mu_field_is_true(object, "sbd_at_boot"),
+        .is_virtual = mu_field_is_true(object, "virtual_machine"),
+        .has_kdump = mu_field_is_true(object, "kdump"),
+        .runtime_watchdog = mu_field_text(object, "runtime_watchdog"),
+        .sbd_path = mu_field_text(sbd, "path"),
+        .sbd_problem = mu_field_text(sbd, "problem"),
+        .sbd_settings = pairs};
+    guard->sbd_ignored =
+        texts_read(check, json_object_get(sbd, "ignored"), &guard->sbd_ignored_count);
+    json_object_foreach(settings, name, value)
+    {
+        if (json_is_string(value)) {
+            pairs[guard->sbd_settings_count++] = (struct mu_pair){name, json_string_value(value)};
+        }
+    }
+    return json_is_object(object) ? guard : NULL;
+}
+
 static void
 machine_read(struct check *check, struct mu_machine *machine,
              const json_t *answer)
@@ -150,6 +183,7 @@ machine_read(struct check *check, struct mu_machine *machine,
                                   "alert", &machine->alerts_count);
     services_read(arena, json_object_get(facts, "services"), machine);
     machine->quorum = quorum_read(arena, json_object_get(facts, "quorum"));
+    machine->guard = guard_read(check, json_object_get(facts, "self_fencing"));
     machine->disks = disk;
     json_array_foreach(disks, i, one)
     {
@@ -193,6 +227,21 @@ survey(struct check *check)
             machine_read(check, &check->machines[check->machines_count++], one);
         }
     }
+    return code;
+}
+
+/* A running cluster is not assumed to be armed, and has its own votes. */
+static int
+leases_get(struct check *check, struct mu_finding_view *view)
+{
+    struct mu_arena *arena = &check->tool->arena;
+    json_t *status = NULL;
+    int code = mu_live_status(check->tool, &status);
+    const struct mu_votes *votes = mu_hazard_read(json_object_get(status, "cluster"), arena).votes;
+
+    view->leases = mu_leases_make(arena, view->snapshot,
+                                  votes ? votes : mu_votes_assume(arena, view->snapshot->status));
+    json_decref(status);
     return code;
 }
 
@@ -339,7 +388,8 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
                            mu_sched_plan(&tool->arena, snapshot, 0));
     if (!tool->file) {
         view.lacks_quorum = !snapshot->is_quorate;
-        code = survey(check);
+        code = view.leases ? leases_get(check, &view) : MU_TOOL_OK;
+        code = code ? code : survey(check);
     }
     for (uint32_t i = 0; i < check->machines_count && !view.quorum; i++) {
         view.quorum = check->machines[i].quorum;

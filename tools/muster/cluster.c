@@ -8,6 +8,7 @@
 #include "tools/common/live.h"
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
+#include "tools/common/self_fencing_text.h"
 #include "tools/common/request.h"
 #include "tools/common/snapshot.h"
 #include "tools/muster/commands.h"
@@ -27,6 +28,7 @@ write_tolerance(struct mu_tool *tool, const json_t *status)
     const json_t *votes = json_object_get(cluster, "votes");
     const char *device = mu_muster_status_device(status, &tool->arena);
     const char *verdict = mu_muster_status_verdict(status);
+    const char *self_fencing = mu_self_fencing_text_summarize(status, &tool->arena);
 
     if (json_is_object(votes)) {
         mu_output_format("Votes:         %lld of %lld, %lld needed%s\n",
@@ -43,6 +45,9 @@ write_tolerance(struct mu_tool *tool, const json_t *status)
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_output_format("Fencing:       disabled\n");
+    }
+    if (self_fencing) {
+        mu_output_format("Self-fencing:  %s\n", self_fencing);
     }
     mu_output_format("Tolerance:     %s\n", verdict ? verdict : "unknown");
 }

@@ -369,7 +369,8 @@ warn_unfenceable(struct mu_tool *tool, const char *name)
         mu_fence_ways(state, node->id, &tool->arena, &ways) == 0) {
         mu_tool_warn(tool,
                      "no fence device can fence node \"%s\"; the request stays pending, and "
-                     "the node is fenced as soon as a device can fence it; see \"muster status\"",
+                     "the node is fenced as soon as a device or self-fencing (muster configure "
+                     "property self-fencing=true) can fence it; see \"muster status\"",
                      name);
     }
 }

@@ -10,6 +10,7 @@
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/error.h"
+#include "tools/common/lease_preview.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -42,7 +43,12 @@ service_control(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (tool->is_dry_run) {
+        const char *consequence = strcmp(verb, "stop") == 0 ? mu_lease_preview_stop(tool) : NULL;
+
         mu_output_format("systemctl %s musterd\n", verb);
+        if (consequence) {
+            mu_tool_warn(tool, "%s", consequence);
+        }
         return MU_TOOL_OK;
     }
     if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {

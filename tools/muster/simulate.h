@@ -26,6 +26,7 @@ struct mu_simulation {
     struct mu_snapshot *snapshot;
     bool *broken; /* By configured resource: fence devices that do not work. */
     bool is_check; /* Only whether the words make sense. */
+    const char *resets; /* Which nodes the newest event makes reset themselves; or null. */
     bool has_told; /* A step was printed. */
     json_t *jobs;  /* That run now; null: none, or a file is looked at. */
     struct mu_audit_facts facts; /* What a live cluster knows about its fencing. */
@@ -35,6 +36,9 @@ struct mu_simulation {
  * caller sets the tool, the jobs and the facts. Returns an exit code. */
 MU_NODISCARD int mu_muster_simulate_live(struct mu_simulation *simulation, struct mu_span cib,
                                          int argc, char **argv);
+
+/* Returns the leases of the simulated cluster, or null if self-fencing is off. */
+const struct mu_leases *mu_muster_simulate_make_leases(const struct mu_simulation *simulation);
 
 /* Returns how many words an event takes that begins with argv[0], itself
  * included; 0: that is no event. */

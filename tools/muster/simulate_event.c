@@ -10,6 +10,7 @@
 #include "crm/crm.h"
 #include "doc/doc.h"
 #include "sched/sched.h"
+#include "sched/sched.h"
 #include "tools/common/agents.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/read_cib.h"
@@ -239,6 +240,28 @@ quorum_count(struct mu_snapshot *snapshot, uint32_t before)
     }
 }
 
+/* Other nodes can lose their leases with the voter. */
+static struct mu_snapshot *
+node_lose(struct mu_simulation *simulation, uint32_t node)
+{
+    struct mu_arena *arena = &simulation->tool->arena;
+    const struct mu_snapshot *before = simulation->snapshot;
+    const struct mu_leases *leases = mu_muster_simulate_make_leases(simulation);
+    struct mu_snapshot *next = mu_inject_node_lost(arena, before, node);
+    struct mu_resets resets;
+
+    if (!leases) {
+        return next;
+    }
+    resets = mu_resets_follow(arena, leases, next, mu_sched_plan(arena, before, MU_SCHED_AHEAD),
+                              MU_CONFIG_NONE);
+    simulation->resets = resets.text;
+    for (uint32_t i = 0; i < resets.count; i++) {
+        next = mu_inject_node_lost(arena, next, resets.nodes[i]);
+    }
+    return mu_resets_inject_lapses(arena, &resets, next);
+}
+
 static int
 node_happen(struct mu_simulation *simulation, char **words, int count)
 {
@@ -258,7 +281,7 @@ node_happen(struct mu_simulation *simulation, char **words, int count)
         return MU_TOOL_OK;
     }
     simulation->snapshot = strcmp(words[0], "node-down") == 0
-                               ? mu_inject_node_lost(arena, snapshot, node)
+                               ? node_lose(simulation, node)
                                : mu_inject_node_joined(arena, snapshot, node);
     quorum_count(simulation->snapshot, before);
     return MU_TOOL_OK;

@@ -39,14 +39,26 @@ is_quiet(const struct mu_plan *plan)
     return true;
 }
 
+/* The reports do not know of simulated losses, so only members count as voters. */
+const struct mu_leases *
+mu_muster_simulate_make_leases(const struct mu_simulation *simulation)
+{
+    struct mu_leases *leases =
+        mu_leases_make(&simulation->tool->arena, simulation->snapshot, simulation->facts.votes);
+
+    for (uint32_t i = 0; leases && i < simulation->snapshot->status->nodes_count; i++) {
+        leases->nodes[i].is_voting = leases->nodes[i].is_member;
+    }
+    return leases;
+}
+
 /* Returns why the node cannot be fenced, or null. */
 static const char *
 fence_obstacle(const struct mu_simulation *simulation, uint32_t node)
 {
     struct mu_arena *arena = &simulation->tool->arena;
     const char *name = simulation->snapshot->status->nodes[node].name;
-    const struct mu_leases *leases =
-        mu_leases_make(arena, simulation->snapshot, simulation->facts.votes);
+    const struct mu_leases *leases = mu_muster_simulate_make_leases(simulation);
     const struct mu_fenceable means = {simulation->snapshot, leases, simulation->broken, false};
     const char *fault = NULL;
     const char *cause;
@@ -337,6 +349,9 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
                          event ? event : "current state");
         simulation->has_told = true;
     }
+    if (!steps && simulation->resets) {
+        mu_output_format("  %s\n", simulation->resets);
+    }
     step.first = plan;
     for (unsigned round = 0; round < ROUNDS_MAX && !is_quiet(plan); round++) {
         if (round > 0 && is_quiet(mu_plan_without(&simulation->tool->arena, plan,
@@ -359,9 +374,10 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     if (steps) {
         (void)json_array_append_new(
             steps,
-            json_pack("{s:s?, s:o, s:o, s:o, s:o, s:b}", "event", event,
+            json_pack("{s:s?, s:o, s:o, s:o, s:o, s:b, s:s*}", "event", event,
                       "actions", step.actions, "changes", changes, "downtime",
                       step.downtime, "not_running", waiting, "quorate",
-                      simulation->snapshot->is_quorate));
+                      simulation->snapshot->is_quorate, "resets", simulation->resets));
     }
+    simulation->resets = NULL;
 }

@@ -14,6 +14,7 @@
 #include "sched/node_state.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+#include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
@@ -465,13 +466,38 @@ write_fencings(struct answer *answer, const char *node, const char *id)
             continue;
         }
         mu_text_buffer_add(&answer->text,
-                           "  fencing of %s (%s) at %s: %s\n    cause: %s\n",
+                           "  fencing of %s (%s) at %s: %s%s\n    cause: %s\n",
                            target, action, mu_field_text(one, "asked"),
                            mu_field_text(one, "state"),
+                           mu_field_is_true(one, "by_lease") ? " (by lease)" : "",
                            cause ? cause : "not recorded");
+        if (mu_field_text(one, "waiting_for")) {
+            mu_text_buffer_add(&answer->text, "    waiting for: %s\n",
+                               mu_field_text(one, "waiting_for"));
+        }
         (void)json_array_append(found, one);
     }
     return found;
+}
+
+/* Writes what the node reports about self-fencing, and returns it as a new reference or null. */
+static json_t *
+write_lease(struct answer *answer, const char *name)
+{
+    static const char *const fields[][2] = {{"state", "self-fencing"},
+                                            {"problem", "  problem"},
+                                            {"watchdog", "  watchdog"},
+                                            {"last_test", "  last watchdog test"},
+                                            {"last_reset", "  last reset"}};
+    json_t *lease = json_object_get(mu_live_node(status_get(answer), name), "lease");
+
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+        if (mu_field_text(lease, fields[i][0])) {
+            mu_text_buffer_add(&answer->text, "  %s: %s\n", fields[i][1],
+                               mu_field_text(lease, fields[i][0]));
+        }
+    }
+    return json_incref(lease);
 }
 
 /* Returns whether a fencing of the node is on record. */
@@ -503,8 +529,9 @@ answer_node(struct answer *answer, uint32_t node)
         cause = mu_field_text(json_array_get(fencings, count - 1), "cause");
     }
     (void)json_array_append_new(
-        answer->json, json_pack("{s:s, s:s?, s:s?, s:o}", "node", name, "state",
-                                state, "cause", cause, "fencing", fencings));
+        answer->json, json_pack("{s:s, s:s?, s:s?, s:o, s:o?}", "node", name, "state", state,
+                                "cause", cause, "fencing", fencings, "lease",
+                                write_lease(answer, name)));
     return count > 0;
 }
 

@@ -110,7 +110,8 @@ properties_check(struct check *check)
         }
     }
     check->is_fencing = is_true(property(check, "stonith-enabled"), true);
-    check->has_device = is_true(property(check, "have-watchdog"), false);
+    check->has_device = is_true(property(check, "have-watchdog"), false) ||
+                        is_true(property(check, "self-fencing"), false);
     if (is_word(property(check, "stonith-action"), "poweroff")) {
         WARNING(check, "unpack_config",
                 "Support for stonith-action of 'poweroff' is " DEPRECATED

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/finding_lease.h"
+
+#include <string.h>
+
+#include "base/seconds.h"
+#include "base/text.h"
+#include "whatif/fenceable.h"
+
+static void
+node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *findings)
+{
+    const struct mu_fenceable means = {.snapshot = leases->snapshot, .leases = leases};
+    const struct mu_lease_status *status = &leases->nodes[node].status;
+    const char *name = leases->snapshot->status->nodes[node].name;
+    const char *fault = mu_leases_explain(leases, node, findings->arena);
+    bool is_fenceable = mu_fenceable_test(&means, node, findings->arena);
+
+    if (status->state == MU_LEASE_LAPSED) {
+        mu_finding_add(findings, MU_RISK_HIGH, name, "run \"journalctl -u muster-guard\" on the node",
+                       "the node has no lease and cannot start resources: %s", status->problem);
+    } else if (fault && !mu_leases_is_alone(leases, node)) {
+        mu_finding_add(findings, is_fenceable ? MU_RISK_MEDIUM : MU_RISK_HIGH, name,
+                       is_fenceable
+                           ? "until then, only a fence device can fence the node"
+                           : "until then, the node's resources are not recovered if it fails",
+                       "the node cannot be fenced by lease: %s", fault);
+    }
+}
+
+void
+mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings)
+{
+    const struct mu_leases_absences missing = mu_leases_list_absences(leases, findings->arena);
+    bool has_third_voter = mu_guard_has_third_voter(leases->terms);
+
+    for (uint32_t i = 0; i < missing.count; i++) {
+        const struct mu_leases_absence *one = &missing.items[i];
+
+        mu_finding_add(findings, MU_RISK_MEDIUM, one->node ? one->node : one->title, one->remedy,
+                       "%s%s", one->node ? "muster-guard " : "", one->text);
+    }
+    /* A configuration without a status has no members, but can still lack a third voter. */
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        if (leases->nodes[i].is_covered &&
+            (leases->is_assumed ? !has_third_voter : leases->nodes[i].is_member)) {
+            node_check(leases, i, findings);
+        }
+    }
+}
+
+/* Returns the id of a resource that suggests storage which several nodes can write; or null. */
+static const char *
+shared_storage_find(const struct mu_config *config)
+{
+    static const char *const types[] = {"Filesystem", "LVM-activate", "LVM",    "lvmlockd",
+                                        "controld",   "iscsi",        "mdraid", "Raid1"};
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        for (size_t k = 0; k < sizeof(types) / sizeof(types[0]); k++) {
+            if (resource->kind == MU_RESOURCE_PRIMITIVE && strcmp(resource->type, types[k]) == 0) {
+                return resource->id;
+            }
+        }
+    }
+    return NULL;
+}
+
+void
+mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
+                            struct mu_findings *findings)
+{
+    const char *storage = shared_storage_find(leases->snapshot->config);
+    int64_t outage_ms = mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms;
+
+    if (site.links_count == 1 && leases->terms->disks_count == 0 && outage_ms > 0) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, site.what,
+                       "add a second link (ring1_addr in corosync.conf), or raise "
+                       "self-fencing-outage",
+                       "Corosync has only one link: if its switch fails for more than %s, every "
+                       "armed node that runs resources resets",
+                       mu_seconds_format(findings->arena, outage_ms));
+    }
+    if (site.is_virtual && storage) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, site.what,
+                       "if that storage is shared, fence with fence_scsi or with the agent of the "
+                       "hypervisor instead of self-fencing",
+                       "no lease covers a paused virtual machine: once resumed, it can write to "
+                       "the storage of resource \"%s\" for some seconds after a failover",
+                       storage);
+    }
+}
+
+static void
+host_check(const struct mu_machine *machine, struct mu_findings *findings)
+{
+    const struct mu_machine_guard *guard = machine->guard;
+
+    if (guard->is_off_at_boot) {
+        mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                       "systemctl unmask muster-guard",
+                       "the unit muster-guard is masked: after a reboot, the node is not "
+                       "armed and grants no leases");
+    }
+    if (guard->is_sbd_enabled) {
+        mu_finding_add(findings, MU_RISK_HIGH, machine->node, "systemctl disable sbd",
+                       "the unit sbd is enabled: after a reboot, sbd has the watchdog and the "
+                       "node is not armed");
+    }
+    if (guard->runtime_watchdog) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                       "set RuntimeWatchdogSec=0 in systemd-system.conf(5), or give muster-guard "
+                       "another watchdog",
+                       "systemd opens the watchdog (RuntimeWatchdogSec=%s): the node cannot be "
+                       "armed with the same device",
+                       guard->runtime_watchdog);
+    }
+    if (guard->has_kdump) {
+        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                       "if you need crash dumps, make the crash kernel load the watchdog driver "
+                       "and feed the watchdog",
+                       "kdump is loaded: after a kernel panic, a hardware watchdog resets the "
+                       "node before the dump is complete");
+    }
+}
+
+static void
+sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
+          struct mu_findings *findings)
+{
+    const struct mu_machine_guard *guard = machine->guard;
+    const char *path = guard->sbd_path ? guard->sbd_path : "/etc/default/sbd";
+    const char *edit = mu_text_make(findings->arena, "edit %s", path);
+
+    if (guard->sbd_problem) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, edit, "%s", guard->sbd_problem);
+    }
+    for (uint32_t i = 0; i < guard->sbd_ignored_count; i++) {
+        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+                       mu_text_make(findings->arena, "remove the setting from %s", path), "%s",
+                       guard->sbd_ignored[i]);
+    }
+    for (uint32_t i = 0; i < guard->sbd_settings_count; i++) {
+        const struct mu_pair *own = &guard->sbd_settings[i];
+
+        for (uint32_t k = 0; k < first->guard->sbd_settings_count; k++) {
+            const struct mu_pair *other = &first->guard->sbd_settings[k];
+
+            if (strcmp(own->name, other->name) == 0 && strcmp(own->value, other->value) != 0) {
+                mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                               mu_text_make(findings->arena, "make %s the same on all nodes", path),
+                               "%s is %s on this node, but %s on %s", own->name, own->value,
+                               other->value, first->node);
+            }
+        }
+    }
+}
+
+/* Tells whether the node's own guard is to be armed. */
+static bool
+is_guarded(const struct mu_leases *leases, const char *name)
+{
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        if (mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, name)) {
+            return leases->nodes[i].is_covered && !leases->nodes[i].is_left_to_sbd;
+        }
+    }
+    return false;
+}
+
+void
+mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_machine *machines,
+                                uint32_t count, struct mu_findings *findings)
+{
+    const struct mu_machine *first = NULL;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_machine *machine = &machines[i];
+
+        if (!machine->guard || !is_guarded(leases, machine->node)) {
+            continue;
+        }
+        first = first ? first : machine;
+        host_check(machine, findings);
+        sbd_check(machine, first, findings);
+        mu_finding_lease_check_site(leases,
+                                    (struct mu_finding_site){machine->node, machine->links_count,
+                                                             machine->guard->is_virtual},
+                                    findings);
+    }
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_WHATIF_FINDING_LEASE_H
+#define MU_WHATIF_FINDING_LEASE_H
+
+/* Finding lease: the findings about self-fencing. 'leases' is never null. */
+
+#include "whatif/finding.h"
+
+/* Adds what the configuration and the reports of the guards show. */
+void mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings);
+
+/* Adds what the machines that have answered show. */
+void mu_finding_lease_check_machines(const struct mu_leases *leases,
+                                     const struct mu_machine *machines, uint32_t count,
+                                     struct mu_findings *findings);
+
+/* What decides whether leases suit a site. */
+struct mu_finding_site {
+    const char *what;     /* The subject of the findings. */
+    uint32_t links_count; /* Corosync's; 0: unknown. */
+    bool is_virtual;
+};
+
+/* Adds the risks that self-fencing has at this site even when it works. */
+void mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
+                                 struct mu_findings *findings);
+
+#endif /* MU_WHATIF_FINDING_LEASE_H */
