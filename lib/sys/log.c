@@ -2,7 +2,6 @@
 #include "sys/log.h"
 
 #include <poll.h>
-#include <qb/qblog.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -16,7 +15,6 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "model/secret.h"
 
 enum { LINE_SIZE = 1024, ENTRY_SIZE = 2560, ARENA_SIZE_MAX = 1 << 20 };
 
@@ -24,12 +22,11 @@ enum { LINE_SIZE = 1024, ENTRY_SIZE = 2560, ARENA_SIZE_MAX = 1 << 20 };
 static struct {
     const char *name;
     enum mu_trace_level level_min;
+    mu_log_mask *mask;
     int journal_fd; /* Negative: lines go to standard error. */
     struct sockaddr_un journal;
     unsigned lost_count; /* Lines that nobody took since the last one. */
-    int qb_target;       /* Of libqb's own lines; negative: none. */
-} log_state = {
-    .name = "muster", .level_min = MU_TRACE_INFO, .journal_fd = -1, .qb_target = -1};
+} log_state = {.name = "muster", .level_min = MU_TRACE_INFO, .journal_fd = -1};
 
 /* systemd says which file our output is when it goes to the journal; the
  * variable alone is also inherited by those whose output goes elsewhere. */
@@ -46,19 +43,10 @@ stderr_is_journal(void)
            status.st_ino == inode;
 }
 
-static void
-on_qb_line(int32_t target, struct qb_log_callsite *callsite,
-           struct timespec *time, const char *message)
-{
-    (void)target;
-    (void)time;
-    mu_log(callsite->priority <= LOG_ERR ? MU_TRACE_ERROR : MU_TRACE_WARNING,
-           "libqb: %s", message);
-}
-
 void
-mu_log_init(const struct mu_log_config *config)
+mu_log_open(const struct mu_log_config *config, mu_log_mask *mask)
 {
+    log_state.mask = mask;
     log_state.name = config->name;
     log_state.level_min = config->level_min;
     log_state.lost_count = 0;
@@ -71,25 +59,11 @@ mu_log_init(const struct mu_log_config *config)
         log_state.journal_fd =
             socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     }
-
-    qb_log_init(config->name, LOG_DAEMON, LOG_EMERG);
-    (void)qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
-    log_state.qb_target =
-        qb_log_custom_open(on_qb_line, NULL, NULL, (void *)(uintptr_t)1);
-    if (log_state.qb_target >= 0) {
-        (void)qb_log_filter_ctl(log_state.qb_target, QB_LOG_FILTER_ADD,
-                                QB_LOG_FILTER_FILE, "*", LOG_WARNING);
-        (void)qb_log_ctl(log_state.qb_target, QB_LOG_CONF_ENABLED, QB_TRUE);
-    }
 }
 
 void
-mu_log_done(void)
+mu_log_close(void)
 {
-    if (log_state.qb_target >= 0) {
-        qb_log_fini();
-        log_state.qb_target = -1;
-    }
     if (log_state.journal_fd >= 0) {
         (void)close(log_state.journal_fd);
         log_state.journal_fd = -1;
@@ -190,9 +164,8 @@ write_once(enum mu_trace_level level, const struct mu_log_fields *fields,
     struct mu_arena arena;
     bool is_written;
 
-    /* Agents quote their parameters, and more users may read logs than the CIB. */
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    line = mu_secret_mask(&arena, line, MU_SECRET_URL_PATH);
+    line = log_state.mask ? log_state.mask(&arena, line) : line;
     is_written = log_state.journal_fd >= 0 ? write_journal(level, fields, line)
                                            : write_stderr(level, line);
     mu_arena_done(&arena);

@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 
+#include "base/arena.h"
 #include "base/attr.h"
 #include "base/log_kind.h"
 #include "base/trace.h"
@@ -35,6 +36,13 @@ struct mu_log_fields {
 /* Before the first line; lines logged earlier go to standard error. */
 void mu_log_init(const struct mu_log_config *config);
 void mu_log_done(void);
+
+/* Returns 'line' without its secrets. */
+typedef const char *mu_log_mask(struct mu_arena *arena, const char *line);
+
+/* The same for a program that uses neither libqb nor the CIB. 'mask' may be null. */
+void mu_log_open(const struct mu_log_config *config, mu_log_mask *mask);
+void mu_log_close(void);
 
 MU_PRINTF(2, 3)
 void mu_log(enum mu_trace_level level, const char *format, ...);
