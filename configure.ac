@@ -79,6 +79,24 @@ MU_TRY_FLAGS([MU_HARDENING],
   [-fno-omit-frame-pointer -fno-strict-aliasing -fPIE])
 MU_SHARED_LDFLAGS=$MU_LDFLAGS
 MU_LDFLAGS="$MU_LDFLAGS -pie"
+
+# muster-guard locks all of its code in memory. With the shared C library that is twice as much.
+AC_ARG_ENABLE([static-guard],
+  [AS_HELP_STRING([--disable-static-guard], [link muster-guard with the shared C library])])
+MU_GUARD_LDFLAGS=$MU_LDFLAGS
+AS_IF([test "x$enable_static_guard" != xno && test "x$enable_sanitize" != xyes], [
+  mu_save_CFLAGS=$CFLAGS
+  CFLAGS="$CFLAGS -fPIE -static-pie"
+  AC_MSG_CHECKING([whether $CC can link with -static-pie])
+  AC_LINK_IFELSE([AC_LANG_PROGRAM([], [])],
+    [AC_MSG_RESULT([yes]); MU_GUARD_LDFLAGS="$MU_SHARED_LDFLAGS -static-pie"],
+    [AC_MSG_RESULT([no])
+     AS_IF([test "x$enable_static_guard" = xyes],
+       [AC_MSG_ERROR([--enable-static-guard needs the static C library])])])
+  CFLAGS=$mu_save_CFLAGS
+])
+AC_SUBST([MU_GUARD_LDFLAGS])
+
 AM_CONDITIONAL([SANITIZE], [test "x$enable_sanitize" = xyes])
 AC_SUBST([MU_CFLAGS])
 AC_SUBST([MU_HARDENING])

@@ -21,6 +21,22 @@ mu_clock_now(void)
     return (struct mu_instant){read_us(CLOCK_BOOTTIME) / 1000};
 }
 
+/* No single clock has both properties. A preemption between the two readings whose difference
+ * is the suspended time would count as suspend, so they are then repeated. */
+struct mu_instant
+mu_clock_unslewed(void)
+{
+    for (;;) {
+        int64_t awake_us = read_us(CLOCK_MONOTONIC);
+        int64_t boot_us = read_us(CLOCK_BOOTTIME);
+        int64_t raw_us = read_us(CLOCK_MONOTONIC_RAW);
+
+        if (read_us(CLOCK_MONOTONIC) - awake_us < 1000) {
+            return (struct mu_instant){(raw_us + boot_us - awake_us) / 1000 + 1};
+        }
+    }
+}
+
 int64_t
 mu_clock_wall_ms(void)
 {

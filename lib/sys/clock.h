@@ -14,6 +14,10 @@
  * jumps. */
 struct mu_instant mu_clock_now(void);
 
+/* Returns a positive time that counts suspend too, and that NTP does not slew. Two readings
+ * can be out of order by a millisecond. */
+struct mu_instant mu_clock_unslewed(void);
+
 /* Returns what people call the time, in milliseconds since 1970. It may jump.
  */
 int64_t mu_clock_wall_ms(void);

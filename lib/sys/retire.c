@@ -24,7 +24,8 @@ is_state(const struct dirent *entry)
     const char *name = entry->d_name;
 
     return strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
-           strcmp(name, RETIRED) != 0 && strcmp(name, "lost+found") != 0;
+           strcmp(name, RETIRED) != 0 && strcmp(name, "lost+found") != 0 &&
+           strncmp(name, MU_RETIRE_GUARD_NOTES, strlen(MU_RETIRE_GUARD_NOTES)) != 0;
 }
 
 /* Returns a descriptor of a private directory that is known to be on disk. */

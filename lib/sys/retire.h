@@ -17,6 +17,9 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 
+/* Files whose names start with this describe the machine's watchdog, and stay as well. */
+#define MU_RETIRE_GUARD_NOTES "guard-notes"
+
 /* Moves the contents of 'directory' into DIRECTORY/retired/TIMESTAMP (mode
  * 0700) and returns that path; it is empty when there was nothing to move.
  * Completes an interrupted call. The caller holds the directory's flock() and

@@ -284,15 +284,15 @@ take_lines(struct mu_settings *settings, const char *path, char *text,
     unsigned number = 0;
     int error = 0;
 
-    while (!error && text) {
+    while (text) {
         char *next = strchr(text, '\n');
 
         if (next) {
             *next++ = '\0';
         }
         number++;
-        error = mu_settings_take(settings, text, err);
-        if (error) {
+        if (mu_settings_take(settings, text, error ? NULL : err) && !error) {
+            error = -EBADMSG;
             mu_errbuf_wrap(err, "%s, line %u", path, number);
         }
         text = next;

@@ -17,6 +17,8 @@
 #include "base/errbuf.h"
 #include "base/trace.h"
 
+#define MU_SETTINGS_PATH "/etc/muster/muster.conf"
+
 enum { MU_SETTINGS_VALUE_SIZE = 256 };
 
 struct mu_settings {
@@ -37,7 +39,8 @@ struct mu_settings {
 void mu_settings_init(struct mu_settings *settings);
 
 /* Reads 'path' over what 'settings' holds. 0, -ENOENT, -EBADMSG with line and
- * reason, or another negative errno. */
+ * reason, or another negative errno. The lines behind an invalid one are taken too, because
+ * muster-guard must find its files in spite of a typing error. */
 MU_NODISCARD int mu_settings_read(struct mu_settings *settings,
                                   const char *path, struct mu_errbuf *err);
 

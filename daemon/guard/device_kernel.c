@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The watchdog devices of Linux; see Documentation/watchdog/watchdog-api.rst there.
+ *
+ * Opening a device starts it. The last close stops it only after the magic character, and
+ * otherwise feeds it. With "nowayout" nothing stops it, so that is refused before the open. */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/watchdog.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "daemon/guard/device.h"
+#include "daemon/guard/file.h"
+
+enum { VALUE_SIZE = 40 };
+
+static bool
+call_fail(struct mu_guardd_device *device, const char *verb)
+{
+    return mu_guardd_device_fail(device,
+                                 "cannot %s watchdog \"%s\": %s; use another device, such as "
+                                 "softdog",
+                                 verb, device->path, strerror(errno));
+}
+
+static bool
+nowayout_refuse(struct mu_guardd_device *device)
+{
+    return mu_guardd_device_fail(device,
+                                 "watchdog \"%s\" cannot be stopped, so it would reset an idle "
+                                 "node; load its driver with nowayout=0",
+                                 device->path);
+}
+
+/* The IPMI driver supports the magic close without announcing it. */
+static bool
+options_check(struct mu_guardd_device *device, unsigned long options, const char *identity)
+{
+    return (options & WDIOF_MAGICCLOSE) || strcmp(identity, "IPMI") == 0 ||
+           mu_guardd_device_fail(device,
+                                 "watchdog \"%s\" would stop if muster-guard were killed, because "
+                                 "its driver has no magic close; use another device, such as "
+                                 "softdog",
+                                 device->path);
+}
+
+static bool
+kernel_inspect(struct mu_guardd_device *device)
+{
+    char identity[VALUE_SIZE];
+    char value[VALUE_SIZE];
+    bool is_known = mu_guardd_file_read_line(device->sysfs, "identity", identity, VALUE_SIZE);
+
+    (void)mu_text_format(device->name, sizeof(device->name), "%s (%s)", device->path,
+                         is_known ? identity : "unknown driver");
+    if (mu_guardd_file_read_line(device->sysfs, "uevent", value, VALUE_SIZE) && !is_known &&
+        !strstr(device->sysfs, "watchdog") && !strstr(device->path, "watchdog")) {
+        return mu_guardd_device_fail(
+            device, "\"%s\" is not a watchdog; change \"watchdog\" in muster.conf", device->path);
+    }
+    if (mu_guardd_file_read_line(device->sysfs, "nowayout", value, VALUE_SIZE) && value[0] != '0') {
+        return nowayout_refuse(device);
+    }
+    return !mu_guardd_file_read_line(device->sysfs, "options", value, VALUE_SIZE) ||
+           options_check(device, strtoul(value, NULL, 16), identity);
+}
+
+static bool
+kernel_open(struct mu_guardd_device *device)
+{
+    device->fd = open(device->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
+    device->is_busy = device->fd < 0 && errno == EBUSY;
+    return device->fd >= 0 || call_fail(device, "open");
+}
+
+static bool
+kernel_identify(struct mu_guardd_device *device)
+{
+    struct watchdog_info info = {0};
+    char identity[VALUE_SIZE];
+    int status = 0;
+
+    if (ioctl(device->fd, WDIOC_GETSUPPORT, &info) < 0) {
+        return call_fail(device, "identify");
+    }
+    (void)mu_text_format(identity, sizeof(identity), "%.*s", (int)sizeof(info.identity),
+                         (const char *)info.identity);
+    (void)mu_text_format(device->name, sizeof(device->name), "%s (%s)", device->path, identity);
+    device->has_fired =
+        ioctl(device->fd, WDIOC_GETBOOTSTATUS, &status) == 0 && (status & WDIOF_CARDRESET);
+    return options_check(device, info.options, identity);
+}
+
+static int
+kernel_get_timeout(struct mu_guardd_device *device)
+{
+    int seconds = 0;
+
+    return ioctl(device->fd, WDIOC_GETTIMEOUT, &seconds) < 0 ? -errno : seconds;
+}
+
+static int
+kernel_set_timeout(struct mu_guardd_device *device, int seconds)
+{
+    int none = 0;
+
+    /* A pretimeout can panic the kernel before the outage to survive is over. */
+    (void)ioctl(device->fd, WDIOC_SETPRETIMEOUT, &none);
+    if (ioctl(device->fd, WDIOC_SETTIMEOUT, &seconds) < 0) {
+        return errno == ENOTTY ? -EOPNOTSUPP : -errno;
+    }
+    return kernel_get_timeout(device);
+}
+
+static bool
+kernel_feed(struct mu_guardd_device *device, bool must_start)
+{
+    int options = WDIOS_ENABLECARD;
+
+    if (must_start && ioctl(device->fd, WDIOC_SETOPTIONS, &options) < 0) {
+        return call_fail(device, "start");
+    }
+    /* Every driver takes a write as a keepalive. It also cancels an earlier magic character. */
+    return write(device->fd, "", 1) == 1 || call_fail(device, "feed");
+}
+
+static bool
+kernel_stop(struct mu_guardd_device *device)
+{
+    int options = WDIOS_DISABLECARD;
+
+    return ioctl(device->fd, WDIOC_SETOPTIONS, &options) == 0 ||
+           (errno == EBUSY ? nowayout_refuse(device) : call_fail(device, "stop"));
+}
+
+/* A driver that does not know the ioctl stops at the close. */
+static bool
+kernel_release(struct mu_guardd_device *device)
+{
+    int options = WDIOS_DISABLECARD;
+    bool is_marked = write(device->fd, "V", 1) == 1;
+
+    return ioctl(device->fd, WDIOC_SETOPTIONS, &options) == 0 || errno == ENODEV ||
+           (is_marked && (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP));
+}
+
+const struct mu_guardd_driver mu_guardd_kernel_driver = {
+    .inspect = kernel_inspect,
+    .open = kernel_open,
+    .identify = kernel_identify,
+    .set_timeout = kernel_set_timeout,
+    .get_timeout = kernel_get_timeout,
+    .feed = kernel_feed,
+    .stop = kernel_stop,
+    .release = kernel_release,
+};

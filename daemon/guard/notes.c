@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/guard/notes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "daemon/guard/logger.h"
+#include "sys/clock.h"
+#include "sys/retire.h"
+
+enum {
+    PROGRESS_MS = 20,
+    /* Some devices fire at twice their timeout. That is "late", and not "never". */
+    PATIENCE_MS = 5000,
+};
+
+#define FIELD(name)                                                                                \
+    {#name "=", offsetof(struct mu_guardd_notes, name), sizeof(((struct mu_guardd_notes *)0)->name)}
+
+static const struct {
+    const char *key;
+    size_t offset;
+    size_t size;
+} fields[] = {FIELD(boot),      FIELD(watched), FIELD(danger), FIELD(last_reset),
+              FIELD(last_test), FIELD(tested),  FIELD(refused)};
+
+void
+mu_guardd_notes_read(struct mu_guardd_notes *notes, const char *directory)
+{
+    *notes = (struct mu_guardd_notes){.test_due = MU_INSTANT_NEVER};
+    mu_guardd_file_init(&notes->file, directory, MU_RETIRE_GUARD_NOTES);
+    if (mu_guardd_file_read(&notes->file) < 0) {
+        return;
+    }
+    for (const char *line = (const char *)notes->file.content.data; *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+
+        for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+            size_t key_length = strlen(fields[i].key);
+
+            if (strncmp(line, fields[i].key, key_length) == 0) {
+                (void)mu_text_format((char *)notes + fields[i].offset, fields[i].size, "%.*s",
+                                     (int)(length - key_length), line + key_length);
+            }
+        }
+        line += length + (line[length] != '\0');
+    }
+}
+
+static void
+notes_write(struct mu_guardd_notes *notes)
+{
+    size_t length = 0;
+
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+        (void)mu_text_format(notes->text + length, sizeof(notes->text) - length, "%s%s\n",
+                             fields[i].key, (const char *)notes + fields[i].offset);
+        length += strlen(notes->text + length);
+    }
+    notes->is_dirty = false;
+    mu_guardd_file_write(&notes->file, (struct mu_span){(unsigned char *)notes->text, length});
+}
+
+/* Returns how long after a keepalive the watchdog may fire: a keepalive can come as late as
+ * MU_GUARD_LATE_MS, and the node must be down before the voters' wait is over. */
+static int64_t
+limit_ms(int64_t timeout_ms)
+{
+    return timeout_ms + mu_guard_wait_ms(timeout_ms) - mu_guard_lease_ms(timeout_ms) -
+           MU_GUARD_LATE_MS;
+}
+
+enum outcome { RUNNING, PASSED, LATE, NEVER, EARLY, INTERRUPTED };
+
+static void
+test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms)
+{
+    static const char *const words[][3] = {
+        [RUNNING] = {"running", "no reset after", "so far"},
+        [PASSED] = {"passed", "reset after", "and so in time"},
+        [LATE] = {"late", "reset after", "and so too late"},
+        [NEVER] = {"never", "no reset after", "and so not in time"},
+        [EARLY] = {"unknown", "the test is recorded only up to", "and has to be repeated"},
+        [INTERRUPTED] = {"unknown", "the test was interrupted after", "and has to be repeated"},
+    };
+    int64_t timeout_ms = notes->test_timeout_ms;
+
+    (void)mu_text_format(notes->last_test, sizeof(notes->last_test),
+                         "%s time=%s timeout_ms=%lld elapsed_ms=%lld limit_ms=%lld: %s %.2f s %s; "
+                         "the timeout of watchdog %s is %lld s, and a lease allows %.2f s",
+                         words[outcome][0], notes->test_time, (long long)timeout_ms,
+                         (long long)elapsed_ms, (long long)limit_ms(timeout_ms), words[outcome][1],
+                         (double)elapsed_ms / 1000, words[outcome][2], notes->tested,
+                         (long long)(timeout_ms / 1000), (double)limit_ms(timeout_ms) / 1000);
+    notes->is_dirty = true;
+    if (elapsed_ms > limit_ms(timeout_ms)) {
+        memcpy(notes->refused, notes->tested, sizeof(notes->refused));
+    } else if (outcome == PASSED && strcmp(notes->refused, notes->tested) == 0) {
+        notes->refused[0] = '\0';
+    }
+    if (outcome == LATE || outcome == NEVER) {
+        mu_guardd_log_kind(MU_LOG_WATCHDOG_TEST_FAILED, "watchdog test failed%s",
+                           strstr(notes->last_test, ": "));
+    } else if (outcome != RUNNING) {
+        mu_guardd_log(outcome == PASSED ? MU_TRACE_INFO : MU_TRACE_WARNING, "watchdog test%s",
+                      strstr(notes->last_test, ": "));
+    }
+}
+
+static int64_t
+test_number(const struct mu_guardd_notes *notes, const char *key)
+{
+    const char *found = strstr(notes->last_test, key);
+    int64_t number = found ? strtoll(found + strlen(key), NULL, 10) : 0;
+
+    return number > 0 && number < INT32_MAX ? number : 0;
+}
+
+/* The stored progress is the last sign of life, and so slightly before the reset. */
+static void
+test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
+{
+    static const char head[] = "running time=";
+    const char *time = notes->last_test + strlen(head);
+    int64_t elapsed_ms = test_number(notes, " elapsed_ms=");
+
+    if (strncmp(notes->last_test, head, strlen(head)) != 0) {
+        return;
+    }
+    (void)mu_text_format(notes->test_time, MU_TIME_SIZE, "%.*s", (int)strcspn(time, " "), time);
+    notes->test_timeout_ms = test_number(notes, " timeout_ms=");
+    test_set(notes,
+             !has_rebooted                                   ? INTERRUPTED
+             : elapsed_ms > limit_ms(notes->test_timeout_ms) ? LATE
+             : elapsed_ms < notes->test_timeout_ms / 2       ? EARLY
+                                                             : PASSED,
+             elapsed_ms);
+}
+
+static void
+reset_log(const struct mu_guardd_notes *notes)
+{
+    mu_guardd_log_kind(MU_LOG_WAS_RESET, "this node was reset by self-fencing at %s",
+                       notes->last_reset);
+}
+
+void
+mu_guardd_notes_begin(struct mu_guardd_notes *notes, const char *boot_id)
+{
+    bool has_rebooted = strcmp(notes->boot, boot_id) != 0;
+
+    notes->is_dirty = notes->danger[0] != '\0' || (has_rebooted && notes->watched[0] != '\0');
+    if (has_rebooted) {
+        notes->is_dirty |= notes->last_reset[0] != '\0';
+        notes->was_watched = notes->watched[0] != '\0' && notes->danger[0] == '\0';
+        notes->watched[0] = '\0';
+        memcpy(notes->last_reset, notes->danger, sizeof(notes->last_reset));
+        (void)mu_text_format(notes->boot, sizeof(notes->boot), "%s", boot_id);
+    }
+    notes->danger[0] = '\0';
+    if (has_rebooted && notes->last_reset[0] != '\0') {
+        reset_log(notes);
+    } else if (notes->was_watched) {
+        mu_guardd_log(MU_TRACE_WARNING,
+                      "the previous boot ended without warning while this node ran resources: by a "
+                      "power failure, a fence device, a kernel crash, or the watchdog after a hang");
+    }
+    test_conclude(notes, has_rebooted);
+}
+
+static void
+cause_format(char note[static MU_GUARDD_NOTE_SIZE], const char *cause)
+{
+    char time[MU_TIME_SIZE];
+    size_t length;
+
+    mu_time_format(mu_clock_wall_ms(), time);
+    (void)mu_text_format(note, MU_GUARDD_NOTE_SIZE, "%s: ", time);
+    length = strlen(note);
+    mu_text_clean_to(note + length, MU_GUARDD_NOTE_SIZE - length, cause, MU_TEXT_LINE);
+}
+
+void
+mu_guardd_notes_set_danger(struct mu_guardd_notes *notes, const char *cause)
+{
+    notes->is_dirty |= cause || notes->danger[0] != '\0';
+    notes->danger[0] = '\0';
+    if (cause) {
+        cause_format(notes->danger, cause);
+    }
+}
+
+void
+mu_guardd_notes_set_watched(struct mu_guardd_notes *notes, bool is_watched)
+{
+    if (is_watched != (notes->watched[0] != '\0')) {
+        (void)mu_text_format(notes->watched, sizeof(notes->watched), "%s", is_watched ? "yes" : "");
+        notes->is_dirty = true;
+    }
+}
+
+void
+mu_guardd_notes_set_fired(struct mu_guardd_notes *notes)
+{
+    if (notes->was_watched) {
+        cause_format(notes->last_reset, "before this time the watchdog fired without warning, "
+                                        "because muster-guard or the kernel did not run");
+        notes->was_watched = false;
+        notes->is_dirty = true;
+        reset_log(notes);
+    }
+}
+
+void
+mu_guardd_notes_start_test(struct mu_guardd_notes *notes, const char *name, int64_t timeout_ms,
+                           struct mu_instant now)
+{
+    (void)mu_text_format(notes->tested, sizeof(notes->tested), "%s", name);
+    mu_time_format(mu_clock_wall_ms(), notes->test_time);
+    notes->test_timeout_ms = timeout_ms;
+    notes->test_start = notes->test_due = now;
+    test_set(notes, RUNNING, 0);
+}
+
+void
+mu_guardd_notes_cancel_test(struct mu_guardd_notes *notes)
+{
+    if (notes->test_due.ms != INT64_MAX) {
+        notes->test_due = MU_INSTANT_NEVER;
+        test_conclude(notes, false);
+    }
+}
+
+bool
+mu_guardd_notes_admit(const char *refused, struct mu_guardd_device *device)
+{
+    return strcmp(device->name, refused) != 0 ||
+           mu_guardd_device_fail(device,
+                                 "watchdog %s has failed its test; repair it and repeat \"muster "
+                                 "fence check --watchdog\", or set another \"watchdog\" in "
+                                 "muster.conf",
+                                 device->name);
+}
+
+const char *
+mu_guardd_notes_continue(struct mu_guardd_notes *notes, struct mu_instant now)
+{
+    int64_t elapsed_ms = now.ms - notes->test_start.ms;
+    const char *fault = NULL;
+
+    if (mu_guardd_worker_take(&notes->file.worker) && notes->file.fault[0] != '\0') {
+        mu_guardd_log(MU_TRACE_WARNING, "%s", notes->file.fault);
+        fault = notes->test_due.ms != INT64_MAX ? "the watchdog test cannot be recorded" : NULL;
+        mu_guardd_notes_cancel_test(notes);
+    }
+    if (mu_instant_is_due(notes->test_due, now)) {
+        bool is_over = elapsed_ms > 2 * notes->test_timeout_ms + PATIENCE_MS;
+
+        test_set(notes, is_over ? NEVER : RUNNING, elapsed_ms);
+        notes->test_due = is_over ? MU_INSTANT_NEVER : mu_instant_after(now, PROGRESS_MS);
+        fault = is_over ? "the watchdog has not reset this node in its test" : NULL;
+    }
+    if (notes->is_dirty && !notes->file.worker.is_busy) {
+        notes_write(notes);
+    }
+    return fault;
+}
+
+void
+mu_guardd_notes_flush(struct mu_guardd_notes *notes, int64_t end_ms)
+{
+    do {
+        (void)mu_guardd_worker_take(&notes->file.worker);
+        if (notes->is_dirty && !notes->file.worker.is_busy) {
+            notes_write(notes);
+        }
+    } while (mu_guardd_worker_wait(&notes->file.worker, end_ms));
+}

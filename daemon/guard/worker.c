@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/guard/worker.h"
+
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "sys/clock.h"
+
+enum { STACK_SIZE = 256 << 10, PAUSE_US = 1000 };
+
+int
+mu_guardd_worker_fd(void)
+{
+    static int fd = -1;
+
+    if (fd < 0) {
+        fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    }
+    return fd;
+}
+
+static void
+call(struct mu_guardd_worker *worker)
+{
+    worker->run(worker->context);
+    atomic_store(&worker->is_finished, true);
+    (void)eventfd_write(mu_guardd_worker_fd(), 1);
+}
+
+static void *
+thread_run(void *context)
+{
+    struct mu_guardd_worker *worker = context;
+
+    for (;;) {
+        if (sem_wait(&worker->started) == 0) {
+            call(worker);
+        }
+    }
+    return NULL;
+}
+
+static bool
+thread_make(struct mu_guardd_worker *worker)
+{
+    pthread_attr_t attributes;
+    pthread_t thread;
+    bool is_made;
+
+    if (sem_init(&worker->started, 0, 0) < 0 || pthread_attr_init(&attributes) != 0) {
+        return false;
+    }
+    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
+    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+    is_made = pthread_create(&thread, &attributes, thread_run, worker) == 0;
+    (void)pthread_attr_destroy(&attributes);
+    return is_made;
+}
+
+void
+mu_guardd_worker_start(struct mu_guardd_worker *worker)
+{
+    mu_assert(!worker->is_busy);
+    worker->is_busy = true;
+    worker->has_thread = worker->has_thread || thread_make(worker);
+    if (worker->has_thread) {
+        (void)sem_post(&worker->started);
+    } else {
+        /* A call that might block is better than a record that is never stored. */
+        call(worker);
+    }
+}
+
+bool
+mu_guardd_worker_take(struct mu_guardd_worker *worker)
+{
+    if (!worker->is_busy || !atomic_exchange(&worker->is_finished, false)) {
+        return false;
+    }
+    worker->is_busy = false;
+    return true;
+}
+
+bool
+mu_guardd_worker_wait(struct mu_guardd_worker *worker, int64_t end_ms)
+{
+    while (worker->is_busy && !atomic_load(&worker->is_finished) &&
+           mu_clock_unslewed().ms < end_ms) {
+        (void)usleep(PAUSE_US);
+    }
+    return worker->is_busy && atomic_load(&worker->is_finished);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sys/machine.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+/* The kernel gives its initial namespaces fixed inode numbers. */
+static const ino_t INITIAL_PID_NAMESPACE = 0xeffffffc;
+static const ino_t INITIAL_USER_NAMESPACE = 0xeffffffd;
+
+static bool
+is_nested(const char *namespace_path, ino_t initial)
+{
+    struct stat status;
+
+    return stat(namespace_path, &status) == 0 && status.st_ino != initial;
+}
+
+bool
+mu_machine_is_container(void)
+{
+    return getenv("MUSTER_LAB") || getenv("container") || access("/.dockerenv", F_OK) == 0 ||
+           access("/run/.containerenv", F_OK) == 0 || access("/run/systemd/container", F_OK) == 0 ||
+           is_nested("/proc/self/ns/pid", INITIAL_PID_NAMESPACE) ||
+           is_nested("/proc/self/ns/user", INITIAL_USER_NAMESPACE);
+}
+
+bool
+mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE])
+{
+    const char *given = getenv("MUSTER_BOOT_ID");
+    ssize_t count;
+    int fd;
+
+    if (given && given[0] != '\0') {
+        return mu_text_format(ret_id, MU_MACHINE_BOOT_ID_SIZE, "%s", given);
+    }
+    fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    count = read(fd, ret_id, MU_MACHINE_BOOT_ID_SIZE - 1);
+    (void)close(fd);
+    if (count <= 0) {
+        return false;
+    }
+    ret_id[count] = '\0';
+    ret_id[strcspn(ret_id, "\n")] = '\0';
+    return true;
+}
+
+int
+mu_machine_open_sysrq(void)
+{
+    return mu_machine_is_container() ? -1 : open("/proc/sysrq-trigger", O_WRONLY | O_CLOEXEC);
+}
+
+bool
+mu_machine_sysrq(int fd, char letter)
+{
+    return fd >= 0 && write(fd, &letter, 1) == 1;
+}
