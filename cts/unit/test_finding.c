@@ -100,6 +100,43 @@ judge(void)
     mu_finding_judge_machines(&view, machines, 2, &findings);
 }
 
+START_TEST(self_fencing_depends_on_the_settings_of_each_machine)
+{
+    static const struct mu_pair timeouts[] = {{"SBD_WATCHDOG_TIMEOUT", "5"},
+                                              {"SBD_WATCHDOG_TIMEOUT", "15"}};
+    const char *end = strstr(cib, "</cluster_property_set>");
+    const char *xml =
+        mu_text_make(&arena, "%.*s<nvpair id='s' name='self-fencing' value='true'/>%s",
+                     (int)(end - cib), cib, end);
+    struct mu_machine_guard guards[2] = {{.sbd_settings = &timeouts[0], .sbd_settings_count = 1},
+                                         {.is_off_at_boot = true,
+                                          .is_sbd_enabled = true,
+                                          .is_virtual = true,
+                                          .has_kdump = true,
+                                          .runtime_watchdog = "30s",
+                                          .sbd_settings = &timeouts[1],
+                                          .sbd_settings_count = 1}};
+
+    machines[0].guard = &guards[0];
+    machines[1].guard = &guards[1];
+    judge();
+    ck_assert_uint_eq(findings.list.count, 0);
+    ck_assert_int_eq(mu_cib_status_read_cib(
+                         &arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, 0,
+                         MU_CONFIG_LENIENT, &snapshot, NULL),
+                     0);
+    view = mu_finding_look(&arena, snapshot, view.plan);
+    judge();
+    ck_assert_int_eq(told("a", ""), 0);
+    ck_assert_int_eq(told("b", "muster-guard is masked"), 1);
+    ck_assert_int_eq(told("b", "sbd is enabled"), 1);
+    ck_assert_int_eq(told("b", "RuntimeWatchdogSec=30s"), 1);
+    ck_assert_int_eq(told("b", "kdump"), 1);
+    ck_assert_int_eq(told("b", "storage of resource \"fs\""), 1);
+    ck_assert_int_eq(told("b", "SBD_WATCHDOG_TIMEOUT is 15 on this node, but 5 on a"), 1);
+}
+END_TEST
+
 /* A report that cries wolf is not read again. */
 START_TEST(two_sound_machines_give_no_finding)
 {
@@ -437,6 +474,7 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, two_sound_machines_give_no_finding);
+    tcase_add_test(tcase, self_fencing_depends_on_the_settings_of_each_machine);
     tcase_add_test(tcase, an_agent_matters_only_where_its_resource_may_run);
     tcase_add_test(tcase, an_alert_without_its_program_is_told_of);
     tcase_add_test(tcase, a_clock_that_is_off_is_worse_the_more_it_is_off);

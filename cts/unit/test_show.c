@@ -807,6 +807,100 @@ START_TEST(a_node_that_refuses_an_old_cluster_gives_the_upgrade_path)
 }
 END_TEST
 
+/* Makes 'count' members with self-fencing and without a device. Each node reports 'lease'. */
+static void
+lease_setup(uint32_t count, const char *witness, const struct mu_pair lease[2])
+{
+    const char *xml = mu_text_make(
+        &arena,
+        "<configuration><crm_config><cluster_property_set id='o'>"
+        "<nvpair id='o1' name='self-fencing' value='true'/>%s</cluster_property_set></crm_config>"
+        "<nodes/><resources><primitive id='web' class='ocf' provider='heartbeat' type='nginx'/>"
+        "</resources><constraints/></configuration>",
+        witness ? mu_text_make(&arena, "<nvpair id='o2' name='self-fencing-witness' value='%s'/>",
+                               witness)
+                : "");
+    struct mu_doc *doc;
+
+    ck_assert_int_eq(
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, NULL), 0);
+    ck_assert_int_eq(mu_config_read(&arena, doc, MU_CONFIG_STRICT, &state.config, NULL), 0);
+    mu_doc_free(doc);
+    snapshot.config = state.config;
+    state.nodes_count = state.members_count = status.nodes_count = plan.nodes_count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        status_nodes[i] = (struct mu_status_node){.name = nodes[i].name,
+                                                  .is_member = true,
+                                                  .join = MU_JOIN_MEMBER,
+                                                  .expected = MU_EXPECTED_MEMBER,
+                                                  .attributes = lease,
+                                                  .attributes_count = 2};
+    }
+    place("web", NULL, 0, 0, NULL);
+}
+
+/* Returns the health and the field "self_fencing". */
+static const char *
+lease_summary(void)
+{
+    json_t *answer = mu_show_status(&sight, &arena);
+    char *summary = json_dumps(json_object_get(json_object_get(answer, "cluster"), "self_fencing"),
+                               JSON_COMPACT);
+    const char *text = mu_text_make(&arena, "%s %s", text_of(answer, "health"), summary);
+
+    free(summary);
+    json_decref(answer);
+    return text;
+}
+
+static const struct mu_pair armed[] = {{"#lease", "armed 3000 4188"}, {"#lease-watchdog", "w"}};
+static const struct mu_pair unarmed[] = {{"#lease", "unarmed 0 0"}, {"#lease-problem", "broken"}};
+
+START_TEST(a_cluster_is_healthy_only_while_all_nodes_are_armed)
+{
+    lease_setup(3, NULL, armed);
+    ck_assert_str_eq(lease_summary(),
+                     "healthy {\"online\":3,\"armed\":3,\"unknown\":0,\"failover_ms\":4188,"
+                     "\"outage_ms\":3000,\"witness\":null,\"disks\":[]}");
+    status_nodes[1].attributes = unarmed;
+    ck_assert_ptr_nonnull(strstr(lease_summary(), "degraded {\"online\":3,\"armed\":2,"));
+    ck_assert_str_eq(problem_field("self-fencing", "node"), "node2");
+    ck_assert_ptr_nonnull(strstr(problem_field("self-fencing", "text"), "not armed: broken"));
+    for (uint32_t i = 0; i < 3; i++) {
+        status_nodes[i].attributes_count = 0;
+    }
+    ck_assert_ptr_nonnull(
+        strstr(lease_summary(), "degraded {\"online\":3,\"armed\":0,\"unknown\":3"));
+}
+END_TEST
+
+START_TEST(a_witness_is_unknown_until_a_guard_reports_on_it)
+{
+    static const struct mu_pair gone[] = {{"#lease", "degraded 3000 4188"},
+                                          {"#lease-missing", "witness: wrong key"}};
+
+    lease_setup(2, "192.0.2.9", unarmed);
+    ck_assert_ptr_nonnull(strstr(lease_summary(), "\"granting\":null"));
+    status_nodes[0].attributes = status_nodes[1].attributes = armed;
+    ck_assert_ptr_nonnull(strstr(lease_summary(), "\"granting\":true"));
+    status_nodes[1].attributes = gone;
+    ck_assert_ptr_nonnull(strstr(lease_summary(), "\"granting\":false"));
+    ck_assert_str_eq(problem_field("witness 192.0.2.9", "text"),
+                     "grants no lease to node2: wrong key");
+}
+END_TEST
+
+START_TEST(the_survivor_of_two_nodes_is_disarmed_without_alarm)
+{
+    lease_setup(2, "192.0.2.9", unarmed);
+    ck_assert_str_eq(problem_field("self-fencing", "severity"), "warning");
+    nodes[1].state = MU_NODE_STATE_DOWN;
+    status_nodes[1] = (struct mu_status_node){.name = "node2", .expected = MU_EXPECTED_DOWN};
+    ck_assert_str_eq(problem_field("self-fencing", "severity"), "notice");
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).hazards_count, 0);
+}
+END_TEST
+
 START_TEST(an_unclean_member_is_not_called_lost)
 {
     nodes[2].state = MU_NODE_STATE_UNCLEAN;
@@ -1036,6 +1130,9 @@ main(void)
                    recovered_failure_is_a_notice_and_the_cluster_healthy);
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
+    tcase_add_test(tcase, a_cluster_is_healthy_only_while_all_nodes_are_armed);
+    tcase_add_test(tcase, a_witness_is_unknown_until_a_guard_reports_on_it);
+    tcase_add_test(tcase, the_survivor_of_two_nodes_is_disarmed_without_alarm);
     tcase_add_test(tcase, a_failed_stop_with_a_failing_device_has_remedies_that_work);
     tcase_add_test(tcase, a_node_that_cannot_be_fenced_has_the_failure_of_its_device);
     tcase_add_test(tcase, a_blocked_failure_is_an_error_even_if_the_resource_is_disabled);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "node/core_private.h"
+#include "node/revocation.h"
 
 /* Arming, and a restart of the guard, take less time. */
 static const int64_t SETTLE_MS = 2000;
@@ -16,7 +17,7 @@ static const int64_t RESEND_MS = 2000;
 /* Limits the rate at which a launch could be planned and given back. */
 static const int64_t GIVE_BACK_MS = 200;
 
-enum { ATTRIBUTES_COUNT = 7 };
+enum { ATTRIBUTES_COUNT = 8 };
 
 static struct mu_lease_status
 published_read(const struct mu_state_node *node)
@@ -163,6 +164,7 @@ changes_list(struct mu_core *core, const struct mu_state_node *self,
         {MU_LEASE_ATTRIBUTE_RESET, status->last_reset},
         {MU_LEASE_ATTRIBUTE_TEST, status->last_test},
         {MU_LEASE_ATTRIBUTE_DISKS, disks_list(core)},
+        {MU_LEASE_ATTRIBUTE_SBD, mu_revocation_is_left_to_sbd(core) ? "true" : NULL},
         {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, status)}};
     uint32_t count = 0;
 

@@ -115,13 +115,12 @@ static const char *
 consequence_of(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
 {
     if (is_fenceable) {
-        return "until then, only a fence device can fence the node";
+        return "until the cause is fixed, only a fence device can fence the node";
     }
     return leases->nodes[node].status.state == MU_LEASE_UNKNOWN
                ? "a node normally reports within seconds, once all nodes run a version with "
                  "self-fencing; until then, its resources might not be recovered if it fails"
-               : "until then, the node's resources are not recovered if it fails; for details, "
-                 "run: muster check";
+               : "until the cause is fixed, the node's resources are not recovered if it fails";
 }
 
 struct mu_hazard

@@ -22,8 +22,8 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *fi
     } else if (fault && !mu_leases_is_alone(leases, node)) {
         mu_finding_add(findings, is_fenceable ? MU_RISK_MEDIUM : MU_RISK_HIGH, name,
                        is_fenceable
-                           ? "until then, only a fence device can fence the node"
-                           : "until then, the node's resources are not recovered if it fails",
+                           ? "until the cause is fixed, only a fence device can fence the node"
+                           : "until the cause is fixed, its resources are not recovered if it fails",
                        "the node cannot be fenced by lease: %s", fault);
     }
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/device.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "tools/common/agents.h"
 #include "tools/common/client.h"
@@ -70,6 +71,20 @@ devices_print(struct mu_tool *tool, const struct mu_pcmk_list *list)
                         list->items.count == 1 ? "" : "s");
 }
 
+/* Pacemaker lists a device for self-fencing even if no resource stands for it. */
+static bool
+has_watchdog(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    const struct mu_config *config = snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (mu_lease_is_device(config, i) && mu_device_is_enabled(config, i)) {
+            return false;
+        }
+    }
+    return mu_lease_read_policy(arena, config, snapshot->now_ms).is_on;
+}
+
 /* Lists the enabled devices that can fence 'node', or all for null. */
 static int
 devices_list(struct mu_tool *tool, const char *node)
@@ -91,6 +106,9 @@ devices_list(struct mu_tool *tool, const char *node)
             (!node || mu_device_knows(&tool->arena, &context, node, &port))) {
             *mu_vec_add(&tool->arena, &list.items) = snapshot->config->resources[i].id;
         }
+    }
+    if (has_watchdog(&tool->arena, snapshot)) {
+        *mu_vec_add(&tool->arena, &list.items) = MU_LEASE_DEVICE;
     }
     devices_print(tool, &list);
     return MU_PCMK_OK;

@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Self-fencing in check, why, simulate and previews, on the clusters of cts/audit."""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, HERE)
+from on_file import OnFile, run_tests  # noqa: E402
+
+
+class Lease(OnFile):
+    def load(self, name, old="", new=""):
+        with open(f"{HERE}/../audit/{name}.xml", encoding="utf-8") as file:
+            self.write("cib.xml", file.read().replace(old, new))
+
+    def json_of(self, *words):
+        return json.loads(self.run_tool("--format", "json", *words).stdout)
+
+    def preview(self, *settings):
+        return self.json_of("--dry-run", "configure", "property", *settings).get("self_fencing")
+
+    def findings(self):
+        return [(one["risk"], one["nodes"] or one["what"], one["text"])
+                for one in self.json_of("check")["findings"] if "lease" in one["text"]]
+
+    def test_check_names_what_keeps_a_node_from_being_fenced(self):
+        self.load("lease")
+        self.assertEqual(self.findings(), [])
+        self.load("lease-unarmed")
+        self.assertEqual(self.findings(), [
+            ("high", ["n2"], "the node cannot be fenced by lease: it is not armed: no watchdog")])
+        self.load("lease-witness-gone")
+        self.assertIn(("medium", "witness 192.0.2.9", "grants no lease to n1, n2: no answer"),
+                      self.findings())
+        self.load("lease-two-nodes")
+        self.assertIn("a lease needs a third voter", self.findings()[0][2])
+
+    def test_a_simulation_waits_for_the_lease_and_shows_resets(self):
+        self.load("lease")
+        text = self.good("simulate", "node-down", "n2", "node-down", "n1")
+        self.assertIn("until the node's lease expires", text)
+        self.assertIn("db: down for at most 24.2 s", text)  # 20 s are the timeout of the start.
+        self.assertIn("2. node-down n1\n  n3 loses its lease and resets itself\n", text)
+        self.load("lease-unarmed")
+        self.assertIn("(blocked: n2 cannot be fenced: it is not armed: no watchdog)",
+                      self.run_tool("simulate", "node-down", "n2").stdout)
+
+    def test_why_names_a_missing_lease(self):
+        self.load("lease-unarmed", "unarmed 0 0", "no-lease 3000 4188")
+        self.assertIn("n2: the node has no lease: no watchdog", self.run_tool("why", "n2").stdout)
+
+    def test_a_node_that_sbd_guards_can_be_fenced(self):
+        self.load("lease-disks", "armed 3000 4188", "unarmed 0 0")
+        self.assertEqual(self.json_of("audit")["tolerates"], 0)
+        self.load("lease-disks", 'value="armed 3000 4188"/>',
+                  'value="unarmed 0 0"/><nvpair id="s" name="#lease-sbd" value="true"/>')
+        self.assertEqual(self.json_of("audit")["tolerates"], 1)
+
+    def test_a_preview_states_the_consequence_of_the_properties(self):
+        self.load("lease")
+        self.assertIsNone(self.preview("symmetric-cluster=true"))
+        self.assertIn("all nodes would be disarmed", self.preview("self-fencing=false"))
+        self.assertIn("longer than 10 s resets the armed nodes that run resources, and a failover "
+                      "takes at least 12.1 s", self.preview("self-fencing-outage=10s"))
+        self.load("two-nodes")
+        self.assertIn("no node would be armed", self.preview("self-fencing=true"))
+        self.assertIn("would be armed; then", self.preview("self-fencing=true",
+                                                           "self-fencing-witness=192.0.2.9"))
+
+
+if __name__ == "__main__":
+    run_tests()
