@@ -249,6 +249,33 @@ class Setup(unittest.TestCase):
         self.assertIn("Moved the state", alpha.run("muster cluster init --name web --yes"))
         self.assertNotIn("old", alpha.run("muster configure show"))
 
+    def test_self_fencing_needs_consent_and_a_watchdog(self):
+        """A script is told the command, a terminal is asked, and destroy leaves no guard."""
+        alpha, beta = self.boot("alpha", 1), self.boot("beta", 2)
+        setting = "muster configure show | grep -o 'self-fencing=[a-z]*'"
+        self.refused(alpha, "muster cluster init --self-fencing --yes", "container")
+        self.assertEqual(alpha.run(f"cat {CONF}"), EXAMPLE.strip())
+        self.refused(alpha, "muster cluster init --witness nowhere --yes", "for --witness")
+        self.refused(alpha, "muster cluster init --outage 9s --no-self-fencing", "together")
+
+        stand_in = subprocess.Popen([f"{HERE}/stand_in.py", alpha.path("srv/watchdog")],
+                                    stdout=subprocess.PIPE)
+        self.addCleanup(stand_in.communicate)
+        self.addCleanup(stand_in.kill)
+        alpha.wait("test -S /srv/watchdog && ln -s /srv/watchdog /dev/watchdog", "a watchdog")
+        self.assertIn("property self-fencing=true", alpha.run("muster cluster init --yes"))
+        self.assertEqual(alpha.run(setting, check=False), "")
+        printed = alpha.run("echo y | script -qec 'muster cluster add' /dev/null")
+        for text in "after about 4.2 s", "for more than 3 s", "until there are three voters":
+            self.assertIn(text, printed)
+        self.assertEqual(alpha.run(setting), "self-fencing=true")
+        self.refused(beta, f"{command_in(printed)} --no-self-fencing", "uses self-fencing")
+
+        alpha.run("systemctl is-active muster-guard && muster cluster destroy --yes")
+        alpha.run("! systemctl is-active muster-guard && ! ls /var/lib/muster/guard")
+        alpha.run("muster cluster init --no-self-fencing --yes")
+        self.assertNotIn("self-fencing", alpha.run("script -qec 'muster cluster add' /dev/null"))
+
     def start_qnetd(self):
         qnetd = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "--", "nsenter", "-t",

@@ -211,9 +211,14 @@ print_fencing(const json_t *row)
     mu_output_format("%s of %s: %s", mu_field_text(row, "action"),
                      target ? target : "a removed node",
                      mu_field_text(row, "state"));
-    print_part(row, "device",
-               mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
-               "");
+    if (mu_field_is_true(row, "by_lease")) {
+        mu_output_format(", by lease");
+    } else {
+        print_part(row, "device",
+                   mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", "
+                                                                                  : ", device ",
+                   "");
+    }
     print_part(row, "by", ", executed by ", "");
     if (mu_field_number(row, "attempt") > 1) {
         mu_output_format(", attempt %lld",
@@ -222,6 +227,7 @@ print_fencing(const json_t *row)
     print_part(row, "ended", ", finished ", "");
     mu_output_line("");
     print_part(row, "cause", "  cause: ", "\n");
+    print_part(row, "waiting_for", "  waiting for: ", "\n");
     if (!mu_text_equal_or_null(mu_field_text(row, "reason"),
                                mu_field_text(row, "cause"))) {
         print_part(row, "reason", "  reason: ", "\n");

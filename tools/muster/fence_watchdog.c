@@ -6,11 +6,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/text.h"
 #include "show/hazard.h"
-#include "sys/clock.h"
 #include "tools/common/client.h"
 #include "tools/common/error.h"
 #include "tools/common/field.h"
@@ -22,8 +20,7 @@
 #include "whatif/leases.h"
 
 /* A server can need ten minutes to boot. */
-enum { RETURN_MS = 15 * 60 * 1000, PAUSE_US = 500000, RESULT_SIZE = 1024 };
-static const size_t arena_size_max = (size_t)1024 << 20;
+enum { RETURN_MS = 15 * 60 * 1000, RESULT_SIZE = 1024 };
 
 struct test {
     const char *node;
@@ -210,50 +207,37 @@ result_is(const char *result, const char *keyword)
            strncmp(result, keyword, strlen(keyword)) == 0;
 }
 
-/* Sets '*ret_is_done' once the node reports a finished test other than the one before. */
-static int
-result_poll(const struct mu_tool *tool, struct test *test, bool *ret_is_done)
+/* Takes the result once the node reports a finished test other than the one before. */
+static bool
+is_finished(const json_t *status, void *context)
 {
-    struct mu_tool scratch = *tool;
-    const struct mu_snapshot *snapshot;
-    uint32_t index;
-    int code;
+    struct test *test = context;
+    const char *result =
+        mu_field_text(json_object_get(mu_live_node(status, test->node), "lease"), "last_test");
 
-    mu_arena_init(&scratch.arena, arena_size_max);
-    code = mu_snapshot_get(&scratch, &snapshot);
-    index = code ? MU_CONFIG_NONE : node_find(snapshot, test->node);
-    if (index != MU_CONFIG_NONE) {
-        const char *result = mu_lease_read_status(&snapshot->status->nodes[index]).last_test;
-
-        *ret_is_done =
-            *result && !result_is(result, "running") && strcmp(result, test->result) != 0;
-        if (*ret_is_done) {
-            mu_text_format(test->result, sizeof(test->result), "%s", result);
-        }
+    if (!result || result_is(result, "running") || strcmp(result, test->result) == 0) {
+        return false;
     }
-    mu_arena_done(&scratch.arena);
-    return code;
+    mu_text_format(test->result, sizeof(test->result), "%s", result);
+    return true;
 }
 
 static int
 result_wait(struct mu_tool *tool, struct test *test)
 {
     int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : RETURN_MS;
-    int64_t end_ms = mu_clock_now().ms + wait_ms;
+    json_t *status = NULL;
     bool is_done = false;
-    int code = MU_TOOL_OK;
+    int code = mu_live_wait(tool, wait_ms, is_finished, test, &status, &is_done);
 
-    while (!code && !is_done) {
-        if (mu_clock_now().ms > end_ms) {
-            return mu_tool_fail(tool,
-                                "timed out after %lld s (--timeout) waiting for node \"%s\"; "
-                                "when it is online, \"muster fence check %s\" shows the result",
-                                (long long)(wait_ms / 1000), test->node, test->node);
-        }
-        (void)usleep(PAUSE_US);
-        code = result_poll(tool, test, &is_done);
+    json_decref(status);
+    if (code || is_done) {
+        return code;
     }
-    return code;
+    return mu_tool_fail(tool,
+                        "timed out after %lld s (--timeout) waiting for node \"%s\"; when it is "
+                        "online, \"muster fence check %s\" shows the result",
+                        (long long)(wait_ms / 1000), test->node, test->node);
 }
 
 static json_t *

@@ -93,6 +93,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     const char *missing;
     const char *effect;
     bool takes_device_votes;
+    bool disarms;
     int code = tool->file ? mu_tool_fail(tool, MU_MUSTER_LIVE_ONLY)
                           : mu_live_status(tool, &status);
 
@@ -111,6 +112,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         !mu_field_is_true(cluster, "quorate") &&
         json_is_false(json_object_get(json_object_get(cluster, "quorum_device"),
                                       "voting"));
+    disarms = *missing && json_is_object(json_object_get(cluster, "self_fencing"));
     json_decref(counts);
     json_decref(status);
     if (code) {
@@ -118,9 +120,10 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     }
     effect = mu_text_make(
         &tool->arena,
-        "the cluster would start with this node's configuration%s%s%s",
+        "the cluster would start with this node's configuration%s%s%s%s",
         *missing ? ", and treat " : "", missing,
-        *missing ? " as powered off" : "");
+        *missing ? " as powered off" : "",
+        disarms ? ", without self-fencing until all nodes have rejoined" : "");
     if (tool->is_dry_run) {
         if (!mu_tool_answer(tool, json_pack("{s:s}", "text", effect))) {
             mu_output_format("%s\n", effect);

@@ -83,7 +83,7 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
                          "files, because Proxmox VE or Pacemaker uses them"
                        : "  stop and disable musterd and Corosync");
     if (mu_setup_self_fencing_is_on(tool)) {
-        mu_output_line("  disarm self-fencing, and stop and disable muster-guard");
+        mu_output_line("  disarm self-fencing, and stop muster-guard");
     }
     mu_output_format("  move the state%s to %s/retired\n",
                      destroy->keeps_corosync ? ""

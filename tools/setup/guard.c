@@ -52,8 +52,7 @@ mu_setup_guard_probe(struct mu_tool *tool, const char **ret_text)
 int
 mu_setup_guard_start(struct mu_tool *tool)
 {
-    if (mu_setup_machine_run((const char *[]){"systemctl", "-q", "enable", "--now", UNIT, NULL},
-                             true)) {
+    if (mu_setup_machine_run((const char *[]){"systemctl", "start", UNIT, NULL}, true)) {
         return mu_tool_fail(tool, "cannot start " UNIT "; see \"journalctl -u " UNIT "\"");
     }
     return MU_TOOL_OK;
@@ -149,7 +148,6 @@ mu_setup_guard_stop(struct mu_tool *tool)
                                   "too few voters have confirmed; check \"" UNIT " --status\", "
                                   "or reboot the node, then run this command again");
     }
-    (void)mu_setup_machine_run((const char *[]){"systemctl", "disable", UNIT, NULL}, true);
     (void)mu_setup_machine_run((const char *[]){"systemctl", "stop", UNIT, NULL}, true);
     if (fd >= 0) {
         code = guard_signal(fd) ? MU_TOOL_OK

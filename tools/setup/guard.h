@@ -15,11 +15,11 @@
  * cause and the remedy. */
 bool mu_setup_guard_probe(struct mu_tool *tool, const char **ret_text);
 
-/* Enables and starts the guard. Returns an exit code. */
+/* Starts the guard; at boot, the unit of musterd does that. Returns an exit code. */
 MU_NODISCARD int mu_setup_guard_start(struct mu_tool *tool);
 
-/* Disarms this node, then stops and disables the guard. musterd must have stopped, or it
- * would arm the node again. Returns an exit code. */
+/* Disarms this node, then stops the guard. musterd must have stopped, or it would
+ * arm the node again. Returns an exit code. */
 MU_NODISCARD int mu_setup_guard_stop(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_SETUP_GUARD_H */

@@ -95,7 +95,7 @@ options_check(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
                    choice->outage_ms > MU_GUARD_OUTAGE_MS_MAX)) {
         return mu_error_invalid(tool, outage, "--outage", "whole seconds from 1s to 1h");
     }
-    if (choice->witness && !mu_witness_parse(choice->witness, &witness)) {
+    if (choice->witness && mu_witness_parse(choice->witness, &witness) != NULL) {
         return mu_error_invalid(tool, choice->witness, "--witness",
                                 "an IP address with an optional port, such as 192.0.2.9");
     }
@@ -267,13 +267,28 @@ properties_set(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
 
 /* An explicit self-fencing=false records that a user has declined. */
 static bool
+is_property_set(const struct mu_config *config)
+{
+    for (uint32_t i = 0; i < config->properties.count; i++) {
+        const struct mu_config_block *block = &config->properties.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count; k++) {
+            if (mu_text_equal(block->pairs[k].name, "self-fencing")) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool
 is_undecided(struct mu_tool *tool, const struct cluster *cluster)
 {
     const struct mu_config *config = cluster->snapshot ? cluster->snapshot->config : NULL;
     const struct mu_params_context context = {.config = config, .now_ms = mu_tool_now_ms()};
 
     return config && !cluster->policy.is_on && config->options.fencing_enabled &&
-           !mu_config_option(config, "self-fencing") &&
+           !is_property_set(config) &&
            mu_device_cover(&tool->arena, &context, "") == MU_DEVICE_NONE;
 }
 
