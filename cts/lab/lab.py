@@ -191,8 +191,7 @@ class Lab:
             leases = arming.read_leases(self.name, by)
         except LabError:
             return {}
-        return {name: lease.get("#lease", "unknown").split()[0]
-                for name, lease in leases.items()}
+        return {name: lease.get("state") for name, lease in leases.items()}
 
     def node(self, name):
         """What the keeper knows of a node, now."""

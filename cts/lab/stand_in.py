@@ -34,7 +34,7 @@ def main() -> None:
             print(stand_in.serve(), time.monotonic(), flush=True)
             if arguments[1:]:
                 subprocess.run(arguments[1:], check=False)
-            for connection in filter(None, [stand_in.client, *stand_in.refused]):
+            for connection in stand_in.refused + ([stand_in.client] if stand_in.client else []):
                 connection.close()
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Turns self-fencing on in a new lab, with the commands that a user would run."""
 
-import re
+import json
 import subprocess
 from typing import Any
 
@@ -36,15 +36,15 @@ def arm(options: dict[str, Any]) -> None:
     """Return when every node is armed, or has reported that it cannot be."""
     lab = options["lab"]
     lines = ["property self-fencing=true"]
-    if options["outage"]:
-        lines.append(f"property self-fencing-outage={options['outage']}")
+    if options["outage"]:  # First, because it is written to the disks.
+        run(lab, "node1", "muster", "configure", "property",
+            f"self-fencing-outage={options['outage']}")
     if options["witness"]:
         install_witness_key(lab, run(lab, "node1", "muster", "fence", "witness-key"))
         lines.append(f"property self-fencing-witness={address_of(options, WITNESS)}")
     paths = disk_paths(options)
-    for path in paths:
-        run(lab, "node1", "muster", "--yes", "fence", "disk", "create", path)
     if paths:
+        run(lab, "node1", "muster", "--yes", "fence", "disk", "create", *paths)
         lines.append(f'primitive sbd stonith:fence_sbd params devices="{",".join(paths)}"')
     run(lab, "node1", "muster", "configure", "load", "update", "-", text="\n".join(lines) + "\n")
     count = options["count"]
@@ -52,12 +52,17 @@ def arm(options: dict[str, Any]) -> None:
     wait_leases(lab, count, "armed" if has_third_voter else "unarmed")
 
 
-def read_leases(lab: str, by: str) -> dict[str, dict[str, str]]:
-    """Return the lease attributes of each node, as the daemon of node 'by' has them."""
-    cib = run(lab, by, "cibadmin", "--query", "--scope", "status")
-    return {name: dict(re.findall(r'name="(#lease[^"]*)" value="([^"]*)"', state))
-            for name, state in re.findall(r'<node_state [^>]*?uname="([^"]+)"(.*?)'
-                                          r"(?=<node_state |\Z)", cib, re.S)}
+def read_leases(lab: str, by: str) -> dict[str, dict[str, Any]]:
+    """Return the lease of each node, as the daemon of node 'by' reports it; {} without one."""
+    node = ready_node(lab, by)
+    try:
+        # Its exit status also tells the health of the cluster.
+        done = subprocess.run(exec_command(node, ["muster", "status", "--format", "json"]),
+                              env=node["environment"], capture_output=True, check=False,
+                              timeout=ARMED_S)
+        return {one["name"]: one.get("lease") or {} for one in json.loads(done.stdout)["nodes"]}
+    except (subprocess.TimeoutExpired, ValueError, KeyError):
+        return {}
 
 
 def wait_leases(lab: str, count: int, state: str) -> None:
@@ -68,8 +73,8 @@ def wait_leases(lab: str, count: int, state: str) -> None:
         waiting.clear()
         for name in node_names(count):
             lease = leases.get(name, {})
-            if lease.get("#lease", "").partition(" ")[0] != state:
-                waiting[name] = lease.get("#lease-problem", "it has not reported")
+            if lease.get("state") != state:
+                waiting[name] = lease.get("problem") or "it has not reported"
         return not waiting
     if not wait_until(have_all, ARMED_S):
         name, problem = next(iter(waiting.items()))

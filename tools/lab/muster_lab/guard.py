@@ -11,10 +11,9 @@ from muster_lab.kernel import MS_BIND, MS_NOSUID, MS_REC, mount, write_text
 
 # What the keeper asks of a node's first process, beside the orders for musterd.
 STOP_SIGNAL, START_SIGNAL = signal.SIGRTMIN, signal.SIGRTMIN + 1
-# systemd's default pause before it starts a failed service again.
-RESTART_S = 0.1
-# Wrong options and a missing program do not get better by trying again.
-FINAL_STATUSES = (2, 127)
+# As in muster-guard.service; 127 is a missing program.
+RESTART_S = 0.05
+FINAL_STATUSES = (2, 3, 127)
 CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGABRT)
 
 

@@ -12,7 +12,7 @@ import time
 import uuid
 
 from muster_lab import guard
-from muster_lab.guard import CRASH_SIGNALS, RESTART_S
+from muster_lab.guard import CRASH_SIGNALS
 from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
     read_text, set_priority, set_process_name, write_text)
@@ -24,6 +24,8 @@ from muster_lab.place import (
 LAYERS = ("etc", "usr", "var/lib", "var/cache", "var/spool", "opt", "srv")
 # What the machine's own cluster knows, its passwords among it, is not the lab's.
 OWN_CLUSTER = {"var/lib": ("corosync", "muster", "pacemaker")}
+# systemd's default pause before it starts a failed service again.
+RESTART_S = 0.1
 RESTART_COROSYNC_SIGNAL = signal.SIGRTMIN + 2
 # A real one runs in real time: other work never keeps its token waiting.
 CLOSE_TO_REAL_TIME = -20

@@ -228,17 +228,23 @@ def keep_logs(places, target):
 
 def down(places, logs=None):
     """End a lab, whatever is left of it; keep its logs in 'logs'."""
+    def is_gone():
+        # After a failed "up" the keeper is a child, and stays until it is reaped.
+        with contextlib.suppress(ChildProcessError):
+            os.waitpid(pid, os.WNOHANG)
+        return not keeper_pid(places)
+
     pid = keeper_pid(places)
     if pid:
         try:
             request(places.lab, timeout_s=30, op="down")
-            wait_until(lambda: not keeper_pid(places), 30)
+            wait_until(is_gone, 30)
         except LabError:
             pass
         if keeper_pid(places):
             # Its nodes die with it.
             os.kill(pid, signal.SIGKILL)
-            wait_until(lambda: not keeper_pid(places), 30)
+            wait_until(is_gone, 30)
     if logs:
         keep_logs(places, logs)
     if places.exist():
