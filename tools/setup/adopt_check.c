@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Adopt check: finds which nodes take part in a handover, and whether it can go
+ * on. */
+
+#include <string.h>
+
+#include "base/text.h"
+#include "tools/setup/adopt.h"
+#include "tools/setup/handover.h"
+#include "tools/setup/peers.h"
+
+/* Newer versions write since when instead of yes. */
+static bool
+is_yes(const char *value)
+{
+    return value &&
+           (strcmp(value, "true") == 0 || strcmp(value, "online") == 0 ||
+            (*value > '0' && *value <= '9'));
+}
+
+static const struct mu_doc_element *
+state_find(const struct mu_doc *cib, const char *node)
+{
+    const struct mu_doc_element *one = mu_doc_root(cib);
+
+    for (; one; one = mu_doc_walk(one, mu_doc_root(cib))) {
+        const char *name = mu_doc_get(one, "uname");
+
+        if (mu_doc_is(one, "node_state") && name && strcmp(name, node) == 0) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
+static bool
+is_member(const struct mu_doc *cib, const char *node)
+{
+    const struct mu_doc_element *state = state_find(cib, node);
+
+    return state && is_yes(mu_doc_get(state, "in_ccm")) &&
+           is_yes(mu_doc_get(state, "crmd"));
+}
+
+bool
+mu_adopt_has_started(const struct mu_adopt *adopt, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *local = state_find(cib, adopt->machine.name);
+
+    return local && is_yes(mu_doc_get(local, "crmd"));
+}
+
+static bool
+is_down(const struct mu_ringconf_node *node)
+{
+    return node->id != 0 && !mu_setup_peers_is_member(node->id);
+}
+
+size_t
+mu_adopt_count_absent(const struct mu_adopt *adopt, const struct mu_doc *cib)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
+        count += !is_member(cib, adopt->machine.conf.nodes[i].name);
+    }
+    return count;
+}
+
+const char *
+mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
+                     bool are_there)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &adopt->tool->arena);
+    mu_text_buffer_add(&text, "%s", "");
+    for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
+        const struct mu_ringconf_node *node = &adopt->machine.conf.nodes[i];
+        const char *name = node->name;
+
+        if (is_member(cib, name) == are_there &&
+            strcmp(name, adopt->machine.name) != 0 &&
+            !(adopt->is_returning && is_down(node))) {
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
+                               name);
+        }
+    }
+    return text.data;
+}
+
+/* Whether both name the same nodes, and all of them can change. */
+static int
+nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *one = mu_doc_root(cib);
+
+    for (; one; one = mu_doc_walk(one, mu_doc_root(cib))) {
+        const char *name = mu_doc_get(one, "uname");
+        const char *type = mu_doc_get(one, "type");
+
+        if (!mu_doc_is(one, "node") || !name) {
+            continue;
+        }
+        if (type && strcmp(type, "remote") == 0) {
+            return mu_tool_fail(adopt->tool,
+                                "cannot hand over the cluster: remote node "
+                                "\"%s\" is not supported during a handover; "
+                                "remove the remote node from the configuration "
+                                "first",
+                                name);
+        }
+        if (!mu_ringconf_find(&adopt->machine.conf, name)) {
+            return mu_tool_fail(adopt->tool,
+                                "node \"%s\" not found in " MU_SETUP_CONF
+                                "; add "
+                                "\"name: %s\" to its nodelist entry on all "
+                                "nodes, then run \"corosync-cfgtool -R\"",
+                                name, name);
+        }
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
+{
+    struct mu_tool *tool = adopt->tool;
+    const char *absent = mu_adopt_find_others(adopt, cib, false);
+    int code = nodes_check(adopt, cib);
+
+    if (code) {
+        return code;
+    }
+    if (!mu_setup_manager_is_installed(tool, &adopt->to.manager)) {
+        return mu_tool_fail(tool,
+                            "%s is not installed on this node; install its "
+                            "package, but do not start the service",
+                            adopt->to.manager.name);
+    }
+    if (mu_setup_machine_run(
+            (const char *[]){"systemctl", "-q", "is-active", "sbd", NULL},
+            true) == 0) {
+        return mu_tool_fail(tool,
+                            "sbd is monitoring %s and would reset this node "
+                            "during the handover; see MIGRATION FROM PACEMAKER "
+                            "in muster-setup(7)",
+                            adopt->from.manager.name);
+    }
+    for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
+        if (is_down(&adopt->machine.conf.nodes[i])) {
+            return mu_tool_fail(tool,
+                                "node \"%s\" is down, but the handover "
+                                "requires all nodes; boot that node first",
+                                adopt->machine.conf.nodes[i].name);
+        }
+    }
+    /* Until then it does not know which nodes have changed. */
+    if (!is_member(cib, adopt->machine.name)) {
+        return mu_tool_fail(tool,
+                            "%s is still starting on this node; try again when "
+                            "\"%s\" shows this node as online",
+                            adopt->from.manager.name,
+                            adopt->from.manager.is_ours ? "muster status"
+                                                        : "crm_mon -1");
+    }
+    if (mu_handover_is_marked(cib)) {
+        return MU_TOOL_OK;
+    }
+    return *absent
+               ? mu_tool_fail(tool,
+                              "%s is not running on %s; start it on those "
+                              "nodes, or remove those nodes from the cluster "
+                              "first",
+                              adopt->from.manager.name, absent)
+               : mu_handover_check(tool, &adopt->to.manager, cib);
+}

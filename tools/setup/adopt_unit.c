@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Adopt unit: switches the systemd units of this node. */
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "tools/setup/adopt.h"
+#include "tools/setup/handover.h"
+
+int
+mu_adopt_change_unit(const struct mu_adopt *adopt,
+                     const struct mu_adopt_side *side, const char *verb)
+{
+    const char *unit = side->manager.service;
+    bool is_lasting = strstr(verb, "able") != NULL;
+    int rc = mu_setup_machine_run(
+        (const char *[]){"systemctl", "-q", verb, unit,
+                         is_lasting ? "--now" : NULL, NULL},
+        false);
+
+    if (mu_setup_machine_is_interrupted()) {
+        return mu_tool_fail(adopt->tool, "interrupted");
+    }
+    return rc ? mu_tool_fail(adopt->tool,
+                             "cannot %s systemd unit %s; see \"journalctl -u "
+                             "%s\"",
+                             verb, unit, unit)
+              : MU_TOOL_OK;
+}
+
+/* Returns the file that exists if the unit was enabled before the change. */
+static const char *
+enabled_path(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
+{
+    return mu_text_make(&adopt->tool->arena,
+                        MU_HANDOVER_DIRECTORY "/%s.enabled",
+                        side->manager.service);
+}
+
+int
+mu_adopt_save_enabled(const struct mu_adopt *adopt,
+                      const struct mu_adopt_side *side)
+{
+    const char *path = enabled_path(adopt, side);
+    int error = 0;
+
+    if (mu_setup_machine_run((const char *[]){"systemctl", "-q", "is-enabled",
+                                              side->manager.service, NULL},
+                             true) == 0) {
+        error = mu_tool_write_file(path, "", 0);
+    } else {
+        (void)unlink(path);
+    }
+    return error ? mu_tool_fail(adopt->tool, "cannot write \"%s\": %s", path,
+                                strerror(-error))
+                 : MU_TOOL_OK;
+}
+
+int
+mu_adopt_restore_unit(const struct mu_adopt *adopt,
+                      const struct mu_adopt_side *side, bool is_active)
+{
+    bool was_enabled = access(enabled_path(adopt, side), F_OK) == 0;
+
+    return mu_adopt_change_unit(adopt, side,
+                                is_active ? (was_enabled ? "enable" : "start")
+                                          : (was_enabled ? "stop" : "disable"));
+}
