@@ -124,6 +124,9 @@ class PacemakerTest(unittest.TestCase):
         self.addCleanup(self.network.end)
         self.machines = [self.boot(name, number) for number, name in enumerate(self.names, 1)]
 
+    def prepare(self, machine):
+        """Changes the files of a machine before it boots."""
+
     def boot(self, name, number):
         machine = test_systemd.Machine()
         self.addCleanup(machine.end)
@@ -144,6 +147,7 @@ class PacemakerTest(unittest.TestCase):
             machine.write(path, text)
             os.chmod(machine.path(path), 0o755)
         shutil.rmtree(machine.path("var/lib/pacemaker/cib"), ignore_errors=True)
+        self.prepare(machine)
         if not machine.boot():
             self.skipTest(machine.excuse())
         self.network.plug(machine, number)

@@ -9,6 +9,7 @@
 #include "tools/common/arguments.h"
 #include "tools/common/output.h"
 #include "tools/setup/adopt.h"
+#include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/setup.h"
@@ -35,6 +36,7 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
         (void)mu_handover_convert(tool, &adopt->to.manager, cib);
         code = mu_handover_save(tool, cib, adopt->to.saved_cib);
     }
+    code = code ? code : mu_adopt_sbd_record(adopt, cib);
     mu_doc_free(cib);
     if (code || mu_adopt_save_enabled(adopt, &adopt->from) ||
         mu_adopt_save_enabled(adopt, &adopt->to) ||
@@ -49,7 +51,7 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
 }
 
 static void
-plan_print(const struct mu_adopt *adopt)
+plan_print(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     mu_output_format("%s will take over from %s on this node:\n",
                      adopt->to.manager.name, adopt->from.manager.name);
@@ -62,6 +64,7 @@ plan_print(const struct mu_adopt *adopt)
                      "  on the last node: hand over the configuration, and end "
                      "maintenance mode if no resource would be affected\n",
                      adopt->from.manager.service, adopt->to.manager.service);
+    mu_adopt_sbd_print_plan(adopt, cib);
 }
 
 /* While Pacemaker's log exists, "crm history" reads it instead of the journal.
@@ -89,7 +92,7 @@ change(struct mu_adopt *adopt, const struct mu_doc *cib)
         return adopt->is_first ? code : mu_adopt_print_remedy(adopt);
     }
     adopt->changed_count = mu_adopt_count_absent(adopt, cib);
-    plan_print(adopt);
+    plan_print(adopt, cib);
     if (adopt->is_first && adopt->to.manager.is_ours) {
         mu_output_line("Members of the group haclient keep their access; see "
                        "muster-security(7).");

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "tools/setup/adopt.h"
+#include "tools/setup/adopt_sbd.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/peers.h"
 
@@ -138,15 +139,6 @@ mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
                             "package, but do not start the service",
                             adopt->to.manager.name);
     }
-    if (mu_setup_machine_run(
-            (const char *[]){"systemctl", "-q", "is-active", "sbd", NULL},
-            true) == 0) {
-        return mu_tool_fail(tool,
-                            "sbd is monitoring %s and would reset this node "
-                            "during the handover; see MIGRATION FROM PACEMAKER "
-                            "in muster-setup(7)",
-                            adopt->from.manager.name);
-    }
     for (uint32_t i = 0; i < adopt->machine.conf.nodes_count; i++) {
         if (is_down(&adopt->machine.conf.nodes[i])) {
             return mu_tool_fail(tool,
@@ -164,8 +156,9 @@ mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
                             adopt->from.manager.is_ours ? "muster status"
                                                         : "crm_mon -1");
     }
-    if (mu_handover_is_marked(cib)) {
-        return MU_TOOL_OK;
+    code = mu_adopt_sbd_check(adopt, cib);
+    if (code || mu_handover_is_marked(cib)) {
+        return code;
     }
     return *absent
                ? mu_tool_fail(tool,

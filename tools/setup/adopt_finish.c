@@ -8,6 +8,7 @@
 
 #include "tools/common/output.h"
 #include "tools/setup/adopt.h"
+#include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
 
@@ -108,7 +109,8 @@ finish(struct mu_adopt *adopt, bool is_restarted)
     if (!code && is_restarted && adopt->is_returning) {
         mu_handover_wait_probes(adopt->tool, to);
     } else if (!code && is_restarted) {
-        code = mu_handover_check_end(adopt->tool, to);
+        code = to->is_ours ? mu_adopt_sbd_wait_armed(adopt) : MU_TOOL_OK;
+        code = code ? code : mu_handover_check_end(adopt->tool, to);
     }
     if (!code) {
         adopt->is_ending = true;

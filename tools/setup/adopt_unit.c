@@ -6,11 +6,13 @@
 
 #include "base/text.h"
 #include "tools/setup/adopt.h"
+#include "tools/setup/adopt_sbd.h"
+#include "tools/setup/guard.h"
 #include "tools/setup/handover.h"
 
-int
-mu_adopt_change_unit(const struct mu_adopt *adopt,
-                     const struct mu_adopt_side *side, const char *verb)
+static int
+unit_change(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
+            const char *verb)
 {
     const char *unit = side->manager.service;
     bool is_lasting = strstr(verb, "able") != NULL;
@@ -27,6 +29,27 @@ mu_adopt_change_unit(const struct mu_adopt *adopt,
                              "%s\"",
                              verb, unit, unit)
               : MU_TOOL_OK;
+}
+
+/* The watchdog has one user: sbd beside Pacemaker, or the guard, which musterd's
+ * unit starts. */
+int
+mu_adopt_change_unit(const struct mu_adopt *adopt,
+                     const struct mu_adopt_side *side, const char *verb)
+{
+    bool is_start = mu_text_equal(verb, "start") || mu_text_equal(verb, "enable");
+
+    if (side->manager.is_ours) {
+        return unit_change(adopt, side, verb) ||
+                       (!is_start && mu_setup_guard_stop(adopt->tool))
+                   ? MU_TOOL_FAILED
+                   : MU_TOOL_OK;
+    }
+    if (is_start ? mu_setup_guard_stop(adopt->tool) || mu_adopt_sbd_enable(adopt)
+                 : mu_adopt_sbd_stop(adopt)) {
+        return MU_TOOL_FAILED;
+    }
+    return unit_change(adopt, side, verb);
 }
 
 /* Returns the file that exists if the unit was enabled before the change. */
