@@ -353,6 +353,21 @@ START_TEST(a_start_from_before_a_lapse_is_planned_anew)
 }
 END_TEST
 
+START_TEST(a_waiting_start_is_given_back_when_the_guard_is_lost)
+{
+    arm(STOPPED_WEB);
+    world.is_answering = false;
+    configure(ON, WEB, "");
+    world.is_ring_stalled = true;
+    link_post(false, false);
+    run(100);
+    ck_assert_uint_eq(world.starts_count, 0);
+    world.is_ring_stalled = false;
+    run(3000);
+    ck_assert_uint_eq(world.starts_count, 1);
+}
+END_TEST
+
 START_TEST(a_node_is_not_empty_before_its_probes_have_answered)
 {
     arm("");
@@ -471,6 +486,7 @@ main(void)
     tcase_add_test(tcase, an_attribute_that_was_overwritten_is_set_again);
     tcase_add_test(tcase, a_new_lease_is_confirmed_only_by_a_message_that_follows_it);
     tcase_add_test(tcase, a_start_from_before_a_lapse_is_planned_anew);
+    tcase_add_test(tcase, a_waiting_start_is_given_back_when_the_guard_is_lost);
     tcase_add_loop_test(tcase, a_node_is_not_empty_before_its_probes_have_answered, 0, 2);
     tcase_add_test(tcase, a_resource_that_is_never_probed_here_does_not_count);
     tcase_add_test(tcase, a_resource_that_a_probe_finds_is_work);

@@ -50,6 +50,11 @@ mu_arming_link(struct mu_core *core, const struct mu_event_guard_link *link)
 {
     struct mu_core_arming *arming = &core->arming;
 
+    /* The guard might have lapsed and dropped its binding without a report. */
+    if (arming->is_connected && mu_arming_is_gated(core)) {
+        mu_execution_give_back(core);
+        mu_lease_note_pause(&core->lease);
+    }
     arming->is_connected = link->is_connected;
     arming->is_record_bound = link->is_record_bound;
     (void)mu_text_format(arming->link_fault, sizeof(arming->link_fault), "%s",
