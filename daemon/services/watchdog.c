@@ -13,6 +13,7 @@
 
 #include "sys/clock.h"
 #include "sys/log.h"
+#include "sys/machine.h"
 
 enum {
     TIMEOUT_S = 10,
@@ -95,7 +96,14 @@ mu_watchdog_feed(struct mu_watchdog *watchdog, bool is_fed)
 void
 mu_watchdog_reset(void)
 {
-    /* What is not on disk yet stays away from it: others may write there. */
+    int fd = mu_machine_open_sysrq();
+
+    /* What is not on disk yet stays away from it: others may write there. reboot(2) stops the
+     * watchdog and can block in a driver, so it comes second. */
+    (void)mu_machine_sysrq(fd, 'b');
+    if (fd >= 0) {
+        (void)close(fd);
+    }
     if (reboot(RB_AUTOBOOT) < 0) {
         mu_log(MU_TRACE_ERROR, "cannot reset this machine: %s",
                strerror(errno));
