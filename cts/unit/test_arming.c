@@ -400,6 +400,17 @@ START_TEST(a_resource_that_a_probe_finds_is_work)
 }
 END_TEST
 
+START_TEST(a_node_on_which_a_user_can_start_a_resource_is_not_empty)
+{
+    arm(STOPPED_WEB);
+    ck_assert_int_eq(world.order.work, MU_GUARD_WORK_NONE);
+    configure(ON "<nvpair id='mm' name='maintenance-mode' value='true'/>", STOPPED_WEB, "");
+    ck_assert_int_eq(world.order.work, MU_GUARD_WORK_SOME);
+    configure(ON, STOPPED_WEB, "");
+    ck_assert_int_eq(world.order.work, MU_GUARD_WORK_NONE);
+}
+END_TEST
+
 START_TEST(the_last_order_frees_an_empty_node_and_disarms_one_in_maintenance)
 {
     arm(WEB);
@@ -490,6 +501,7 @@ main(void)
     tcase_add_loop_test(tcase, a_node_is_not_empty_before_its_probes_have_answered, 0, 2);
     tcase_add_test(tcase, a_resource_that_is_never_probed_here_does_not_count);
     tcase_add_test(tcase, a_resource_that_a_probe_finds_is_work);
+    tcase_add_test(tcase, a_node_on_which_a_user_can_start_a_resource_is_not_empty);
     tcase_add_loop_test(tcase, the_last_order_frees_an_empty_node_and_disarms_one_in_maintenance, 0,
                         2);
     tcase_add_test(tcase, terms_follow_the_votes_and_use_the_file_of_sbd_only_for_an_import);

@@ -63,7 +63,7 @@ mu_arming_link(struct mu_core *core, const struct mu_event_guard_link *link)
     arming->is_order_changed = true;
     arming->asked = MU_INSTANT_NEVER;
     arming->work = MU_GUARD_WORK_UNKNOWN;
-    arming->work_position = 0;
+    arming->is_work_current = false;
 }
 
 void
@@ -332,11 +332,29 @@ is_agent_running(const struct mu_core *core)
 static bool
 is_work_stale(const struct mu_core *core)
 {
-    return core->arming.report && core->phase == MU_CORE_ACTIVE &&
-           core->arming.work_position != core->state.position;
+    return core->arming.report && core->phase == MU_CORE_ACTIVE && !core->arming.is_work_current;
 }
 
-/* A state that was never complete might lack a resource or a job that runs here. */
+static void
+work_derive(struct mu_core *core)
+{
+    struct mu_core_arming *arming = &core->arming;
+
+    arming->work = mu_work_assess(&core->state, core->node_id);
+    arming->is_work_current = true;
+    arming->work_version = core->state.version;
+    arming->work_due = mu_instant_after(core->now, WORK_MS);
+    if (arming->work != MU_GUARD_WORK_SOME && mu_work_has_unmanaged(&core->state, core->node_id)) {
+        arming->work = MU_GUARD_WORK_SOME;
+    } else if (arming->work == MU_GUARD_WORK_NONE && is_agent_running(core)) {
+        arming->work = MU_GUARD_WORK_UNKNOWN;
+        arming->is_work_current = false;
+    } else if (arming->work == MU_GUARD_WORK_NONE && !arming->was_complete) {
+        /* Such a state might lack a resource or a job that runs here. */
+        arming->work = MU_GUARD_WORK_UNKNOWN;
+    }
+}
+
 static void
 work_update(struct mu_core *core)
 {
@@ -344,15 +362,11 @@ work_update(struct mu_core *core)
 
     if (core->phase != MU_CORE_ACTIVE) {
         arming->work = MU_GUARD_WORK_UNKNOWN;
-        arming->work_position = 0;
-    } else if (is_work_stale(core) && mu_instant_is_due(arming->work_due, core->now)) {
-        arming->work = mu_work_assess(&core->state, core->node_id);
-        arming->work_position = core->state.position;
-        arming->work_due = mu_instant_after(core->now, WORK_MS);
-        if (arming->work == MU_GUARD_WORK_NONE &&
-            (!arming->was_complete || is_agent_running(core))) {
-            arming->work = MU_GUARD_WORK_UNKNOWN;
-        }
+    }
+    arming->is_work_current &= core->phase == MU_CORE_ACTIVE && !core->is_changed &&
+                               arming->work_version == core->state.version;
+    if (is_work_stale(core) && mu_instant_is_due(arming->work_due, core->now)) {
+        work_derive(core);
     }
 }
 

@@ -41,7 +41,8 @@ struct mu_core_arming {
     bool was_holding;                     /* As of the newest report on any connection. */
 
     enum mu_guard_work work;
-    uint64_t work_position;     /* Of the state from which 'work' was derived; 0: of none. */
+    bool is_work_current;
+    uint64_t work_version;      /* Of the state from which 'work' was derived. */
     struct mu_instant work_due; /* It is not derived again before. */
     bool was_complete;          /* The state has had all that was ever acknowledged. */
 

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+#include "model/params.h"
 #include "replica/safety.h"
 
 static bool
@@ -75,23 +77,29 @@ history_assess(const struct mu_state *state, const struct mu_state_node *node)
     return work;
 }
 
+/* The rows are sorted, so those of the instances "ID:N" are found by bisection too. */
 static bool
 has_history(const struct mu_state *state, uint32_t node_id, const char *id)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
     size_t length = strlen(id);
 
-    if (mu_evidence_find_last(state, node_id, id)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < history->count; i++) {
-        const char *resource = history->rows[i].op.resource;
+    for (uint32_t low = 0, high = history->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        const char *resource = history->rows[middle].op.resource;
+        int order = strncmp(resource, id, length);
 
-        if (strncmp(resource, id, length) == 0 && resource[length] == ':') {
+        order = order != 0 ? order : (unsigned char)resource[length] - ':';
+        if (order == 0) {
             return true;
         }
+        if (order < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
     }
-    return false;
+    return mu_evidence_find_last(state, node_id, id) != NULL;
 }
 
 /* Only the scheduler knows where resource-discovery allows a probe. */
@@ -116,7 +124,7 @@ static bool
 is_probed(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_config *config = state->config;
-    bool has_gap = false;
+    bool is_probe_due = may_probe_follow(state, node_id);
 
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
@@ -125,12 +133,11 @@ is_probed(const struct mu_state *state, uint32_t node_id)
             has_history(state, node_id, resource->id)) {
             continue;
         }
-        if (mu_safety_is_probed_everywhere(config, i)) {
+        if (is_probe_due || mu_safety_is_probed_everywhere(config, i)) {
             return false;
         }
-        has_gap = true;
     }
-    return !has_gap || !may_probe_follow(state, node_id);
+    return true;
 }
 
 enum mu_guard_work
@@ -151,4 +158,38 @@ mu_work_assess(const struct mu_state *state, uint32_t node_id)
         work = join(work, history_assess(state, node));
     }
     return work == MU_GUARD_WORK_NONE && !is_probed(state, node_id) ? MU_GUARD_WORK_UNKNOWN : work;
+}
+
+static bool
+meta_is(const struct mu_params_context *context, const char *name, bool wanted)
+{
+    const char *text = mu_params_meta(context, name, NULL);
+    bool value;
+
+    return text && mu_text_parse_bool(text, &value) == 0 && value == wanted;
+}
+
+bool
+mu_work_has_unmanaged(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+    struct mu_params_context context = {.config = state->config, .now_ms = state->wall_ms};
+    struct mu_config_options options;
+    bool is_all;
+
+    if (!node || !state->config) {
+        return false;
+    }
+    mu_config_options_at(state->config, state->wall_ms, &options, NULL);
+    is_all = options.maintenance_mode || mu_safety_is_said_of(state, node, "maintenance");
+    for (; context.resource < state->config->resources_count; context.resource++) {
+        const struct mu_config_resource *resource = &state->config->resources[context.resource];
+
+        if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class != MU_AGENT_FENCE &&
+            (is_all || meta_is(&context, "is-managed", false) ||
+             meta_is(&context, "maintenance", true))) {
+            return true;
+        }
+    }
+    return false;
 }

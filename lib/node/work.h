@@ -20,4 +20,8 @@ bool mu_work_is_launch(const struct mu_pending_op *op);
 /* Returns what 'state' shows of the member 'node_id'. */
 enum mu_guard_work mu_work_assess(const struct mu_state *state, uint32_t node_id);
 
+/* Tells whether a resource is unmanaged or in maintenance on the node. A user can then start
+ * it there without a trace in the state. */
+bool mu_work_has_unmanaged(const struct mu_state *state, uint32_t node_id);
+
 #endif /* MU_NODE_WORK_H */
