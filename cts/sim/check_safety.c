@@ -143,6 +143,7 @@ mu_check_safety_start(struct mu_sim *sim, uint32_t node, uint32_t resource)
     }
     check_quorum(sim, node, "start a resource");
     check_lease(sim, node, "start a resource");
+    mu_sim_lease_check_launch(sim, node, resource);
     mu_check_safety_truth(sim, resource);
 }
 

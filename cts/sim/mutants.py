@@ -38,6 +38,7 @@ MIXED_SEED = 10000001
 AGENTS_SEED = 600000001
 VERDICT_SEED = 700000001
 SURVIVOR_SEED = 800000001
+LEASE_SEED = 900000001
 KEEP_STRAYS = Edit("lib/node/storage.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
 BEGIN_ALONE = [
     Edit("lib/node/view.c", "if (view.members_count > 0) {", "if (false) {"),
@@ -79,6 +80,14 @@ MUTANTS = [
     Mutant("conflict-lost", "R1: .* is not kept", [
         Edit("lib/node/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
         SURVIVOR_SEED),
+    Mutant("gate-open", "G3: ", [
+        Edit("lib/node/arming.c", "    core->arming.work = MU_GUARD_WORK_SOME;\n"
+             "    return mu_arming_is_open(core);", "return true;")], LEASE_SEED),
+    Mutant("running-is-empty", "G1: |S1: |S2: ", [
+        Edit("lib/node/work.c", "work = join(work, history_assess(state, node));", "")],
+        LEASE_SEED),
+    Mutant("failure-is-proof", "S1: |S2: ", [
+        Edit("lib/replica/fence_lease.c", "failure ? 1 : 0", "0")], LEASE_SEED),
 ]
 
 

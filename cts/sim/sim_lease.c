@@ -30,13 +30,14 @@ static void
 device_break(struct mu_sim *sim)
 {
     bool is_hung = sim->options.device == MU_SIM_LEASE_DEVICE_HANGS;
+    const struct mu_sim_trouble trouble = {
+        .until_us = INT64_MAX,
+        .kind = is_hung ? MU_SIM_TROUBLE_HANG : MU_SIM_TROUBLE_FAIL,
+        .resource = UINT32_MAX,
+        .op_name = "fence"};
 
     if (is_hung || sim->options.device == MU_SIM_LEASE_DEVICE_FAILS) {
-        mu_sim_agent_trouble(
-            sim, &(struct mu_sim_trouble){.until_us = INT64_MAX,
-                                          .kind = is_hung ? MU_SIM_TROUBLE_HANG : MU_SIM_TROUBLE_FAIL,
-                                          .resource = UINT32_MAX,
-                                          .op_name = "fence"});
+        mu_sim_agent_trouble(sim, &trouble);
     }
 }
 
@@ -112,7 +113,7 @@ proof_check(struct mu_sim *sim, uint32_t node, uint32_t target)
         struct mu_sim_instance *instance = &sim->agents.instances[target][i];
 
         if (!sim->agents.is_device[i] && (instance->is_active || instance->is_starting)) {
-            mu_sim_fail(sim, "L1: n%" PRIu32 " proves that n%" PRIu32 " is empty, but %s runs",
+            mu_sim_fail(sim, "G1: n%" PRIu32 " proves that n%" PRIu32 " is empty, but %s runs",
                         node, target, sim->agents.names[i]);
         }
         instance->may_be_known_active = false;
@@ -133,6 +134,18 @@ mu_sim_lease_note_proof(struct mu_sim *sim, uint32_t node, uint64_t op_id)
                               target);
             proof_check(sim, node, target);
         }
+    }
+}
+
+void
+mu_sim_lease_check_launch(struct mu_sim *sim, uint32_t node, uint32_t resource)
+{
+    const struct mu_sim_guard *guard = &sim->guards.items[node];
+
+    if (guard->record.size > 0 && mu_guard_is_record_bound(guard->record) &&
+        !sim->agents.is_device[resource] && !(guard->has_memory && guard->memory.is_holding)) {
+        mu_sim_fail(sim, "G3: n%" PRIu32 " starts %s, but its guard holds no work", node,
+                    sim->agents.names[resource]);
     }
 }
 
@@ -160,7 +173,7 @@ mu_sim_lease_advance(struct mu_sim *sim)
     }
     if (sim->lease.victim != 0) {
         if (resets_count != sim->lease.resets_count) {
-            mu_sim_fail(sim, "L2: the loss of n%" PRIu32 " has reset another node",
+            mu_sim_fail(sim, "G2: the loss of n%" PRIu32 " has reset another node",
                         sim->lease.victim);
         }
         return false;

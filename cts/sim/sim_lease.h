@@ -6,9 +6,9 @@
  *
  * The cluster has no fence device, a broken one or a working one, and the guards have faults
  * of their own. Once all is well again, every node must be armed. Then one node loses power for
- * good: its resources must be recovered, and no other node may be reset.
+ * good: its resources must be recovered, and no other node may be reset (G2).
  *
- * Invariant (L1): when a guard reports a proof, the target has been off or empty since the
+ * Invariant (G1): when a guard reports a proof, the target has been off or empty since the
  * request. */
 
 #include <stdbool.h>
@@ -59,6 +59,10 @@ void mu_sim_lease_heal(struct mu_sim *sim);
 /* The guard of 'node' gets 'order', or reports the proof of a request. */
 void mu_sim_lease_note_order(struct mu_sim *sim, uint32_t node, const struct mu_guard_order *order);
 void mu_sim_lease_note_proof(struct mu_sim *sim, uint32_t node, uint64_t op_id);
+
+/* An agent begins to start a resource on 'node'. If the node is bound, its guard must
+ * know that it holds work (G3). */
+void mu_sim_lease_check_launch(struct mu_sim *sim, uint32_t node, uint32_t resource);
 
 /* Tells whether the active daemon of 'node' has yet to report that it is armed. */
 bool mu_sim_lease_is_arming(struct mu_sim *sim, uint32_t node);
