@@ -971,9 +971,9 @@ START_TEST(only_the_daemon_counts_as_a_running_sbd)
     ck_assert_int_eq(mkdir(path, 0755), 0);
     mu_stage_write(&stage, "41/comm", "sbd\n", 0644);
     mu_stage_write(&stage, "41/cmdline", "sbd -d /dev/disk list", 0644);
-    ck_assert(!mu_sbd_is_running_in(stage.folder));
+    ck_assert(!mu_agent_lease_find_sbd(stage.folder));
     mu_stage_write(&stage, "41/cmdline", "sbd: inquisitor", 0644);
-    ck_assert(mu_sbd_is_running_in(stage.folder));
+    ck_assert(mu_agent_lease_find_sbd(stage.folder));
 }
 END_TEST
 

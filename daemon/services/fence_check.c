@@ -211,7 +211,7 @@ way_check(struct check *check, const struct sight *sight,
     /* Beside a running sbd, the real agent does the fencing. */
     if (!way->is_lease ||
         (device && mu_lease_classify(device->type) == MU_LEASE_AGENT_SBD &&
-         mu_sbd_is_running())) {
+         mu_agent_lease_has_sbd())) {
         way_ask(check, sight, target, way);
         return;
     }

@@ -80,7 +80,7 @@ sbd_read(struct mu_guard_link *link)
 {
     mu_sbd_read_settings(&link->sbd);
     /* That search reads all of /proc, and sbd does not start without its file. */
-    link->is_sbd_running = link->sbd.path && mu_sbd_is_running();
+    link->is_sbd_running = link->sbd.path && mu_agent_lease_has_sbd();
 }
 
 void

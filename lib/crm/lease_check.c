@@ -195,7 +195,7 @@ off_check(const struct mu_config *config, const struct mu_config_options *option
     const char *const idle[] = {
         policy->witness ? "self-fencing-witness" : NULL,
         policy->outage_ms > 0 ? "self-fencing-outage" : NULL,
-        has_lease_level(config) ? "the fencing level with the device \"" MU_LEASE_DEVICE "\"" : NULL,
+        has_lease_level(config) ? "the fencing level with device \"" MU_LEASE_DEVICE "\"" : NULL,
     };
 
     if (!options->fencing_enabled) {

@@ -2,7 +2,6 @@
 #include "model/lease.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -256,11 +255,16 @@ attribute_get(const struct mu_status_node *node, const char *name)
 static int64_t
 number_take(const char **at)
 {
-    char *end;
-    long long number = strtoll(*at, &end, 10);
+    const char *text = *at + strspn(*at, " ");
+    size_t length = strcspn(text, " ");
+    char copy[16];
+    int64_t number;
 
-    *at = end;
-    return number > 0 && number <= INT32_MAX ? number : 0;
+    *at = text + length;
+    return mu_text_format(copy, sizeof(copy), "%.*s", (int)length, text) &&
+                   mu_text_parse_int64(copy, &number) == 0 && number > 0 && number <= INT32_MAX
+               ? number
+               : 0;
 }
 
 struct mu_lease_status

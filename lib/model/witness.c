@@ -2,7 +2,6 @@
 #include "model/witness.h"
 
 #include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { TEXT_SIZE = 64 };
@@ -10,12 +9,26 @@ enum { TEXT_SIZE = 64 };
 static const char digits[] = "0123456789";
 static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
 
+/* Returns the value of the first 'length' digits; above UINT16_MAX it is not exact. */
+static uint32_t
+number_read(const char *text, size_t length, uint32_t base)
+{
+    uint32_t value = 0;
+
+    for (size_t i = 0; i < length && value <= UINT16_MAX; i++) {
+        int digit = text[i] <= '9' ? text[i] - '0' : (text[i] | ('a' - 'A')) - 'a' + 10;
+
+        value = value * base + (uint32_t)digit;
+    }
+    return value;
+}
+
 static bool
 ipv4_parse(const char *text, uint8_t *ip)
 {
     for (unsigned i = 0; i < 4; i++) {
         size_t length = strspn(text, digits);
-        unsigned long value = strtoul(text, NULL, 10);
+        uint32_t value = number_read(text, length, 10);
 
         /* Other programs read a leading zero as octal. */
         if (length == 0 || value > UINT8_MAX || (length > 1 && *text == '0') ||
@@ -36,7 +49,7 @@ groups_parse(const char *text, bool may_end_in_ipv4, uint8_t *bytes)
 
     while (*text) {
         size_t length = strspn(text, "0123456789abcdefABCDEF");
-        unsigned long value = strtoul(text, NULL, 16);
+        uint32_t value = number_read(text, length, 16);
 
         if (may_end_in_ipv4 && count <= 12 && ipv4_parse(text, bytes + count)) {
             return count + 4;
@@ -117,7 +130,7 @@ mu_witness_parse(const char *text, struct mu_witness_address *ret_address)
 
     *ret_address = (struct mu_witness_address){0};
     if (strlen(text) < sizeof(copy)) {
-        memcpy(copy, text, strlen(text));
+        memcpy(copy, text, strlen(text) + 1);
     }
     host = port_split(copy, &port);
     if (host && ipv4_parse(host, ret_address->ip + sizeof(mapped))) {
@@ -131,7 +144,7 @@ mu_witness_parse(const char *text, struct mu_witness_address *ret_address)
                "all nodes reach the witness";
     }
     if (port) {
-        unsigned long number = strtoul(port, NULL, 10);
+        uint32_t number = number_read(port, strspn(port, digits), 10);
 
         if (port[strspn(port, digits)] != '\0' || number == 0 || number > UINT16_MAX) {
             return "has an invalid port; specify a UDP port from 1 to 65535, or none";

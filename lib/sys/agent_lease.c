@@ -34,7 +34,7 @@ starts_with(DIR *proc, const char *pid, const char *file, const char *prefix)
 }
 
 bool
-mu_sbd_is_running_in(const char *proc)
+mu_agent_lease_find_sbd(const char *proc)
 {
     DIR *dir = opendir(proc);
     const struct dirent *entry;
@@ -54,9 +54,9 @@ mu_sbd_is_running_in(const char *proc)
 }
 
 bool
-mu_sbd_is_running(void)
+mu_agent_lease_has_sbd(void)
 {
-    return mu_sbd_is_running_in("/proc");
+    return mu_agent_lease_find_sbd("/proc");
 }
 
 bool
@@ -65,5 +65,5 @@ mu_agent_lease_is_builtin(const char *type)
     enum mu_lease_agent agent = mu_lease_classify(type);
 
     return agent == MU_LEASE_AGENT_WATCHDOG ||
-           (agent == MU_LEASE_AGENT_SBD && !mu_sbd_is_running());
+           (agent == MU_LEASE_AGENT_SBD && !mu_agent_lease_has_sbd());
 }

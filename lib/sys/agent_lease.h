@@ -10,10 +10,10 @@
 #include <stdbool.h>
 
 /* Tells whether the sbd daemon runs here. A command such as "sbd list" does not count. */
-bool mu_sbd_is_running(void);
+bool mu_agent_lease_has_sbd(void);
 
 /* The same with the processes in the directory 'proc'. */
-bool mu_sbd_is_running_in(const char *proc);
+bool mu_agent_lease_find_sbd(const char *proc);
 
 /* Tells whether a fence device of 'type' needs no agent here. */
 bool mu_agent_lease_is_builtin(const char *type);
