@@ -90,7 +90,7 @@ class SbdTest(test_adopt.PacemakerTest):
     def configure(self, text):
         first = self.machines[0]
         first.wait(f"crm_mon -1 | grep -F 'Online: [ {' '.join(self.names)} ]'", "Pacemaker runs")
-        first.write("root/test.crm", text + "property dc-deadtime=5s\n" + "".join(
+        first.write("root/test.crm", text + "".join(
             f"primitive job{number} ocf:heartbeat:anything params binfile=/bin/sleep"
             f" cmdline_options=54321\nlocation on{number} job{number} inf: {name}\n"
             for number, name in enumerate(self.names)))
@@ -131,7 +131,8 @@ class WithDisk(SbdTest):
 
     def test_there_and_back(self):
         alpha = self.machines[0]
-        self.configure("primitive sbd stonith:fence_sbd params pcmk_host_list=alpha,beta\n")
+        self.configure("primitive sbd stonith:fence_sbd params pcmk_host_list=alpha,beta\n"
+                       "property dc-deadtime=5s\n")
         self.assertIn("SBD_SYNC_RESOURCE_STARTUP is ignored", self.change(""))
         self.assert_managed_by("Muster", 25)
         self.assertRegex(alpha.run("muster fence disk list"), r"beta +active +clear")
@@ -147,7 +148,7 @@ class WithDisk(SbdTest):
 class Diskless(SbdTest):
     def test_there_and_back_after_a_failure(self):
         last = self.machines[-1]
-        self.configure("property stonith-watchdog-timeout=60s\n")
+        self.configure("property stonith-watchdog-timeout=60s dc-deadtime=5s\n")
         last.write("etc/systemd/system/muster-guard.service.d/broken.conf",
                    "[Service]\nExecStartPre=/bin/false\nRestart=no\n")
         last.run("systemctl daemon-reload")

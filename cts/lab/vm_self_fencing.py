@@ -1,0 +1,396 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Self-fencing in QEMU guests, with real watchdogs, the real sbd, DRBD and GFS2.
+
+Usage: MUSTER_TREE=TREE vm_self_fencing.py VMLAB_DIRECTORY [diskless|disk]
+
+Each scenario starts as a Pacemaker cluster with sbd, which Muster then adopts. A failover
+is timed on the host, from the disconnection of a guest to the start of a service on another.
+sbd is unpacked into the guests' image, and never runs on this machine."""
+
+import contextlib
+import os
+import re
+import shutil
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import test_systemd  # noqa: E402
+import vm_guides  # noqa: E402
+
+WAIT_S = 600
+PACKAGES = ["sbd", "drbd-utils", "dlm-controld", "gfs2-utils"]
+# No udev runs. The watchdog of n2 is softdog.
+DEVICES = """[Unit]
+DefaultDependencies=no
+Before=sysinit.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c 'if [ %H = n2 ]; then modprobe softdog; else modprobe i6300esb; fi'
+ExecStart=/bin/sh -c 'mkdir /dev/misc; cd /dev/misc; ln -s ../dlm-control ../dlm-monitor ../dlm_plock .'
+[Install]
+WantedBy=sysinit.target
+"""
+PREPARE = """set -e
+rm -rf .dockerenv var/log/journal etc/systemd/system/*.wants var/lib/pacemaker/cib/* \\
+    lib/systemd/system/multi-user.target.wants lib/systemd/system/timers.target.wants
+find lib/systemd/system-generators ! -type d -delete
+find lib/systemd/system/sysinit.target.wants -type l ! -name '*journald*' ! -name '*tmpfiles*' -delete
+: >etc/fstab
+: >etc/resolv.conf
+echo DefaultTimeoutStartSec=600 >>etc/systemd/system.conf
+mkdir -p mnt/drbd mnt/gfs2 var/lib/drbd
+systemctl -q --root=. enable test-shell test-devices corosync pacemaker sbd
+systemctl -q --root=. set-default multi-user.target
+"""
+AGENT = """#!/bin/sh
+case $1 in
+start) touch /run/marker; echo "marker: started" >/dev/console ;;
+stop) rm -f /run/marker ;;
+monitor) [ -e /run/marker ] || exit 7 ;;
+meta-data) echo '<resource-agent name="marker"><version>1.1</version><parameters/><actions/>
+    </resource-agent>' ;;
+esac
+"""
+SERVICE = """primitive marker ocf:heartbeat:marker
+rsc_defaults resource-stickiness=100
+op_defaults timeout=300s
+"""
+DRBD = """global { usage-count no; }
+resource r0 {
+    device /dev/drbd0; disk /dev/vdc; meta-disk internal;
+    on n1 { address 192.0.2.1:7788; }
+    on n2 { address 192.0.2.2:7788; }
+}
+"""
+FORMAT = """set -e
+drbdadm wait-connect r0
+drbdadm new-current-uuid --clear-bitmap r0/0
+drbdadm primary r0
+mkfs.ext4 -qF /dev/drbd0
+drbdadm secondary r0
+mkfs.gfs2 -qO -p lock_dlm -t vm:shared -j 2 -J 8 /dev/vdb
+"""
+STORAGE = """primitive drbd ocf:linbit:drbd params drbd_resource=r0 \
+op monitor interval=290s role=Promoted op monitor interval=310s role=Unpromoted
+clone drbds drbd meta promotable=true notify=true
+primitive data ocf:heartbeat:Filesystem params device=/dev/drbd0 directory=/mnt/drbd fstype=ext4
+colocation data-on-primary inf: data drbds:Promoted
+order primary-first Mandatory: drbds:promote data:start
+primitive dlm ocf:pacemaker:controld op monitor interval=300s
+primitive gfs2 ocf:heartbeat:Filesystem params device=/dev/vdb directory=/mnt/gfs2 fstype=gfs2
+group shared dlm gfs2
+clone shareds shared meta interleave=true
+"""
+Guest = Any  # Of vmlab, which is imported later.
+
+
+def report(text: str) -> None:
+    print(time.strftime("%T"), text, flush=True)
+
+
+def require(is_true: object, text: str) -> None:
+    if not is_true:
+        raise AssertionError(text)
+
+
+def run(guest: Guest, command: str, expected: str = "") -> str:
+    status, output = guest.exec(command, WAIT_S)
+    require(status == 0 and re.search(expected, output), f"n{guest.node}: {command}: {output}")
+    return str(output)
+
+
+def wait(guest: Guest, command: str) -> None:
+    run(guest, f"until {command}; do [ $SECONDS -lt {WAIT_S - 60} ] || exit 1; sleep 2; done")
+
+
+def configure(guest: Guest, text: str, program: str = "muster") -> None:
+    run(guest, f"{program} configure load update - <<'END' && sync\n{text}\nEND")
+
+
+def count_lines(guest: Guest, text: str) -> int:
+    return Path(f"{guest.base}.console").read_text(errors="replace").count(text)
+
+
+def corosync_conf(count: int, totem: str = "") -> str:
+    nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 192.0.2.{n}\n}}\n"
+                    for n in range(1, count + 1))
+    return (f"totem {{\nversion: 2\ncluster_name: vm\n{totem}}}\nnodelist {{\n{nodes}}}\n"
+            f"quorum {{\nprovider: corosync_votequorum\ntwo_node: {int(count == 2)}\n}}\n")
+
+
+def make_image(image: test_systemd.Machine) -> None:
+    vmlab = vm_guides.vmlab
+    image.make()
+    require(test_systemd.Systemd.install_into(image), "MUSTER_TREE is not set")
+    vmlab.run("sh", "-c", 'tar -C "$1" --exclude=usr/lib/modules -c usr etc |'
+              ' tar -C "$2" --keep-directory-symlink -x', "sh", vmlab.LAYER, image.root)
+    for path, text in {"usr/local/lib/test-shell": vm_guides.SHELL,
+                       "etc/systemd/system/test-shell.service":
+                           vm_guides.SHELL_UNIT.replace("After=multi-user", "After=basic"),
+                       "etc/systemd/system/test-devices.service": DEVICES,
+                       "usr/lib/ocf/resource.d/heartbeat/marker": AGENT,
+                       "etc/corosync/authkey": os.urandom(128).hex(),
+                       "usr/local/lib/controld":
+                           Path(vm_guides.HERE, "../../agents/ocf/controld").read_text(),
+                       "etc/drbd.conf": DRBD,
+                       "etc/hosts": "127.0.0.1 localhost\n" + "".join(
+                           f"192.0.2.{n} n{n}\n" for n in (1, 2, 3))}.items():
+        image.write(path, text)
+    os.chmod(image.path("usr/lib/ocf/resource.d/heartbeat/marker"), 0o755)
+    os.unlink(image.path("etc/corosync/corosync.conf"))  # Nothing starts at the first boot.
+    vmlab.run("sh", "-c", PREPARE, cwd=image.root)
+    os.makedirs(f"{vmlab.LAYER}/image", exist_ok=True)
+    vmlab.run("mount", "--bind", image.root, f"{vmlab.LAYER}/image")
+
+
+@contextlib.contextmanager
+def boot(count: int) -> Iterator[list[Guest]]:
+    vmlab = vm_guides.vmlab
+    guests = [vmlab.Guest(number) for number in range(1, count + 1)]
+    for path in Path(vmlab.DIR).glob("*.raw"):
+        path.unlink()
+    try:
+        for guest in guests:
+            vmlab.run("mkfs.ext4", "-qF", f"{guest.base}-root.raw", "512M")
+            guest.start()
+        for guest in guests:
+            guest.wait_boot(seconds=WAIT_S)
+        yield guests
+    finally:
+        vmlab.down()
+
+
+def start_pacemaker(guests: list[Guest], fencing: str) -> None:
+    for guest in guests:
+        run(guest, f"echo '{corosync_conf(len(guests))}' >/etc/corosync/corosync.conf && sync"
+                   " && systemctl enable corosync pacemaker sbd"
+                   " && systemctl start --no-block pacemaker")
+    wait_online(guests)
+    configure(guests[0], SERVICE + fencing, "crm -F")
+    run(guests[0], "crm_resource --wait")
+
+
+def wait_online(guests: list[Guest]) -> None:
+    names = " ".join(f"n{guest.node}" for guest in guests)
+    wait(guests[0], f"crm_mon -1 2>&1 | grep -qF 'Online: [ {names} ]'")
+
+
+def wait_armed(guests: list[Guest]) -> None:
+    for guest in guests:
+        wait(guest, "muster-guard --status 2>&1 | grep -qw armed")
+    run(guests[0], "muster wait --timeout 500")
+
+
+def adopt(guests: list[Guest], options: str = "") -> None:
+    boots = [guest.boots() for guest in guests]
+    for guest in guests:
+        output = run(guest, f"muster cluster adopt --yes {options} && sync")
+    require("no resource was affected" in output, output)
+    time.sleep(15)  # Longer than any watchdog here.
+    for guest in guests:
+        run(guest, "systemctl is-active sbd muster-guard; cat /sys/class/watchdog/watchdog0/state"
+            if options else "systemctl is-active sbd muster-guard; :",
+            r"^active\s+inactive\s+active$" if options else r"^inactive\s+active$")
+    require(boots == [guest.boots() for guest in guests], "a guest was reset")
+    report(f"cluster adopt {options}: no reset, no resource affected")
+
+
+def find(guests: list[Guest], command: str) -> Guest:
+    return next(guest for guest in guests if guest.exec(command)[0] == 0)
+
+
+def lose(guests: list[Guest], victim: Guest, fault: Callable[[], object], name: str) -> None:
+    """The victim, which runs the marker, stays paused after its reset; see revive()."""
+    def count_starts() -> int:
+        return sum(count_lines(guest, "marker: started") for guest in guests)
+
+    for guest in guests:
+        run(guest, "sync")
+    starts, wait_reset, begun = count_starts(), victim.watch_reset(120), time.time()
+    fault()
+    reset = wait_reset()
+    require(reset, f"{name}: n{victim.node} was not reset")
+    require(count_starts() == starts, f"{name}: the service started before the reset")
+    victim.qmp("stop")  # Its boot would slow the others down.
+    while count_starts() == starts:
+        require(time.time() < begun + WAIT_S, f"{name}: no failover")
+        time.sleep(0.02)
+    report(f"{name}: n{victim.node} reset after {reset - begun:.1f} s,"
+           f" failover after {time.time() - begun:.1f} s")
+
+
+def revive(victim: Guest) -> None:
+    boots = victim.boots()
+    victim.link("up")
+    victim.qmp("cont")
+    victim.wait_boot(boots + 1, WAIT_S)
+
+
+def isolate(guests: list[Guest], name: str) -> Guest:
+    victim = find(guests, "test -e /run/marker")
+    lose(guests, victim, lambda: victim.link("down"), name)
+    return victim
+
+
+def hang_guard(guests: list[Guest]) -> None:
+    victim = find(guests, "test -e /run/marker")
+    driver = run(victim, "cat /sys/class/watchdog/watchdog0/identity")
+    lose(guests, victim, lambda: run(victim, "systemctl kill --kill-who=main -s STOP muster-guard"),
+         f"Muster, hung guard, {driver}")
+    revive(victim)
+    wait_armed(guests)
+
+
+def check_watchdog(guests: list[Guest], guest: Guest, result: str) -> None:
+    other = next(one for one in guests if one is not guest)
+    output = run(other, f"muster fence check --watchdog n{guest.node} --yes --format json; :",
+                 f'"result": *"{result}"')
+    report(f"watchdog test: {' '.join(output.split())}")
+
+
+def set_normal_pace(guests: list[Guest]) -> None:
+    conf = corosync_conf(len(guests), "token: 1000\ntoken_coefficient: 200\n")
+    for guest in guests:
+        run(guest, f"echo '{conf}' >/etc/corosync/corosync.conf")
+    run(guests[0], "corosync-cfgtool -R")
+    configure(guests[0], "property self-fencing=true stonith-watchdog-timeout=0")
+    for guest in guests:
+        wait(guest, "grep -qx 3 /sys/class/watchdog/watchdog0/timeout")
+    wait_armed(guests)
+
+
+def diskless(guests: list[Guest]) -> None:
+    start_pacemaker(guests, "property stonith-watchdog-timeout=10s stonith-timeout=300s\n"
+                            "location not-n3 marker -inf: n3")
+    revive(isolate(guests, "Pacemaker with diskless sbd"))
+    wait_online(guests)
+    for options in ("", "--back", ""):
+        adopt(guests, options)
+    revive(isolate(guests, "Muster with the imported timeouts"))
+    wait_armed(guests)
+    for _ in range(2):  # The service alternates between i6300esb and softdog.
+        hang_guard(guests)
+    check_watchdog(guests, find(guests[:2], "test ! -e /run/marker"), "passed")
+    wait_armed(guests)
+    run(guests[2], "modprobe -a lpc_ich iTCO_wdt && systemctl stop musterd muster-guard"
+                   " && mkdir -p /etc/muster && echo 'watchdog = /dev/watchdog1'"
+                   " >/etc/muster/muster.conf && systemctl start musterd")
+    wait_armed(guests)
+    check_watchdog(guests, guests[2], "never")
+    run(guests[2], "systemctl stop musterd muster-guard && rm /etc/muster/muster.conf"
+                   " && systemctl start musterd")
+    set_normal_pace(guests)
+    for _ in range(2):
+        revive(isolate(guests, "Muster at the normal pace"))
+        wait_armed(guests)
+
+
+def compare_formats(guest: Guest) -> None:
+    """sbd on a disk that Muster has made, with both sector sizes."""
+    for size in (512, 4096):
+        loop = run(guest, f"modprobe loop && truncate -s 4M /var/{size}"
+                          f" && losetup --show -f -b {size} /var/{size}")
+        run(guest, f"muster fence disk create {loop}")
+        uuid = run(guest, f"muster fence disk list {loop}").split()[8]
+        run(guest, f"sbd -d {loop} dump", rf"(?s)2\.1.*{uuid}.*255.*: {size}\n")
+        run(guest, f"sbd -d {loop} allocate other && sbd -d {loop} message other exit")
+        run(guest, f"muster fence disk list {loop}", r"0 +other +none +exit from n1")
+        run(guest, f"muster fence disk clear other {loop} && sbd -d {loop} list", r"0\tother\tclear")
+    report("sbd dump, allocate, message and list work on Muster's disks")
+
+
+def send_messages(guests: list[Guest]) -> None:
+    """Muster on the disk that sbd has made."""
+    victim = find(guests, "test -e /run/marker")
+    other = next(guest for guest in guests if guest is not victim)
+    run(other, "muster fence disk list", r"(?s)msgwait 10 s.*active.*active")
+    run(other, f"sbd -d /dev/vda ping n{victim.node} && sbd -d /dev/vda list", r"n\d\tclear")
+    lose(guests, victim, lambda: run(
+        other, f"systemd-run -q sbd -d /dev/vda message n{victim.node} reset"), "sbd message reset")
+    revive(victim)
+    wait_armed(guests)
+
+
+def start_storage(guests: list[Guest]) -> None:
+    for guest in guests:
+        # As the package muster-pacemaker-compat would, which replaces Pacemaker.
+        run(guest, "ln -sf /usr/libexec/muster/pcmk/* /usr/sbin"
+                   " && install /usr/local/lib/controld /usr/lib/ocf/resource.d/pacemaker")
+        run(guest, "modprobe drbd && drbdadm create-md --force r0 && drbdadm up r0")
+    run(guests[0], FORMAT)
+    for guest in guests:
+        run(guest, "drbdadm down r0")
+    configure(guests[0], STORAGE + "colocation with-data inf: marker data")
+
+
+def lose_storage(guests: list[Guest]) -> None:
+    for guest in guests:
+        wait(guest, "grep -q /mnt/gfs2 /proc/mounts && grep -q UpToDate/UpToDate /proc/drbd")
+    wait_armed(guests)
+    primary = find(guests, "grep -q /mnt/drbd /proc/mounts")
+    survivor = next(guest for guest in guests if guest is not primary)
+    token = os.urandom(4).hex()
+    run(primary, f"echo {token} | tee -a /mnt/drbd/log >>/mnt/gfs2/log")
+    begun = time.time()
+    isolate(guests, "Muster with DRBD and GFS2")
+    wait(survivor, f"grep -qs {token} /mnt/drbd/log")
+    run(survivor, f"grep {token} /mnt/gfs2/log && echo more >>/mnt/gfs2/log && sync")
+    report(f"n{survivor.node} has both file systems and their data"
+           f" after {time.time() - begun:.1f} s")
+    revive(primary)
+
+
+def disk(guests: list[Guest]) -> None:
+    compare_formats(guests[0])
+    run(guests[0], "sbd -d /dev/vda create")
+    for guest in guests:
+        run(guest, "echo SBD_DEVICE=/dev/vda >>/etc/default/sbd")
+    # Without a delay the nodes would poison each other. The service starts on n2.
+    start_pacemaker(guests, "primitive sbd stonith:fence_sbd params devices=/dev/vda"
+                            ' pcmk_delay_base="n1:30;n2:0"\nlocation prefer-n2 marker 10: n2\n'
+                            "property stonith-timeout=300s")
+    revive(isolate(guests, "Pacemaker with an SBD disk"))
+    wait_online(guests)
+    adopt(guests)
+    run(guests[0], "muster resource move marker n2 --wait && muster resource clear marker")
+    revive(isolate(guests, "Muster with an SBD disk"))
+    wait_armed(guests)
+    send_messages(guests)
+    start_storage(guests)
+    for _ in guests:
+        lose_storage(guests)
+
+
+def main() -> None:
+    scenarios = {"diskless": (diskless, 3), "disk": (disk, 2)}
+    names = sys.argv[2:] or list(scenarios)
+    if (len(sys.argv) < 2 or not os.path.exists(f"{sys.argv[1]}/vmlab.py")
+            or not set(names) <= set(scenarios)):
+        sys.exit(__doc__)
+    with contextlib.ExitStack() as stack:
+        work = tempfile.mkdtemp(prefix="muster-vm.", dir="/var/tmp")
+        stack.callback(shutil.rmtree, work)
+        vm_guides.vmlab_load(sys.argv[1], work)
+        vmlab = vm_guides.vmlab
+        vmlab.PACKAGES += PACKAGES
+        vmlab.prepare()
+        image = test_systemd.Machine()
+        stack.callback(image.end)
+        make_image(image)
+        stack.callback(vmlab.run, "umount", "--lazy", f"{vmlab.LAYER}/image")
+        for name in names:
+            scenario, count = scenarios[name]
+            with boot(count) as guests:
+                scenario(guests)
+
+
+if __name__ == "__main__":
+    main()
