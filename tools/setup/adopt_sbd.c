@@ -116,7 +116,7 @@ static const char *
 reset_find(struct mu_tool *tool, const struct facts *facts)
 {
     if (!facts->is_active) {
-        return mu_sbd_is_running() ? "sbd runs outside sbd.service; stop it first" : NULL;
+        return mu_agent_lease_has_sbd() ? "sbd runs outside sbd.service; stop it first" : NULL;
     }
     if (is_nowayout(tool, facts->settings)) {
         return "the watchdog cannot be stopped (nowayout), so stopping sbd would reset this "
