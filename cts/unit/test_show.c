@@ -860,8 +860,8 @@ START_TEST(a_cluster_is_healthy_only_while_all_nodes_are_armed)
 {
     lease_setup(3, NULL, armed);
     ck_assert_str_eq(lease_summary(),
-                     "healthy {\"online\":3,\"armed\":3,\"unknown\":0,\"failover_ms\":4188,"
-                     "\"outage_ms\":3000,\"witness\":null,\"disks\":[]}");
+                     "healthy {\"online\":3,\"armed\":3,\"unknown\":0,\"fenceable\":3,"
+                     "\"failover_ms\":4188,\"outage_ms\":3000,\"witness\":null,\"disks\":[]}");
     status_nodes[1].attributes = unarmed;
     ck_assert_ptr_nonnull(strstr(lease_summary(), "degraded {\"online\":3,\"armed\":2,"));
     ck_assert_str_eq(problem_field("self-fencing", "node"), "node2");

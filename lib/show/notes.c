@@ -968,6 +968,9 @@ remember_nodes(struct mu_notes *history, const struct mu_state *state)
         for (uint32_t j = 0; j < history->nodes_count; j++) {
             if (history->nodes[j].id == kept[count].id) {
                 kept[count].link = history->nodes[j].link;
+                /* The report is missing while the guard restarts. */
+                kept[count].has_reset |= history->nodes[j].has_reset &&
+                                         state->nodes[i].state == MU_NODE_STATE_ACTIVE;
             }
         }
         kept[count++].state = state->nodes[i].state;

@@ -48,6 +48,7 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
     int online = 0;
     int armed = 0;
     int unknown = 0;
+    int fenceable = 0;
 
     if (!leases) {
         return json_null();
@@ -59,6 +60,7 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         if (node->is_member && node->is_covered && !node->is_left_to_sbd) {
             online++;
             armed += node->is_bound;
+            fenceable += !mu_leases_explain(leases, i, arena);
             unknown += node->status.state == MU_LEASE_UNKNOWN;
         }
     }
@@ -77,8 +79,9 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         }
     }
     times = mu_leases_get_times(leases, MU_CONFIG_NONE);
-    return json_pack("{s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online, "armed", armed,
-                     "unknown", unknown, "failover_ms", ms_build(times.failover_ms), "outage_ms",
+    return json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online, "armed", armed,
+                     "unknown", unknown, "fenceable", fenceable, "failover_ms",
+                     ms_build(fenceable > 0 ? times.failover_ms : 0), "outage_ms",
                      ms_build(times.outage_ms), "witness", witness, "disks", disks);
 }
 
@@ -114,6 +117,12 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
 static const char *
 consequence_of(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
 {
+    if (leases->nodes[node].is_bound) {
+        return is_fenceable ? "restore the missing voters or disks; until then, only a fence "
+                              "device can fence the node"
+                            : "restore the missing voters or disks; until then, the node's "
+                              "resources are not recovered if it fails";
+    }
     if (is_fenceable) {
         return "until the cause is fixed, only a fence device can fence the node";
     }

@@ -19,7 +19,9 @@ mu_self_fencing_text_count(const json_t *status, struct mu_arena *arena)
 {
     const json_t *summary = summary_get(status);
     long long online = mu_field_number(summary, "online");
+    long long armed = mu_field_number(summary, "armed");
     long long unknown = mu_field_number(summary, "unknown");
+    long long fenceable = mu_field_number(summary, "fenceable");
 
     if (!summary) {
         return NULL;
@@ -27,8 +29,10 @@ mu_self_fencing_text_count(const json_t *status, struct mu_arena *arena)
     if (unknown == online) {
         return online == 0 ? "applies to no online node" : "arming unknown";
     }
-    return mu_text_make(arena, "%lld of %lld armed%s", (long long)mu_field_number(summary, "armed"),
-                        online, unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
+    return mu_text_make(arena, "%lld of %lld armed%s%s", armed, online,
+                        fenceable < armed ? mu_text_make(arena, " but %lld fenceable", fenceable)
+                                          : "",
+                        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
 }
 
 static void
@@ -65,8 +69,11 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
     mu_text_buffer_init(&text, arena);
     mu_text_buffer_add(&text, "%s", mu_self_fencing_text_count(status, arena));
     if (mu_field_number(summary, "failover_ms") > 0) {
-        mu_text_buffer_add(&text, ", failover %s, survives a %s outage",
-                           mu_seconds_format(arena, mu_field_number(summary, "failover_ms")),
+        mu_text_buffer_add(&text, ", failover %s",
+                           mu_seconds_format(arena, mu_field_number(summary, "failover_ms")));
+    }
+    if (mu_field_number(summary, "outage_ms") > 0) {
+        mu_text_buffer_add(&text, ", survives a %s outage",
                            mu_seconds_format(arena, mu_field_number(summary, "outage_ms")));
     }
     if (json_is_object(witness)) {
