@@ -2,7 +2,6 @@
 #include "config.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <malloc.h>
@@ -20,11 +19,10 @@
 #include "daemon/services/unit_job.h"
 #include "sys/log.h"
 #include "sys/loop.h"
+#include "sys/machine.h"
 #include "sys/settings.h"
 
-static const char default_config[] = "/etc/muster/muster.conf";
-
-enum { BOOT_ID_SIZE = 128 };
+static const char default_config[] = MU_SETTINGS_PATH;
 
 struct options {
     const char *config; /* Null: the default one, if it exists. */
@@ -129,30 +127,6 @@ memory_tune(void)
     (void)mallopt(M_TOP_PAD, 256 << 10);
 }
 
-static bool
-boot_id_read(char boot_id[BOOT_ID_SIZE])
-{
-    const char *given = getenv("MUSTER_BOOT_ID");
-    ssize_t count;
-    int fd;
-
-    if (given && given[0] != '\0') {
-        return mu_text_format(boot_id, BOOT_ID_SIZE, "%s", given);
-    }
-    fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return false;
-    }
-    count = read(fd, boot_id, BOOT_ID_SIZE - 1);
-    close(fd);
-    if (count <= 0) {
-        return false;
-    }
-    boot_id[count] = '\0';
-    boot_id[strcspn(boot_id, "\n")] = '\0';
-    return true;
-}
-
 static uint64_t
 incarnation_draw(void)
 {
@@ -207,7 +181,7 @@ on_signal(void *user, int number)
 static int
 daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
 {
-    char boot_id[BOOT_ID_SIZE];
+    char boot_id[MU_MACHINE_BOOT_ID_SIZE];
     char path[MU_SETTINGS_VALUE_SIZE + 16];
     struct mu_errbuf err = {0};
     struct mu_driver *driver;
@@ -220,7 +194,7 @@ daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
         .incarnation = incarnation_draw(),
     };
 
-    if (!boot_id_read(boot_id)) {
+    if (!mu_machine_boot_id(boot_id)) {
         mu_log(MU_TRACE_ERROR,
                "cannot determine the boot ID: MUSTER_BOOT_ID "
                "is too long, or it is unset and "

@@ -233,11 +233,12 @@ class Node(Case):
         self.reboot()
         self.assertNotIn("last-reset", self.status())
 
-    def test_a_disk_or_log_that_hangs_stops_no_keepalive(self):
+    def test_a_disk_that_hangs_stops_no_keepalive(self):
         # To open a FIFO without a reader blocks, as a disk that hangs does.
         (self.top / "state").mkdir()
         os.mkfifo(self.top / "state/guard-notes.spare")
         self.arm()
+        self.wait_feeds()
         (self.top / "state/guard.spare").unlink()
         os.mkfifo(self.top / "state/guard.spare")
         self.order("off")

@@ -20,9 +20,10 @@ from test_systemd import Machine  # noqa: E402
 
 SERVICE = "pgrep -fx '/bin/sleep 54322'"
 HOLDING = "muster-guard --status | tr '\\n' ' ' | grep -q 'wait: .*holding: yes'"
+COROSYNC = first_cluster().replace("127.0.0.1", "192.0.2.1")
 # Never started. Corosync gives the first node a quorum without them.
 ABSENT_NODES = "".join(f"    node {{\n        name: absent{n}\n        nodeid: {n}\n"
-                       f"        ring0_addr: 127.0.0.{n}\n    }}\n" for n in (2, 3))
+                       f"        ring0_addr: 192.0.2.{n}\n    }}\n" for n in (2, 3))
 
 
 class Units(unittest.TestCase):
@@ -30,7 +31,7 @@ class Units(unittest.TestCase):
         machine = self.machine = Machine()
         self.addCleanup(machine.end)
         machine.make()
-        machine.write("etc/corosync/corosync.conf", first_cluster())
+        machine.write("etc/corosync/corosync.conf", COROSYNC)
         machine.write("etc/default/sbd", "SBD_WATCHDOG_DEV=/stand-in\n")
         machine.write("etc/default/muster-witness", 'OPTIONS="--port 5416"\n')
         machine.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")
@@ -45,6 +46,7 @@ class Units(unittest.TestCase):
 
     def arm(self):
         run, wait = self.machine.run, self.machine.wait
+        run("ip address add 192.0.2.1/32 dev lo && ip address add 192.0.2.9/32 dev lo")
         run("dpkg -i /muster-witness.deb && systemctl is-active muster-witness")
         run(f"{INSTALL} && corosync-keygen && systemctl start musterd")
         wait("muster status --format json | grep -q '\"quorate\": *true'", "a cluster of one")
@@ -54,8 +56,8 @@ class Units(unittest.TestCase):
         run("muster configure primitive any ocf:heartbeat:anything params binfile=/bin/sleep"
             " cmdline_options=54322 op monitor interval=600s")
         run("muster --force configure property stonith-enabled=true startup-fencing=false"
-            " self-fencing=true self-fencing-outage=30s self-fencing-witness=127.0.0.1:5416")
-        self.machine.write("etc/corosync/corosync.conf", first_cluster().replace(
+            " self-fencing=true self-fencing-outage=30s self-fencing-witness=192.0.2.9:5416")
+        self.machine.write("etc/corosync/corosync.conf", COROSYNC.replace(
             "nodeid: 1\n", "nodeid: 1\n        quorum_votes: 2\n").replace(
             "nodelist {\n", "nodelist {\n" + ABSENT_NODES).replace(
             "quorum {\n", "quorum {\n    auto_tie_breaker: 1\n    wait_for_all: 0\n"))

@@ -204,6 +204,17 @@ exit_prepare(struct mu_guardd_node *node)
     mu_guardd_log_flush(end_ms);
 }
 
+/* An exit would close the watchdog, and so feed it. */
+static void
+reset_await(struct mu_guardd_node *node)
+{
+    int64_t timeout_ms = node->watchdog.worker.is_busy ? 0 : node->watchdog.answer.timeout_ms;
+
+    mu_guardd_log_flush(mu_guardd_process_now(&node->process).ms + EXIT_FLUSH_MS);
+    (void)sleep((timeout_ms > 0 ? (unsigned)(timeout_ms / 1000) : 0) + RESET_PAUSE_S);
+    mu_guardd_watchdog_reset(&node->watchdog, MU_GUARD_REBOOT);
+}
+
 static int
 node_open(struct mu_guardd_node *node, const struct mu_settings *settings,
           const struct mu_guardd_choice *choice)
@@ -259,9 +270,6 @@ mu_guardd_node_run(const struct mu_settings *settings, const struct mu_guardd_ch
         exit_prepare(&node);
         return MU_GUARDD_EXIT_OK;
     }
-    /* An exit would close the watchdog, and so feed it. */
-    mu_guardd_log_flush(mu_guardd_process_now(&node.process).ms + EXIT_CLOSE_MS);
-    (void)sleep((unsigned)(node.watchdog.answer.timeout_ms / 1000) + RESET_PAUSE_S);
-    mu_guardd_watchdog_reset(&node.watchdog, MU_GUARD_REBOOT);
+    reset_await(&node);
     return MU_GUARDD_EXIT_FAILED;
 }

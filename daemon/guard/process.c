@@ -74,6 +74,8 @@ mu_guardd_process_protect(void)
 {
     /* The same as Corosync's, which could otherwise starve the guard. */
     const struct sched_param priority = {.sched_priority = sched_get_priority_max(SCHED_RR)};
+    const struct rlimit unlimited = {RLIM_INFINITY, RLIM_INFINITY};
+    int pages = MCL_CURRENT | MCL_ONFAULT;
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
     if (fd < 0 || write(fd, "-1000", strlen("-1000")) < 0) {
@@ -83,7 +85,11 @@ mu_guardd_process_protect(void)
     if (fd >= 0) {
         (void)close(fd);
     }
-    if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0) {
+    /* Under a limit, locking future pages would let an allocation fail. */
+    if (setrlimit(RLIMIT_MEMLOCK, &unlimited) == 0) {
+        pages |= MCL_FUTURE;
+    }
+    if (mlockall(pages) < 0) {
         mu_log(MU_TRACE_WARNING, "cannot lock memory: %s; swapping can reset this node",
                strerror(errno));
     } else {

@@ -258,8 +258,9 @@ mu_guardd_watchdog_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_acti
 {
     static const char letters[] = {
         [MU_GUARD_REBOOT] = 'b', [MU_GUARD_OFF] = 'o', [MU_GUARD_CRASHDUMP] = 'c'};
-    bool is_watched = atomic_load(&watchdog->trail->is_running);
+    bool is_watched = atomic_load(&watchdog->trail->is_running) && !watchdog->was_reset;
 
+    watchdog->was_reset = true;
     if (watchdog->is_container || watchdog->is_stand_in) {
         if (!stand_in_reset(watchdog, action)) {
             mu_guardd_log(MU_TRACE_ERROR, "cannot reset this node: %s",

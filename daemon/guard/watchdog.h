@@ -25,6 +25,7 @@ struct mu_guardd_watchdog {
     int sysrq_fd;
     bool is_container;
     bool is_stand_in;
+    bool was_reset;
     struct mu_guardd_open next; /* Waits for the worker. */
     bool has_next;
     bool must_close;                /* When the worker has finished. */
@@ -58,7 +59,8 @@ const char *mu_guardd_watchdog_stop(struct mu_guardd_watchdog *watchdog);
 void mu_guardd_watchdog_close(struct mu_guardd_watchdog *watchdog);
 
 /* Ends this boot by sysrq or the stand-in, with the watchdog as the backstop. It returns if
- * the end is only requested or impossible; the watchdog must then not be fed again. */
+ * the end is only requested or impossible; the watchdog must then not be fed again. A second
+ * call does not rely on the watchdog. */
 void mu_guardd_watchdog_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_action action);
 
 /* Executes 'path' with the device kept open. The worker must be idle. Returns only with a
