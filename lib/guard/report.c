@@ -156,8 +156,11 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     if (!mu_guard_is_blocking(terms, answers) || disks < mu_guard_disks_to_prove(terms)) {
         return with_missing(guard, "too few voters or disks are left to confirm an expiry", arena);
     }
-    return mu_guard_is_blocking(terms, records)
-               ? NULL
+    if (mu_guard_is_blocking(terms, records)) {
+        return NULL;
+    }
+    return mu_guard_is_fresh(guard, guard->arming.announced_ms)
+               ? "the voters are still storing that the node is armed"
                : "too few voters have stored that the node is armed; check their state directories";
 }
 

@@ -17,7 +17,7 @@ static const int64_t VALID_MS = MU_GUARD_BLOCK_MS - 100;
 static const int64_t GIVE_UP_MS = 2000;
 /* For so long after a proof the voters are told of it. */
 static const int64_t TELL_MS = 500;
-static const int64_t STILL_MS = 3 * MU_GUARD_PERIOD_MS;
+static const int64_t STILL_MS = 3 * (int64_t)MU_GUARD_PERIOD_MS;
 /* A read that is to confirm a proof is awaited for so long; then another instant is tried. */
 static const int64_t CONFIRM_MS = 5000;
 

@@ -8,7 +8,7 @@
 
 /* The copies of one RENEW on other links arrive within this time; later ones are replays. */
 static const int64_t COPY_MS = 200;
-static const int64_t SILENT_MS = 2 * MU_GUARD_PERIOD_MS;
+static const int64_t SILENT_MS = 2 * (int64_t)MU_GUARD_PERIOD_MS;
 
 struct mu_guard_peer *
 mu_guard_voter_find(struct mu_guard *guard, uint32_t id)
