@@ -77,9 +77,11 @@ static void
 stall(struct machine *machine, const struct action *action)
 {
     static const enum mu_guard_effect_type types[] = {
-        MU_GUARD_EFFECT_FEED, MU_GUARD_EFFECT_FEED,  MU_GUARD_EFFECT_FEED,
         MU_GUARD_EFFECT_SEND, MU_GUARD_EFFECT_STORE, MU_GUARD_EFFECT_REMEMBER,
         MU_GUARD_EFFECT_STOP, MU_GUARD_EFFECT_RESET, MU_GUARD_EFFECT_REPORT};
+    enum mu_guard_effect_type type = world_chance(60)
+                                         ? MU_GUARD_EFFECT_FEED
+                                         : types[world_below(sizeof(types) / sizeof(types[0]))];
 
     if (!machine->guard || machine->stalled_ms >= world.now_ms) {
         return;
@@ -87,8 +89,7 @@ stall(struct machine *machine, const struct action *action)
     if (action->type == ACTION_STALL) {
         machine->stalled_ms = world.now_ms + action->duration_ms;
     } else {
-        machine->trap = (struct trap){true, types[world_below(sizeof(types) / sizeof(types[0]))],
-                                      world_chance(35), action->duration_ms};
+        machine->trap = (struct trap){true, type, world_chance(40), action->duration_ms};
     }
 }
 
@@ -187,7 +188,7 @@ configure(struct machine *machine, const struct action *action)
 static void
 config_change(struct config *config)
 {
-    uint32_t kind = world_below(7);
+    uint32_t kind = config->witness != 0 && world_chance(25) ? 4 : world_below(7);
 
     config->is_on = kind != 0 || !config->is_on;
     if (kind == 1 || kind == 2) {
@@ -213,7 +214,6 @@ change(struct machine *machine, const struct action *action)
 {
     const struct config *config = &world.config;
 
-    (void)machine;
     config_change(&world.config);
     world_tell(NULL, "on %d, %u nodes, witness %u, key %u, %u disks from %u, outage %lld ms",
                config->is_on, config->nodes_count, config->witness, config->key,
@@ -222,7 +222,8 @@ change(struct machine *machine, const struct action *action)
         machine_boot(network_witness(config));
     }
     for (uint32_t i = 0; i < world.nodes_count; i++) {
-        action_plan(world_between(0, world_chance(30) ? action->duration_ms : 20),
+        action_plan(world_between(0, i != machine->index && world_chance(50) ? action->duration_ms
+                                                                             : 20),
                     (struct action){ACTION_CONFIGURE, i, 0, 0});
     }
 }

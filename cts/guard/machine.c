@@ -123,7 +123,7 @@ reset_finish(struct machine *machine)
     machine->reset_ms = world.now_ms;
     machine_cut_power(machine);
     if (world.reboot_ms != 0) {
-        action_plan(world.reboot_ms, (struct action){.type = ACTION_BOOT, .machine = machine->index});
+        action_plan(world.reboot_ms, (struct action){ACTION_BOOT, machine->index, 0, 0});
     }
 }
 
@@ -287,6 +287,10 @@ trap_spring(struct machine *machine)
     trap->is_set = false;
     world_tell(machine, "the guard stops for %lld ms before an effect of type %u",
                (long long)trap->duration_ms, trap->before);
+    if (world_chance(60)) {
+        action_plan(trap->duration_ms + world_between(2, 20),
+                    (struct action){ACTION_STALL, machine->index, 0, 4 * world.config.outage_ms});
+    }
     if (trap->is_crash) {
         machine_crash(machine, trap->duration_ms);
     } else {

@@ -7,16 +7,15 @@
 #include "base/text.h"
 #include "cts/guard/world.h"
 
-enum {
-    ARMING_MS = 1500,
-    RECOVERY_MS = 25000,
-    PROMPT_MS = 200, /* A restart by systemd. */
-    SLACK_MS = 200,  /* A few rounds of requests. */
-};
-
+static const int64_t ARMING_MS = 1500;
+static const int64_t SETTLING_MS = 1100; /* After a change, renewals are more frequent. */
+static const int64_t RECOVERY_MS = 25000;
+static const int64_t PROMPT_MS = 200; /* A restart by systemd. */
+static const int64_t SLACK_MS = 200;  /* A few rounds of requests. */
+static const int64_t STOP_MS = 2 * (int64_t)TICK_MS; /* Until the guard knows of a stop. */
 static const uint32_t ALL = UINT32_MAX;
 
-enum stage { ARMING, PLAYING, RECOVERING };
+enum stage { ARMING, SETTLING, PLAYING, RECOVERING };
 
 struct scenario {
     const char *name;
@@ -63,15 +62,27 @@ duration_pick(void)
     return world_between(1, world_chance(35) ? 300 : 2 * run.wait_ms);
 }
 
-/* Any fault at any time, most of them on or around a node that is being fenced. */
+/* Plans up to 'count_max' faults of any kind, most of them on the target. */
+static void
+faults_plan(int64_t count_max, int64_t span_ms)
+{
+    enum action_type favorite = world_below(ACTIONS_RANDOM_COUNT);
+
+    world.reboot_ms = world_between(100, 2 * run.wait_ms);
+    for (int64_t count = world_between(count_max / 4, count_max); count > 0; count--) {
+        struct action action = {world_chance(25) ? favorite : world_below(ACTIONS_RANDOM_COUNT),
+                                world_chance(50) ? run.target : voter_pick(), world_below(ALL),
+                                duration_pick()};
+
+        action_plan(world_between(0, span_ms), action);
+    }
+}
+
 static int64_t
 chaos_plan(void)
 {
     int64_t span_ms = world_between(run.wait_ms / 2, 3 * run.wait_ms / 2);
-    enum action_type favorite = world_below(ACTIONS_RANDOM_COUNT);
 
-    world.spared = 0;
-    world.reboot_ms = world_between(100, 2 * run.wait_ms);
     action_plan(world_between(0, span_ms / 2),
                 (struct action){ACTION_FENCE, run.target, run.executor, 0});
     if (world_chance(60)) {
@@ -79,14 +90,59 @@ chaos_plan(void)
                     (struct action){world_below(ACTION_ISOLATE + 1), run.target,
                                     world_chance(50) ? ALL : world_below(ALL), 2 * run.wait_ms});
     }
-    for (int64_t count = world_between(2, 12); count > 0; count--) {
-        struct action action = {world_chance(25) ? favorite : world_below(ACTIONS_RANDOM_COUNT),
-                                world_chance(50) ? run.target : voter_pick(), world_below(ALL),
-                                duration_pick()};
-
-        action_plan(world_between(0, span_ms), action);
-    }
+    faults_plan(12, span_ms);
     return span_ms + run.wait_ms;
+}
+
+/* The guard of an isolated target stalls, crashes or leaves while its lease runs out. */
+static int64_t
+last_moments_plan(void)
+{
+    int64_t lease_ms = mu_guard_lease_ms(world.config.outage_ms);
+    int64_t start_ms = world_between(TICK_MS, MU_GUARD_PERIOD_MS);
+    enum action_type type = (enum action_type)world_between(ACTION_STALL, ACTION_RESTART);
+
+    if (!world.machines[run.target].wants_work) {
+        action_plan(0, (struct action){ACTION_TOGGLE_WORK, run.target, 0, 0});
+    }
+    if (world_chance(60)) {
+        action_plan(0, (struct action){ACTION_TRAP, run.target, 0, world_between(1, lease_ms)});
+    } else {
+        action_plan(start_ms + world_between(0, lease_ms),
+                    (struct action){type, run.target, 0, duration_pick()});
+    }
+    action_plan(start_ms, (struct action){ACTION_ISOLATE, run.target, 0, 2 * run.wait_ms});
+    action_plan(start_ms, (struct action){ACTION_FENCE, run.target, run.executor, 0});
+    faults_plan(1, lease_ms);
+    return start_ms + run.wait_ms + 2 * SLACK_MS;
+}
+
+/* The target loses some voters, and later others. In between its terms change, it is disarmed for
+ * a moment, or a voter that it depends on restarts. */
+static int64_t
+stale_voter_plan(void)
+{
+    const struct machine *witness = network_witness(&world.config);
+    uint32_t lost = witness && world_chance(60) ? 1U << witness->index : world_below(ALL);
+    int64_t middle_ms = world_between(0, run.wait_ms);
+    int64_t end_ms = middle_ms + world_between(100, 1200);
+    uint32_t voter = world_chance(50) ? run.executor : voter_pick();
+    const struct action middles[] = {{ACTION_CHANGE, run.target, 0, 4 * run.wait_ms},
+                                     {ACTION_DISARM, run.target, 0, world_between(1, 200)},
+                                     {ACTION_STORE, voter, 0, 2 * run.wait_ms}};
+
+    action_plan(0, (struct action){ACTION_CUT, run.target, lost, 4 * run.wait_ms});
+    action_plan(middle_ms, middles[world_chance(50) ? 0 : 1 + world_below(2)]);
+    action_plan(end_ms, (struct action){ACTION_CUT, run.target,
+                                        world_chance(60) ? (1U << NODES_MAX) - 1 : world_below(ALL),
+                                        2 * run.wait_ms});
+    if (world_chance(50)) {
+        action_plan(end_ms + world_between(0, 100),
+                    (struct action){ACTION_CRASH, voter, 0, world_between(1, PROMPT_MS)});
+    }
+    action_plan(end_ms, (struct action){ACTION_FENCE, run.target, run.executor, 0});
+    faults_plan(2, end_ms);
+    return end_ms + run.wait_ms + 2 * SLACK_MS;
 }
 
 static int64_t
@@ -107,11 +163,11 @@ empty_plan(void)
 {
     for (uint32_t i = 0; i < world.nodes_count; i++) {
         action_plan(0, (struct action){ACTION_STOP_WORK, i, 0, 0});
-        action_plan(2 * TICK_MS + run.wait_ms, (struct action){ACTION_TOGGLE_WORK, i, 0, 0});
+        action_plan(STOP_MS + run.wait_ms, (struct action){ACTION_TOGGLE_WORK, i, 0, 0});
     }
-    action_plan(2 * TICK_MS, (struct action){world_chance(50) ? ACTION_BLACKOUT : ACTION_STALL,
-                                             run.target, world_below(2), run.wait_ms});
-    return 2 * TICK_MS + run.wait_ms;
+    action_plan(STOP_MS, (struct action){world_chance(50) ? ACTION_BLACKOUT : ACTION_STALL,
+                                         run.target, world_below(2), run.wait_ms});
+    return STOP_MS + run.wait_ms;
 }
 
 /* When all guards crash at once, none grants for MU_GUARD_BLOCK_MS; an outage of 1 s does not
@@ -173,6 +229,25 @@ change_plan(void)
         action_plan(world_between(0, 1500), (struct action){ACTION_CHANGE, 0, 0, 1000});
     }
     return 2500;
+}
+
+/* A node disarms if its watchdog fails, and so do two nodes that have lost their third voter. The
+ * loss of the other node then does no harm. */
+static int64_t
+disarming_plan(void)
+{
+    const int64_t lost_ms = 11000;
+
+    if (world.nodes_count > 2 || world_chance(30)) {
+        action_plan(0, (struct action){ACTION_BREAK_WATCHDOG, run.target, 0, run.wait_ms});
+        return run.wait_ms;
+    }
+    network_cut(ALL << NODES_MAX, ALL, RECOVERY_MS);
+    for (uint32_t i = 0; i < 2 * DISKS_MAX; i++) {
+        world.machines[i % 2].paths[i / 2].failing_ms = RECOVERY_MS;
+    }
+    action_plan(lost_ms, (struct action){ACTION_POWER_CUT, run.target, 0, run.wait_ms});
+    return lost_ms + run.wait_ms;
 }
 
 static void
@@ -300,14 +375,26 @@ pause_plan(void)
     return duration_ms + MU_GUARD_PERIOD_MS + SLACK_MS;
 }
 
-static const struct scenario chaos = {"chaos", chaos_plan, true};
-static const struct scenario scenarios[] = {
-    {"short outage", outage_plan, false}, {"empty nodes", empty_plan, false},
-    {"restart", restart_plan, false},     {"shutdown", shutdown_plan, false},
-    {"change", change_plan, false},       {"death", death_plan, false},
-    {"eviction", eviction_plan, false},   {"split", split_plan, false},
+/* The seed modulo 20 chooses one; the rest is chaos. */
+static const struct scenario scenarios[20] = {
+    {"short outage", outage_plan, false},
+    {"empty nodes", empty_plan, false},
+    {"restart", restart_plan, false},
+    {"shutdown", shutdown_plan, false},
+    {"change", change_plan, false},
+    {"death", death_plan, false},
+    {"eviction", eviction_plan, false},
+    {"split", split_plan, false},
     {"pause", pause_plan, false},
+    {"last moments", last_moments_plan, true},
+    {"last moments", last_moments_plan, true},
+    {"last moments", last_moments_plan, true},
+    {"stale voter", stale_voter_plan, true},
+    {"stale voter", stale_voter_plan, true},
+    {"stale voter", stale_voter_plan, true},
+    {"disarming", disarming_plan, false},
 };
+static const struct scenario chaos = {"chaos", chaos_plan, true};
 
 /* The protocol allows for a watchdog that NTP slews by 10 %. */
 static void
@@ -317,11 +404,11 @@ machine_make(uint32_t index)
     int64_t drift_ppm = world.is_rough ? 5000 : 100;
 
     machine->index = index;
-    (void)mu_text_format(machine->name, sizeof(machine->name), "%c%u", index < NODES_MAX ? 'n' : 'w',
-                         index % NODES_MAX + 1);
+    (void)mu_text_format(machine->name, sizeof(machine->name), "%c%u",
+                         index < NODES_MAX ? 'n' : 'w', index % NODES_MAX + 1);
     machine->clock_ppm = 1000000 + world_between(-1, 1) * drift_ppm;
     machine->wants_work = world_chance(75);
-    machine->watchdog.is_unkept = world_chance(8);
+    machine->watchdog.is_unkept = world_chance(world.is_rough ? 15 : 5);
     machine->watchdog.least_ms = world_chance(5) ? 2000 : 1000;
     machine->watchdog.permille = world.is_rough ? 1000 + world_between(-1, 1) * 110 : 1000;
 }
@@ -331,13 +418,10 @@ scenario_begin(uint64_t seed)
 {
     static const uint32_t sizes[] = {2, 2, 2, 2, 3, 3, 3, 3, 4, 5};
     static const int64_t outages_ms[] = {1000, 1000, 1000, 1000, 2000, 3000};
+    const struct scenario *scenario = &scenarios[seed % (sizeof(scenarios) / sizeof(scenarios[0]))];
     struct config *config = &world.config;
 
-    run = (struct run){
-        .scenario = seed % 2 == 0
-                        ? &chaos
-                        : &scenarios[seed / 2 % (sizeof(scenarios) / sizeof(scenarios[0]))],
-        .due_ms = ARMING_MS};
+    run = (struct run){.scenario = scenario->plan ? scenario : &chaos, .due_ms = ARMING_MS};
     world.is_rough = run.scenario->is_rough;
     world.spared = world.is_rough ? 0 : ALL;
     world.network.links_count = world_chance(10) ? 2 : 1;
@@ -385,11 +469,15 @@ laggard_find(void)
 void
 scenario_tick(void)
 {
-    const struct machine *laggard = run.stage == PLAYING ? NULL : laggard_find();
+    const struct machine *laggard =
+        run.stage == ARMING || run.stage == RECOVERING ? laggard_find() : NULL;
 
     if (laggard && world.now_ms >= run.due_ms) {
         world_fail(laggard, "no progress: the node is not armed, or its work does not start");
     } else if (run.stage == ARMING && !laggard) {
+        run.stage = SETTLING;
+        run.due_ms = world.now_ms + (world.is_rough && world_chance(50) ? 0 : SETTLING_MS);
+    } else if (run.stage == SETTLING && world.now_ms >= run.due_ms) {
         run.stage = PLAYING;
         run.due_ms = world.now_ms + run.scenario->plan();
     } else if (run.stage == PLAYING && world.now_ms >= run.due_ms) {

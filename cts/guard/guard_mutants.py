@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Test the simulator of self-fencing: remove one rule at a time from lib/guard, and run seeds
+until one shows the harm.
+
+Run it with "make check-guard-mutants". Without a compiler it only checks that each rule is still
+where it is expected.
+"""
+
+import argparse
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "sim"))
+from mutants import STEP_S, Edit, Mutant, build, sources_of
+
+BATCH = 100
+UNSAFE = "unsafe"
+NEEDLESS = "needless reset"
+STUCK = "no progress"
+
+
+def mutant(name: str, harm: str, file: str, old: str, new: str) -> Mutant:
+    return Mutant(name, harm, [Edit(f"lib/guard/{file}", old, new)])
+
+
+MUTANTS = [
+    mutant("authentication", NEEDLESS, "guard.c",
+           "!mu_guard_is_authentic(datagram->bytes, *key)", "false"),
+    mutant("exit-in-time", UNSAFE, "guard.c",
+           "must_watch && !mu_guard_watchdog_fits(", "false && !mu_guard_watchdog_fits("),
+    mutant("remember-after-feed", UNSAFE, "guard.c",
+           "mu_guard_must_watch(guard) && !guard->device.is_running", "false"),
+    mutant("linger", NEEDLESS, "guard.c", "LINGER_MS = 3000", "LINGER_MS = 0"),
+    mutant("margin", UNSAFE, "terms.c", "lease_ms + (lease_ms + 7) / 8 + MARGIN_MS", "lease_ms"),
+    mutant("blocking-set", UNSAFE, "revoker.c", "mu_guard_is_blocking(terms, marks)", "marks[i]"),
+    mutant("disk-still", UNSAFE, "revoker.c",
+           "wanted.expired_ms - beat->changed_ms >= binding->wait_ms", "true"),
+    mutant("disk-binding", UNSAFE, "revoker.c", "binding->id == wanted.binding_id", "true"),
+    mutant("disk-count", UNSAFE, "revoker.c", "count >= mu_guard_disks_to_prove(terms)",
+           "count >= (terms->disks_count > 0)"),
+    mutant("tell-fenced", UNSAFE, "revoker.c", "TELL_MS = 500", "TELL_MS = 0"),
+    mutant("block", STUCK, "voter.c",
+           "peer->blocked_ms > guard->now_ms) {\n        return MU", "false) {\n        return MU"),
+    mutant("first-of-two", STUCK, "voter.c", "asker && asker->blocked_ms > now_ms", "false"),
+    mutant("start-expiry", UNSAFE, "record.c",
+           "(struct mu_instant){guard->now_ms}, peer", "(struct mu_instant){-9999}, peer"),
+    mutant("send-time", UNSAFE, "holder.c",
+           "link->granted_ms = reply->stamp_ms", "link->granted_ms = guard->now_ms"),
+    mutant("new-lease-id", UNSAFE, "holder.c",
+           "memory->lease_id == UINT64_MAX ? 1 : memory->lease_id + 1;",
+           "memory->lease_id;"),
+    mutant("retry", NEEDLESS, "holder.c", "is_urgent = is_unanswered ||", "is_urgent ="),
+    mutant("release-wait", UNSAFE, "arming.c", "&& is_release_known(guard))", ")"),
+    mutant("witness-identity", UNSAFE, "arming.c", "witness >= 0 && i <", "false && i <"),
+    mutant("crash-wait", UNSAFE, "arming.c", "device->is_unkept ?", "false ?"),
+    mutant("late-check", UNSAFE, "watchdog.c", "late_ms > MU_GUARD_LATE_MS", "false"),
+    mutant("second-key", STUCK, "keys.c",
+           "voter_id != MU_GUARD_WITNESS_ID && guard", "false && guard"),
+]
+
+
+def first_harm(program: Path, harm: str, seeds_max: int) -> str | None:
+    for first in range(1, seeds_max, BATCH):
+        done = subprocess.run([program, "--seeds", f"{first}-{first + BATCH - 1}"],
+                              capture_output=True, text=True, check=False, timeout=STEP_S)
+        found = re.search(rf"^seed \d+: {harm}.*", done.stdout, re.M)
+        if found:
+            return found[0]
+    return None
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--compiler", help="the command, with its options")
+    parser.add_argument("--parts", default="", help="the objects and libraries of the simulator")
+    parser.add_argument("--seeds-max", type=int, default=20000)
+    parser.add_argument("names", nargs="*", help="only these mutants")
+    options = parser.parse_args()
+    known = {each.name: each for each in MUTANTS}
+    if not set(options.names) <= set(known):
+        parser.error("the names are " + ", ".join(known))
+    failed = 0
+    for name in options.names or known:
+        if not options.compiler:
+            sources_of(known[name])
+            continue
+        with tempfile.TemporaryDirectory(prefix="muster-mutant.") as directory:
+            program = build(known[name], options.compiler, options.parts, Path(directory))
+            harm = first_harm(program, known[name].harm, options.seeds_max)
+        failed += harm is None
+        print(f"{name:22}{harm or f'not found in {options.seeds_max} seeds'}", flush=True)
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
