@@ -64,7 +64,8 @@ mu_lease_agent_describe(struct mu_arena *arena, const char *type)
     mu_text_buffer_init(&xml, arena);
     mu_text_buffer_add(
         &xml,
-        "<?xml version=\"1.0\"?>\n<resource-agent name=\"%s\" shortdesc=\"Self-fencing by %s\">\n"
+        "<?xml version=\"1.0\"?>\n<resource-agent name=\"%s\">\n"
+        "<shortdesc lang=\"en\">Self-fencing by %s</shortdesc>\n"
         "<longdesc>This device is built into Muster. It enables self-fencing for the nodes in "
         "pcmk_host_list (default: all nodes); see self-fencing in muster-properties(7).%s"
         "</longdesc>\n<parameters>\n",
