@@ -45,8 +45,9 @@
     <rsc_location id="fence-home" rsc="fence" node="n1" score="50"/>
   </constraints>
   <fencing-topology>
-    <fencing-level id="first" target-pattern="n[23]" index="1" devices="fence"/>
-    <fencing-level id="second" target-pattern="n[23]" index="2" devices="watchdog"/>
+    <fencing-level id="first" target="n3" index="1" devices="fence"/>
+    <fencing-level id="second" target="n3" index="2" devices="watchdog"/>
+    <fencing-level id="both" target="n2" index="1" devices="watchdog,fence"/>
     <fencing-level id="only" target="n1" index="1" devices="fence"/>
   </fencing-topology>
 </configuration>
