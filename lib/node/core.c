@@ -479,6 +479,7 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
             mu_jobs_leave(core);
             core->phase = MU_CORE_ENDED;
             mu_arming_leave(core);
+            mu_lease_report_leave(core);
             mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
         }
         break;

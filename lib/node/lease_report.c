@@ -268,6 +268,21 @@ mu_lease_report_consider(struct mu_core *core)
     }
 }
 
+void
+mu_lease_report_leave(struct mu_core *core)
+{
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+    const struct mu_lease_status status = {.state = MU_LEASE_UNARMED};
+
+    if (self && mu_state_is_left_alone(self) && mu_arming_is_bound(core)) {
+        const struct mu_pair problem = {MU_LEASE_ATTRIBUTE_PROBLEM, mu_arming_find_exemption(core)};
+        const struct mu_pair state = {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, &status)};
+
+        attribute_send(core, self->name, &problem);
+        attribute_send(core, self->name, &state);
+    }
+}
+
 struct mu_instant
 mu_lease_report_deadline(const struct mu_core *core)
 {
