@@ -1364,6 +1364,7 @@ mu_driver_free(struct mu_driver *driver)
     if (!driver) {
         return;
     }
+    driver->is_booted = false; /* A client that is closed below must not step the core. */
     mu_ring_free(driver->ring);
     mu_guard_link_free(driver->guard);
     mu_ipc_free(driver->ipc);
