@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#define _GNU_SOURCE /* pipe2 */
 #include "daemon/services/watchdog_test.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/panic.h"
@@ -114,7 +113,7 @@ command_start(struct mu_watchdog_test *test)
     pid_t pid;
     int error;
 
-    if (pipe2(pipes, O_CLOEXEC | O_NONBLOCK) < 0) {
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pipes) < 0) {
         return -errno;
     }
     spawn.options.stdout_fd = pipes[1];

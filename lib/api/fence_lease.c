@@ -59,7 +59,7 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
     if (status->state == MU_LEASE_UNKNOWN) {
         return mu_state_find_member(state, node->id)
                    ? "the node has not reported whether it is armed"
-                   : "the node is offline, so it is unknown whether it is armed";
+                   : "it is unknown whether the node was armed";
     }
     if (status->state == MU_LEASE_UNARMED) {
         return mu_text_make(arena, "not armed%s%s", *status->problem ? ": " : "", status->problem);
@@ -80,6 +80,7 @@ mu_fence_lease_check(json_t *way, const struct mu_state *state)
     struct mu_lease_status status;
     struct mu_arena arena;
     const char *fault;
+    json_t *lease;
 
     if (!node || !state->config) {
         return;
@@ -89,6 +90,9 @@ mu_fence_lease_check(json_t *way, const struct mu_state *state)
     fault = fault_explain(state, node, &status, &arena);
     (void)json_object_set_new(way, "state", json_string(fault ? "failed" : "on"));
     (void)json_object_set_new(way, "text", fault ? json_string(fault) : json_null());
-    (void)json_object_set_new(way, "lease", lease_json(state, &status, &arena));
+    lease = lease_json(state, &status, &arena);
+    (void)json_object_set_new(lease, "online",
+                              json_boolean(mu_state_find_member(state, node->id) != NULL));
+    (void)json_object_set_new(way, "lease", lease);
     mu_arena_done(&arena);
 }

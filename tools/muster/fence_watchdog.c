@@ -65,10 +65,18 @@ resources_check(struct mu_tool *tool, const struct test *test, const json_t *sta
     {
         const char *agent = mu_field_text(resource, "agent");
 
+        if (!agent || strncmp(agent, "stonith:", strlen("stonith:")) == 0) {
+            continue;
+        }
+        if (!mu_field_is_true(resource, "managed")) {
+            return refuse(tool, test,
+                          "resource \"%s\" is unmanaged or in maintenance, so it might have "
+                          "been started there by hand; end the maintenance first",
+                          mu_field_text(resource, "id"));
+        }
         json_array_foreach(json_object_get(resource, "nodes"), k, place)
         {
-            if (agent && strncmp(agent, "stonith:", strlen("stonith:")) != 0 &&
-                mu_text_equal_or_null(json_string_value(place), test->node)) {
+            if (mu_text_equal_or_null(json_string_value(place), test->node)) {
                 return refuse(tool, test, "it runs resource \"%s\"; run \"muster node drain %s\"",
                               mu_field_text(resource, "id"), test->node);
             }

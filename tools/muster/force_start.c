@@ -123,7 +123,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         "the cluster would start with this node's configuration%s%s%s%s",
         *missing ? ", and treat " : "", missing,
         *missing ? " as powered off" : "",
-        disarms ? ", without self-fencing until all nodes have rejoined" : "");
+        disarms ? "; self-fencing is suspended until the other nodes rejoin" : "");
     if (tool->is_dry_run) {
         if (!mu_tool_answer(tool, json_pack("{s:s}", "text", effect))) {
             mu_output_format("%s\n", effect);
