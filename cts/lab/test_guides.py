@@ -5,16 +5,18 @@
 The machines are node1 to node3 (192.0.2.1 to .3), with management controllers at .101 to .103.
 The others in NUMBERS boot when a guide first names them. GUIDE_VERBOSE=1 prints all output."""
 
+import contextlib
 import os
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
+import threading
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, f"{HERE}/../web"]
+sys.path[:0] = [HERE, f"{HERE}/../web", f"{HERE}/../../tools/lab"]
 import guide  # noqa: E402
 import test_package  # noqa: E402
 import test_setup  # noqa: E402
@@ -22,8 +24,9 @@ import test_systemd  # noqa: E402
 from bmc import Bmc  # noqa: E402
 from browser import Browser  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
+from muster_lab import watchdog  # noqa: E402
 
-NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "client": 99}
+NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "witness": 9, "client": 99}
 # A disk that boots and halts the processor: cli, hlt, jmp to hlt.
 HALT_DISK = (b"\xfa\xf4\xeb\xfd".ljust(510, b"\0") + b"\x55\xaa").ljust(1 << 20, b"\0")
 # A container cannot give libvirt its own devices, cgroups and namespaces.
@@ -45,6 +48,7 @@ class Guides(guide.Runner):
         os.chmod(self.shared, 0o755)
         self.machines = {}
         self.controllers = {}
+        self.resets = []
 
     def machine(self, name, is_installed=True):
         if name in self.machines:
@@ -75,12 +79,45 @@ class Guides(guide.Runner):
         return machine
 
     def event_setup(self, kind, count="3"):
-        """packages: bare machines. cluster: a cluster with fence devices."""
+        """packages: bare machines. cluster: a cluster with fence devices.
+        watchdogs: machines with Muster and a watchdog."""
         self.nodes = [f"node{number + 1}" for number in range(int(count))]
         for name in self.nodes:
-            self.machine(name, is_installed=kind == "cluster")
+            if kind == "watchdogs":
+                server = self.enterContext(watchdog.listen(f"{self.shared}/watchdog.{name}"))
+                threading.Thread(target=self.watchdog_serve, args=(name, server),
+                                 daemon=True).start()
+            self.machine(name, is_installed=kind != "packages")
         if kind == "cluster":
             self.cluster_create()
+
+    def watchdog_serve(self, name, server):
+        """The thread must last, because a machine dies with the thread that booted it."""
+        with contextlib.suppress(OSError, ValueError):  # The test has closed the socket.
+            while True:
+                stand_in = watchdog.StandIn(server)
+                stand_in.serve()
+                self.resets.append(name)
+                self.event_crash(name)
+                stand_in.client.close()
+                self.event_boot(name)
+
+    def event_resets(self, *names):
+        self.assertEqual(self.resets, list(names))
+
+    def event_witness(self):
+        """In place of ssh, node1 has a script that runs the command on the witness."""
+        self.machine("witness", is_installed=False).run(
+            "mkfifo /srv/images/ssh; systemd-run sh -c 'sh </srv/images/ssh'")
+        self.machines["node1"].write(
+            "usr/local/bin/ssh", '#!/bin/sh\necho "echo $(cat) | $2" >/srv/images/ssh\n')
+        self.machines["node1"].run("chmod +x /usr/local/bin/ssh")
+
+    def event_disk(self, path):
+        with open(f"{self.shared}/disk", "wb") as disk:
+            disk.write(bytes(8 << 20))
+        for name in self.nodes:
+            self.machines[name].run(f"mkdir -p $(dirname {path}); ln -s /srv/images/disk {path}")
 
     def event_hypervisors(self):
         """Puts two guest disks into /srv/images, which all machines share."""
@@ -121,6 +158,8 @@ class Guides(guide.Runner):
             self.skipTest(machine.excuse())
         self.controllers[name].connect(machine.init)
         self.network.plug(machine, NUMBERS[name])
+        if os.path.exists(f"{self.shared}/watchdog.{name}"):
+            machine.run(f"ln -s /srv/images/watchdog.{name} /dev/watchdog")
         machine.run("ls /etc/systemd/system/multi-user.target.wants | xargs -r systemctl start",
                     check=False)
 
