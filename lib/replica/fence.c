@@ -21,6 +21,8 @@ static const int64_t RESULT_SLACK_MS = 5000;
 static const int64_t SPLIT_DELAY_MS = 5000;
 /* To end an agent does not take back what it has told its device. */
 static const int64_t LATE_MS = 10000;
+/* An agent that a lease has overtaken occupies its device for at most so long. */
+static const int64_t OVERTAKEN_MS = 60000;
 enum { TRIES_DEFAULT = 2 };
 
 struct step {
@@ -396,6 +398,50 @@ level_skip(struct mu_state_fence *fence, const struct steps *steps)
     return fence->step < steps->count;
 }
 
+/* Tells whether a device's agent was left running by the proof of a lease. */
+static bool
+is_overtaken(const struct mu_state_fence *fence)
+{
+    return fence->is_by_lease && fence->lease_due_ms != 0;
+}
+
+static void
+overtaken_cancel(struct mu_apply *apply, struct mu_state_fence *fence)
+{
+    mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = fence->op_id;
+    fence->lease_due_ms = 0;
+    fence->due_ms = apply->state->time_ms + LATE_MS;
+}
+
+/* Returns how long such agents may still run on a node. Their devices are not recorded. */
+static int64_t
+overtaken_busy_ms(const struct mu_state *state, uint32_t node_id)
+{
+    int64_t busy_ms = 0;
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+
+        if (is_overtaken(fence) && fence->executor_id == node_id &&
+            fence->lease_due_ms - state->time_ms > busy_ms) {
+            busy_ms = fence->lease_due_ms - state->time_ms;
+        }
+    }
+    return busy_ms;
+}
+
+void
+mu_fence_free_devices(struct mu_apply *apply, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < apply->state->fences_count; i++) {
+        struct mu_state_fence *fence = &apply->state->fences[i];
+
+        if (is_overtaken(fence) && fence->executor_id == node_id) {
+            overtaken_cancel(apply, fence);
+        }
+    }
+}
+
 /* Returns how long the device may be busy on the executor before it gets to
  * this fencing: it switches as many nodes at once as it was told to. */
 static int64_t
@@ -417,7 +463,7 @@ attempt_wait_ms(const struct mu_state *state,
             busy_ms = left_ms > busy_ms ? left_ms : busy_ms;
         }
     }
-    return others >= limit ? busy_ms : 0;
+    return (others >= limit ? busy_ms : 0) + overtaken_busy_ms(state, fence->executor_id);
 }
 
 /* A look at the device that is under way there waits until it is free again: it is
@@ -706,19 +752,20 @@ lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
           const struct mu_fence_lease_role *role)
 {
     struct mu_state *state = apply->state;
-    int64_t shot_ms =
-        fence->state == MU_FENCE_RUNNING && !role->is_step ? fence->due_ms + LATE_MS : 0;
+    bool is_shooting = fence->state == MU_FENCE_RUNNING && !role->is_step;
 
     fence->is_by_lease = true;
     fence->device = mu_state_text(state, role->device == MU_CONFIG_NONE
                                              ? MU_LEASE_DEVICE
                                              : state->config->resources[role->device].id);
-    if (shot_ms == 0) {
+    if (!is_shooting) {
         mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = fence->op_id;
         fence->executor_id = apply->sender_id;
     }
     fence_end(apply, fence, true, "its lease has expired");
-    fence->due_ms = shot_ms;
+    if (is_shooting) {
+        fence->lease_due_ms = state->time_ms + OVERTAKEN_MS;
+    }
 }
 
 void
@@ -755,20 +802,14 @@ mu_fence_is_lease_result(const struct mu_state *state, const struct mu_body_resu
     return mu_state_level(state) >= MU_FEATURE_LEASE && (body->attempt & MU_FENCE_LEASE_ATTEMPT);
 }
 
-/* Tells whether a device's agent was left running by the proof of a lease. */
-static bool
-is_overtaken(const struct mu_state *state, const struct mu_state_fence *fence)
-{
-    return fence->is_by_lease && fence->due_ms > state->time_ms + LATE_MS;
-}
-
 void
 mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
     struct mu_state_fence *fence =
         mu_state_get_fence(apply->state, body->op_id);
 
-    if (fence && fence->attempt == body->attempt && is_overtaken(apply->state, fence)) {
+    if (fence && fence->attempt == body->attempt && is_overtaken(fence)) {
+        fence->lease_due_ms = 0;
         fence->due_ms = body->result.end == MU_OP_END_EXITED && body->result.rc == 0
                             ? 0
                             : apply->state->time_ms + LATE_MS;
@@ -805,9 +846,8 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
     for (uint32_t i = 0; i < apply->state->fences_count; i++) {
         struct mu_state_fence *past = &apply->state->fences[i];
 
-        if (past->target_id == target_id && is_overtaken(apply->state, past)) {
-            mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = past->op_id;
-            past->due_ms = apply->state->time_ms + LATE_MS;
+        if (past->target_id == target_id && is_overtaken(past)) {
+            overtaken_cancel(apply, past);
         }
     }
     if (fence) {
@@ -901,7 +941,9 @@ mu_fence_tick(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->fences_count; i++) {
         struct mu_state_fence *fence = &state->fences[i];
 
-        if (fence->lease_due_ms <= state->time_ms) {
+        if (is_overtaken(fence) && fence->lease_due_ms <= state->time_ms) {
+            overtaken_cancel(apply, fence);
+        } else if (fence->lease_due_ms <= state->time_ms) {
             fence->lease_due_ms = 0;
         }
         if (fence->due_ms > state->time_ms) {
@@ -1131,7 +1173,7 @@ int64_t
 mu_fence_busy_ms(const struct mu_state *state, uint32_t node_id,
                  const char *device)
 {
-    int64_t busy_ms = 0;
+    int64_t busy_ms = overtaken_busy_ms(state, node_id);
 
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];

@@ -77,6 +77,10 @@ uint32_t mu_fence_limit(const struct mu_state *state, uint32_t device);
 int64_t mu_fence_busy_ms(const struct mu_state *state, uint32_t node_id,
                          const char *device);
 
+/* A fence device is to be stopped on a node: cancels the agents that still run there although
+ * a lease has ended their fencing. */
+void mu_fence_free_devices(struct mu_apply *apply, uint32_t node_id);
+
 /* One device by which a node would be ended. */
 struct mu_fence_way {
     uint32_t device;      /* Index of the stonith primitive. */

@@ -329,6 +329,9 @@ flight_begin(struct mu_apply *apply, uint32_t index)
                           action->timeout_ms + slack_ms(state) +
                           mu_fence_busy_ms(state, action->node_id,
                                            action->op.resource);
+    if (action->task == MU_TASK_STOP && strcmp(action->agent.class_name, "stonith") == 0) {
+        mu_fence_free_devices(apply, action->node_id);
+    }
     flight->released_wall_ms = state->wall_ms;
     flight->lock_ms = action->lock_ms;
     flight->action = index;

@@ -169,7 +169,9 @@ struct mu_state_fence {
     const char *cause;     /* Why the node is fenced; empty when unknown. */
     uint32_t action_index; /* Of the current plan, or MU_PLAN_NONE. */
     uint32_t lease_attempt; /* Counts the requests to a guard that have ended. */
-    int64_t lease_due_ms;   /* Cluster time of the next such request; 0: it stands. */
+    int64_t lease_due_ms;   /* Cluster time of the next such request; 0: it stands.
+                               After a proof: when a device's agent that still
+                               runs is cancelled; 0: none runs. */
     bool is_by_lease;       /* DONE, and proven by the target's lease alone. */
 };
 
