@@ -43,6 +43,7 @@ struct mu_core_fenced {
     MU_VEC(const char *) active; /* Resources for the next round. */
     size_t round_count;          /* Resources in this round. */
     size_t running_count;        /* Those whose stop has not finished. */
+    bool is_to_rejoin;           /* A new daemon follows, also if all stops succeed. */
 };
 
 /* A recurring operation that this node repeats. */

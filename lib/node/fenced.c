@@ -71,7 +71,9 @@ round_finish(struct mu_core *core)
     }
     /* After a failure systemd restarts the daemon, and the cluster's probes find what is
      * still active here. */
-    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = fenced->active.count > 0 ? 1 : 0;
+    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = fenced->active.count > 0 ? 1
+                                                   : fenced->is_to_rejoin   ? MU_EFFECT_EXIT_AGAIN
+                                                                            : 0;
     core->phase = MU_CORE_ENDED;
 }
 
@@ -159,13 +161,15 @@ static bool
 lease_react(struct mu_core *core)
 {
     const struct mu_guard_report *report = core->arming.report;
+    bool is_by_lease = mu_fence_lease_has_ended(&core->state, core->node_id);
 
     if (report && report->is_bound && report->is_holding) {
         reset_self(core, "self-fencing: this node was fenced but is still running resources; "
                          "resetting it");
         return true;
     }
-    if (!report || report->is_holding || !mu_fence_lease_has_ended(&core->state, core->node_id)) {
+    core->execution.fenced.is_to_rejoin = is_by_lease && !core->is_shutting;
+    if (!report || report->is_holding || !is_by_lease) {
         return false;
     }
     mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
