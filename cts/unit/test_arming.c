@@ -64,8 +64,9 @@ order_answer(void)
 
     report->order_number = order->number;
     report->has_lapsed &= !is_confirmed;
-    report->is_holding = order->work != MU_GUARD_WORK_NONE &&
-                         (report->is_holding || (order->work == MU_GUARD_WORK_SOME && is_confirmed));
+    report->is_holding =
+        order->work != MU_GUARD_WORK_NONE &&
+        (report->is_holding || (order->work == MU_GUARD_WORK_SOME && is_confirmed));
     report_post();
 }
 
@@ -187,7 +188,8 @@ setup(void)
     static const struct mu_node_id_name nodelist[] = {{1, "n1"}};
     static const struct mu_group_member members[] = {{1, 100}};
     static const uint32_t ring_nodes[] = {1};
-    static const struct mu_site site = {.nodes = site_nodes, .nodes_count = 3, .detection_ms = 2600};
+    static const struct mu_site site = {
+        .nodes = site_nodes, .nodes_count = 3, .detection_ms = 2600};
 
     memset(&world, 0, sizeof(world));
     mu_arena_init(&world.arena, 1 << 28);
@@ -256,7 +258,7 @@ START_TEST(a_start_waits_for_a_report_that_answers_its_order)
 }
 END_TEST
 
-START_TEST(a_guard_that_could_still_bind_is_awaited_after_self_fencing_is_turned_off)
+START_TEST(a_guard_that_could_still_bind_is_awaited_with_self_fencing_off)
 {
     arm(STOPPED_WEB);
     world.report.state = MU_GUARD_UNARMED;
@@ -491,7 +493,7 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, without_self_fencing_a_silent_guard_delays_nothing);
     tcase_add_test(tcase, a_start_waits_for_a_report_that_answers_its_order);
-    tcase_add_test(tcase, a_guard_that_could_still_bind_is_awaited_after_self_fencing_is_turned_off);
+    tcase_add_test(tcase, a_guard_that_could_still_bind_is_awaited_with_self_fencing_off);
     tcase_add_loop_test(tcase, a_bound_record_without_a_guard_gives_starts_back, 0, 2);
     tcase_add_test(tcase, a_restart_of_the_guard_changes_no_attribute);
     tcase_add_test(tcase, an_attribute_that_was_overwritten_is_set_again);

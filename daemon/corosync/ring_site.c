@@ -35,10 +35,12 @@ addresses_read(corosync_cfg_handle_t cfg, struct mu_site_node *node)
 {
     corosync_cfg_node_address_t links[MU_GUARD_LINKS_MAX] = {0};
     int count = 0;
-    cs_error_t error = corosync_cfg_get_node_addrs(cfg, node->id, MU_GUARD_LINKS_MAX, &count, links);
+    cs_error_t error =
+        corosync_cfg_get_node_addrs(cfg, node->id, MU_GUARD_LINKS_MAX, &count, links);
 
     for (int i = 0; error == CS_OK && i < count && i < MU_GUARD_LINKS_MAX; i++) {
-        node->addresses_count += address_convert(&links[i], &node->addresses[node->addresses_count]);
+        node->addresses_count +=
+            address_convert(&links[i], &node->addresses[node->addresses_count]);
     }
     return error == CS_OK || error == CS_ERR_NOT_EXIST;
 }
@@ -104,8 +106,9 @@ key_read(struct mu_arena *arena, const char *path, struct mu_digest *ret_key)
     explicit_bzero(key, KEY_SIZE_MAX);
     return size > 0 ? NULL
                     : mu_text_make(arena,
-                                   "cannot read Corosync's key \"%s\": %s; run \"corosync-keygen\", "
-                                   "copy the key to all nodes, and run \"corosync-cfgtool -R\"",
+                                   "cannot read Corosync's key \"%s\": %s; create one with "
+                                   "corosync-keygen, copy it to all nodes, and run "
+                                   "\"corosync-cfgtool -R\"",
                                    path, cause);
 }
 
