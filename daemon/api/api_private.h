@@ -83,6 +83,7 @@ struct mu_api {
     struct mu_arena scratch;   /* Of one answer. */
     struct mu_sight sight; /* As of the newest look. */
     uint64_t seen_position;    /* For which the plan was made. */
+    uint64_t seen_compactions; /* The plan borrows from the state. */
     const struct mu_state *seen_state;
     bool seen_quorate;
     bool has_plan;

@@ -65,6 +65,8 @@ mu_api_sight_look(struct mu_api *api)
     (void)mu_api_sight_facts(api);
     if (api->has_plan && sight->state && api->seen_state == sight->state &&
         sight->state->position == api->seen_position &&
+        sight->state->compactions_count == api->seen_compactions &&
+        sight->state->config == sight->snapshot->config &&
         sight->is_quorate == api->seen_quorate &&
         sight->wall_ms < sight->plan->next_change_ms &&
         sight->wall_ms >= sight->snapshot->now_ms) {
@@ -87,6 +89,7 @@ mu_api_sight_look(struct mu_api *api)
         api->plans_count++;
         api->seen_state = sight->state;
         api->seen_position = sight->state->position;
+        api->seen_compactions = sight->state->compactions_count;
         api->seen_quorate = sight->is_quorate;
     }
     return sight;

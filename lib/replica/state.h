@@ -402,6 +402,7 @@ struct mu_state {
     size_t config_room_size;
     size_t config_size;             /* In 'config_arena' after all of it was read. */
     size_t live_bytes;              /* In 'arena' after the last compaction. */
+    uint64_t compactions_count;     /* Each one invalidates all pointers into 'arena'. */
     uint32_t *blockers;             /* Per action: predecessors not done. */
     uint32_t *successors_start;     /* Per action and one more: into the next. */
     uint32_t *successors;           /* Actions that wait for an action. */

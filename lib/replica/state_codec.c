@@ -601,6 +601,7 @@ mu_state_compact(struct mu_state *state, struct mu_arena *scratch)
     mu_assert(mu_reader_is_done(&reader));
     mu_state_index_plan(state);
     state->live_bytes = state->arena->used;
+    state->compactions_count++;
 }
 
 struct mu_digest
