@@ -15,7 +15,7 @@ from muster_lab import guard
 from muster_lab.guard import CRASH_SIGNALS
 from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
-    read_text, set_priority, set_process_name, write_text)
+    read_text, set_process_name, set_session_priority, write_text)
 from muster_lab.place import (
     CLIENT, QNETD, WATCHDOG, WITNESS, Places, address_of, corosync_conf,
     disk_paths, has_watchdog, machine_names, node_environment)
@@ -246,7 +246,7 @@ class NodeInit:
         try:
             signal.pthread_sigmask(signal.SIG_SETMASK, ())
             os.setsid()
-            set_priority(priority)
+            set_session_priority(priority)
             out = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o640)
             os.dup2(out, 1)
             os.dup2(out, 2)

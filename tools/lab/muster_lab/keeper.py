@@ -48,7 +48,7 @@ class Keeper:
     def run(self):
         kernel.set_process_name("muster-lab")
         # What it is told of agents it has to look up while they are there.
-        kernel.set_priority(KEEPER_NICENESS)
+        kernel.set_session_priority(KEEPER_NICENESS)
         if self.options["trace"]:
             self.start_trace()
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET)

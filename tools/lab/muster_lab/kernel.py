@@ -82,6 +82,17 @@ def set_priority(niceness):
         pass
 
 
+def set_session_priority(niceness):
+    """For the leader of a new session. Where the kernel groups processes by
+    session, only the group's niceness counts against other sessions."""
+    set_priority(niceness)
+    try:
+        with open("/proc/self/autogroup", "w", encoding="ascii") as file:
+            file.write(str(niceness))
+    except OSError:
+        pass
+
+
 def set_process_name(name):
     LIBC.prctl(PR_SET_NAME, name.encode()[:15], 0, 0, 0)
 
