@@ -1,88 +1,260 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Without a fence device, a lease fences a node, and resets no node that is healthy or empty."""
+"""Self-fencing with real guards, daemons and Corosync, and the lab's watchdog stand-in.
 
+A service is a lock that all nodes see (cts/chaos/Lock). If it is started while the old
+node still has a process, the start fails and the agent records that.
+"""
+
+import contextlib
 import os
+import shutil
+import signal
 import sys
+import tempfile
+import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, HERE)
+from lab import DUMMY, GATE, GATE_AGENT, Lab, LabTest, arming, kernel, run_tests  # noqa: E402
 
-STATE = "/run/resource-agents/Dummy-web.state"
+# After so long, a watchdog that is no longer fed has fired. A slow machine can only hide
+# a reset from a test that waits for it, and never fails one.
+LEASE_S = 4
 
 
 class SelfFencing(LabTest):
-    shares_lab = False
+    """Service "a" prefers node1, and "b" node2. Each test starts with all nodes armed."""
 
-    def prepare_lab(self):
-        self.good("configure", "load", "update", "-", text=(
-            f"primitive web {DUMMY} op monitor interval=5s\n"
-            "location near web 100: node2\nproperty stonith-enabled=true\n"))
-        self.wait_running("node2")
-        self.settle()
+    arguments = ()
+    device = "watchdog"  # In the fencing history.
 
-    def hosts(self):
-        hosts = sorted(name for name, _ in self.lab.both(STATE))
-        self.assertLessEqual(len(hosts), 1, "web runs twice")
-        return hosts
+    @classmethod
+    def make_lab(cls):
+        cls.share = tempfile.mkdtemp(prefix="muster-locks.")
+        cls.addClassCleanup(shutil.rmtree, cls.share)
+        os.mkdir(f"{cls.share}/locks")
+        os.mkdir(f"{cls.share}/hang")
+        return Lab(*cls.arguments, "--share", cls.share, "--boot-delay", "200", trace=False)
 
-    def wait_running(self, *nodes):
-        self.lab.wait(lambda: set(self.hosts()) & set(nodes), f"web runs on one of {nodes}")
+    @classmethod
+    def prepare_lab(cls):
+        cls.lab.install_agent(
+            "Lock", kernel.read_text(f"{HERE}/../chaos/Lock").replace("@SHARE@", cls.share))
+        cls.lab.muster("node1", "configure", "load", "update", "-", text="".join(
+            f"primitive {name} ocf:lab:Lock op monitor interval=10s timeout=120s"
+            " op start timeout=120s op stop timeout=120s\n"
+            f"location {name}-home {name} 200: {home}\n"
+            f"location {name}-next {name} 100: {other}\n"
+            for name, home, other in (("a", "node1", "node2"), ("b", "node2", "node1"))))
 
-    def fenced(self):
-        return [(one["target"], one["device"]) for one in self.status()["fencing"]
-                if one["state"] == "done"]
+    def setUp(self):
+        super().setUp()
+        self.restore()
+        self.since = time.monotonic()
 
-    def wait_whole(self):
+    def restore(self):
+        for node in self.lab.nodes:
+            self.lab.rejoin(node)
+            self.lab.boot(node)
         self.lab.wait_online()
         self.lab.wait_armed()
-        self.wait_running("node2")
-        self.settle()
+        self.wait_running("a", "node1")
+        self.wait_running("b", "node2")
+        self.lab.wait_settled()
+
+    def tearDown(self):
+        self.assertNotIn("TWICE", kernel.read_text(f"{self.share}/log"))
+
+    def wait_running(self, name, node):
+        self.lab.wait(lambda: self.lab.files(node, f"/run/chaos-{name}"), f"{name} runs on {node}")
+
+    def wait_status(self, node, text):
+        self.lab.wait(lambda: text in " ".join(self.tool("status", node=node).stdout.split()),
+                      f'the status on {node} has "{text}"')
+
+    def assert_resets(self, *nodes):
+        self.assertEqual(self.lab.resets(self.since), list(nodes))
+
+    def assert_no_reset_follows(self):
+        time.sleep(LEASE_S)
+        self.assert_resets()
+
+    @contextlib.contextmanager
+    def stops_hang(self, node):
+        """A node without quorum stops its services, and once it is empty it is not reset."""
+        kernel.write_text(f"{self.share}/hang/{node}", "")
+        try:
+            yield
+        finally:
+            os.unlink(f"{self.share}/hang/{node}")
+
+    def check_power_cut(self):
+        self.lab.cut("node1")
+        self.wait_running("a", "node2")
+        self.assert_resets()
+        self.assertEqual([one["device"] for one in self.status("node2")["fencing"]
+                          if one["target"] == "node1" and one["state"] == "done"][-1:],
+                         [self.device])
+
+    def check_isolation(self):
+        with self.stops_hang("node1"):
+            self.lab.isolate("node1")
+            self.wait_running("a", "node2")
+        self.assert_resets("node1")
 
 
 class ThreeNodes(SelfFencing):
+    arguments = (3, "--watchdog")
+
+    def test_service_moves_after_a_power_cut(self):
+        self.check_power_cut()
+
+    def test_isolated_node_resets_first_and_then_tells_why(self):
+        self.check_isolation()
+        self.restore()
+        self.wait_status("node2", "was not renewed")
+
+    def test_empty_node_is_fenced_without_a_reset_and_rejoins(self):
+        lab = self.lab
+        boot_id = lab.node("node3")["boot_id"]
+        lab.isolate("node3")
+        lab.wait(lambda: lab.online("node1") == ["node1", "node2"], "node3 is lost")
+        self.settle()
+        self.restore()
+        self.good("resource", "move", "a", "node3", "--stay")
+        self.addCleanup(self.good, "resource", "clear", "a")
+        self.wait_running("a", "node3")
+        self.assertEqual(lab.node("node3")["boot_id"], boot_id)
+        self.assert_resets()
+
+    def test_restarts_reset_no_node(self):
+        lab = self.lab
+        service = lab.processes("node1", "^sleep infinity")
+        self.assertEqual(len(service), 1)
+
+        def replace(pattern, restart):
+            old = lab.processes("node1", pattern).keys()
+            restart(*old)
+            lab.wait(lambda: lab.processes("node1", pattern).keys() - old, f"a new {pattern}")
+            self.restore()
+        replace("^muster-guard$", lambda _: lab.ask("restart-guard", "node1"))
+        replace("^muster-guard$", lambda _: lab.ask("kill-guard", "node1"))
+        replace("^musterd$", lambda pid: os.kill(pid, signal.SIGKILL))
+        self.assertEqual(lab.processes("node1", "^sleep infinity"), service)
+        replace("^corosync ", lambda _: lab.ask("restart-corosync", "node1"))
+        self.assert_no_reset_follows()
+
+    def test_orderly_shutdown_resets_no_node(self):
+        """The last node loses its majority while its service is still stopping."""
+        lab = self.lab
+        with self.stops_hang("node1"):
+            lab.halt("node3")
+            lab.halt("node2")
+            self.assert_no_reset_follows()
+            self.assertTrue(lab.processes("node1", "^sleep infinity"))
+        lab.halt("node1")
+        self.assert_resets()
+
+    def test_failed_stop_resets_the_node(self):
+        self.lab.install_agent("Gate", GATE_AGENT)
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive gate {GATE} op stop timeout=1s\n"
+                  "location gate-home gate inf: node1\n")
+        self.settle()
+        self.lab.run("node1", "touch", "/run/gate-gate-stop-shut")
+        self.tool("configure", "load", "update", "-",
+                  text=f"primitive gate {GATE} op stop timeout=1s meta target-role=Stopped\n")
+        self.lab.wait(lambda: self.lab.resets(self.since), "a node is reset")
+        self.restore()
+        self.assert_resets("node1")
+
+    def test_lease_works_beside_a_device_that_hangs(self):
+        self.good("configure", "primitive", "power", "stonith:fence_lab", "params",
+                  "pcmk_host_list=node1 node2 node3", "pcmk_reboot_timeout=1h",
+                  "power_timeout=0")
+        self.addCleanup(self.good, "--force", "configure", "delete", "power", node="node2")
+        self.settle()
+        self.lab.fence_mode("hang")
+        self.check_isolation()
+        self.assertTrue(self.lab.events("power-asked", self.since))
+
+
+class Paused(LabTest):
+    """No lease covers a paused virtual machine, so this service is no lock."""
+
     @classmethod
     def make_lab(cls):
-        return Lab(3, "--watchdog", "--outage", "3s")
+        return Lab(3, "--watchdog", trace=False)
 
-    def test_a_lost_node_is_reset_only_if_it_runs_something(self):
-        self.lab.isolate("node3")
-        self.lab.wait(lambda: self.fenced() == [("node3", "watchdog")], "node3 is fenced")
-        self.lab.rejoin("node3")
-        self.wait_whole()
-        self.assertEqual(self.lab.resets(), [])
-
-        self.lab.isolate("node2")
-        self.wait_running("node1", "node3")
-        self.assertEqual(self.lab.resets(), ["node2"])
-
-    def test_restarts_and_shutdowns_reset_no_node(self):
-        for restart in ("kill-guard", "restart-guard", "restart-corosync"):
-            before = self.lab.processes("node2", "muster-guard|corosync")
-            self.lab.ask(restart, "node2")
-            self.lab.wait(lambda known=before: set(
-                self.lab.processes("node2", "muster-guard|corosync")) - set(known), restart)
-            self.wait_whole()
-        for node in self.lab.nodes:
-            self.lab.halt(node)
-            self.lab.wait(lambda name=node: not self.lab.is_on(name), f"{node} is off")
-        self.assertEqual(self.lab.resets(), [])
+    def test_paused_node_resets_when_it_resumes(self):
+        lab = self.lab
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive a {DUMMY}\nlocation a-home a 200: node1\n"
+                  "location a-next a 100: node2\n")
+        self.settle()
+        lab.ask("pause", "node1")
+        lab.wait(lambda: lab.files("node2", "/run/resource-agents/Dummy-a.state"), "a moves")
+        self.assertEqual(lab.resets(), [])
+        lab.ask("resume", "node1")
+        self.assertEqual(lab.wait(lab.resets, "a node is reset"), ["node1"])
 
 
-class TwoNodes(SelfFencing):
+class Witness(SelfFencing):
+    arguments = (2, "--witness")
+
+    def test_node_that_reaches_the_witness_takes_over(self):
+        self.check_isolation()
+        self.lab.wait(lambda: self.lab.lease_states("node2").get("node2") == "unarmed",
+                      "the survivor is disarmed until the other node returns")
+
+    def test_wrong_key_is_reported_and_resets_no_node(self):
+        lab = self.lab
+        key = self.good("fence", "witness-key")
+        arming.install_witness_key(lab.name, "0123456789abcdef" * 2 + "\n")
+        try:
+            self.wait_status("node1", "wrong key")
+            lab.wait(lambda: "armed" not in lab.lease_states("node1").values(),
+                     "no node is shown as armed")
+        finally:
+            arming.install_witness_key(lab.name, key)
+        self.restore()
+        self.assert_resets()
+
+
+class Disk(SelfFencing):
+    arguments = (2, "--disks", "1")
+    device = "sbd"
+
+    def test_service_moves_after_a_power_cut(self):
+        self.check_power_cut()
+
+    def test_split_resets_exactly_one_node(self):
+        """Both nodes still reach the disk, so either can win."""
+        lab = self.lab
+        lab.isolate("node1")
+        loser, = lab.wait(lambda: lab.resets(self.since), "a node is reset")
+        winner, = set(lab.nodes) - {loser}
+        self.wait_running("a", winner)
+        self.wait_running("b", winner)
+        self.assert_resets(loser)
+
+    def test_disk_that_hangs_is_reported_and_resets_no_node(self):
+        self.lab.disk_mode("hang")
+        self.addCleanup(self.lab.disk_mode, "ok")
+        self.wait_status("node1", "does not complete reads and writes")
+        self.assert_no_reset_follows()
+
+
+class NoThirdVoter(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(2, "--watchdog", "--witness", "--outage", "3s")
+        return Lab(2, "--watchdog", trace=False)
 
-    def test_the_survivor_takes_over_and_is_disarmed_until_the_other_returns(self):
-        self.lab.cut("node2")
-        self.wait_running("node1")
-        self.assertEqual(self.fenced(), [("node2", "watchdog")])
-        self.lab.wait(lambda: self.lab.lease_states("node1").get("node1") == "unarmed", "disarmed")
-        self.lab.boot("node2")
-        self.wait_whole()
-        self.assertEqual(self.lab.resets(), [])
+    def test_nothing_is_armed_and_status_says_why(self):
+        self.assertEqual(self.lab.lease_states("node1"), dict.fromkeys(self.lab.nodes, "unarmed"))
+        self.assertIn("needs a third voter", " ".join(self.tool("status").stdout.split()))
 
 
 if __name__ == "__main__":
