@@ -17,9 +17,11 @@ wanted. What must hold:
   forgot      the state of a cluster that runs outlives all faults
   settle      the cluster rests again within --bound seconds
   daemon      no daemon crashes, diverges from the coordinator or grows
+  reset       no watchdog resets a node unless a rule in oracle.py requires it
 
 With --nodes 2 Corosync runs with two_node, or with --quorum-device beside a
-corosync-qnetd, which then has faults too.
+corosync-qnetd, which then has faults too. With --watchdog the cluster has no fence device
+and fences by lease; two nodes then get a witness.
 
 One line sums up; the exit status is 0 only when all holds. A fault can be played by
 itself:
@@ -38,16 +40,18 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import faults  # noqa: E402
+import lease_faults  # noqa: E402
 from cluster import GROUP, SINGLES, Cluster, LabError, configuration, kernel  # noqa: E402
+from oracle import Oracle  # noqa: E402
 from writer import Writer  # noqa: E402
 
 # cts/tidy/chaos_messages.py checks that the product still has these messages.
 BAD_MESSAGES = ("assertion failed", "state differs from the coordinator's",
-                "fence-reaction=panic", "musterd crashed")
+                "fence-reaction=panic", "musterd crashed", "muster-guard crashed")
 COLD_START_MESSAGES = ("starting the cluster from its stored state",)
 BAD_LINES = BAD_MESSAGES + ("AddressSanitizer", "runtime error")
-ALONE = {"nodelist", "blackout", "half-stored"}
-ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored"}
+ALONE = {"nodelist", "blackout", "half-stored", "halt-all", "isolate-empty"}
+ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored", "halt-all"}
 # One of two nodes is alive and out of touch: either node can win the fencing or the
 # vote of the quorum device.
 CONTESTED = {"deaf", "fence-fails", "fence-hangs", "fence-slow", "flap", "freeze-corosync",
@@ -70,7 +74,8 @@ class Chaos:
         self.seen_log = 0
         self.read_logs: dict[str, int] = {}
         self.daemons: dict[int, tuple[int, int]] = {}  # {pid: first (kB, descriptors)}
-        self.cluster = Cluster(options.nodes, options.quorum_device)
+        self.cluster = Cluster(options.nodes, options.quorum_device, options.watchdog)
+        self.oracle = Oracle(self.cluster)
         self.writers = [Writer(self.cluster, letter, options.seed) for letter in "ab"]
 
     def tell(self, text: str) -> None:
@@ -89,7 +94,7 @@ class Chaos:
             cluster.wait_online()
             cluster.wait(lambda: cluster.try_muster(
                 "node1", "configure", "load", "update", "-",
-                text=configuration(cluster.nodes)).returncode == 0,
+                text=configuration(cluster.nodes, not cluster.has_watchdog)).returncode == 0,
                 "the configuration is taken")
             for writer in self.writers:
                 writer.start()
@@ -121,7 +126,8 @@ class Chaos:
         kinds: list[str] = []
         for _ in range(2 if rng.random() < 0.4 else 1):
             if not self.deck:
-                self.deck = faults.names(bool(self.options.quorum_device))
+                self.deck = lease_faults.names(self.cluster.has_witness) \
+                    if self.options.watchdog else faults.names(bool(self.options.quorum_device))
                 rng.shuffle(self.deck)
             kinds.append(self.deck.pop())
         if ALONE & set(kinds):
@@ -138,7 +144,8 @@ class Chaos:
         for writer in self.writers:
             writer.resume()
         time.sleep(rng.uniform(0.2, 1.2))
-        box = faults.Faults(self.cluster, rng, self.writers, self.find)
+        self.oracle.begin_round()
+        box = self.make_faults(rng)
         touched: set[str] = set()
         heals = []
         for kind, node in broken:
@@ -153,16 +160,25 @@ class Chaos:
         time.sleep(rng.choice((0, 0, 1, 3)))
         for writer in self.writers:
             writer.rest()
-        if self.settle(tale):
+        is_settled = self.settle(tale)
+        has_reset_all = self.check_resets()
+        if is_settled:
             if self.may_stop_all(kinds, touched):
                 touched = set(self.cluster.nodes)
             self.check_needless(before, touched)
             self.check_configuration()
             self.check_status()
         self.check_agents()
-        self.check_daemons(self.may_end_all_daemons(kinds))
+        self.check_daemons(has_reset_all or self.may_end_all_daemons(kinds))
         # Failures that faults have left are forgotten, as people would.
         self.cluster.try_muster("node1", "resource", "cleanup")
+
+    def make_faults(self, rng: random.Random) -> faults.Faults:
+        if not self.options.watchdog:
+            return faults.Faults(self.cluster, rng, self.writers, self.find)
+        box = lease_faults.LeaseFaults(self.cluster, rng, self.writers, self.find)
+        box.oracle = self.oracle
+        return box
 
     def may_stop_all(self, kinds: list[str], touched: set[str]) -> bool:
         """The faults can cost a node that they did not touch its quorum or its power."""
@@ -197,6 +213,9 @@ class Chaos:
                 return f"{name} says that there is work left"
             if self.options.quorum_device and not self.cluster.has_device_vote(name):
                 return f"{name} lacks the vote of the quorum device"
+        if self.options.watchdog and set(
+                (leases := self.cluster.lease_states(names[0])).values()) != {"armed"}:
+            return f"not all nodes are armed: {leases}"
         active = self.cluster.active()
         wanted = self.cluster.wanted()
         for lock, node in wanted.items():
@@ -245,6 +264,17 @@ class Chaos:
 
     # -- checks
 
+    def check_resets(self) -> bool:
+        """Tell whether resets and other faults together have taken every daemon."""
+        verdicts = self.oracle.judge()
+        for is_required, text in verdicts:
+            if is_required:
+                self.tell(f"  {text}")
+            else:
+                self.find("reset", text)
+        return len({event["node"] for event in self.cluster.events("off", self.oracle.begun)}
+                   ) * 2 > len(self.cluster.nodes) and bool(verdicts)
+
     def check_needless(self, before: dict[str, tuple[str, int]], touched: set[str]) -> None:
         after = self.cluster.active()
         for lock, (node, pid) in before.items():
@@ -262,7 +292,8 @@ class Chaos:
             self.find("lost", "nodes tell different configurations")
         text = texts[self.cluster.nodes[0]]
         ids = set(re.findall(r'<(?:primitive|rsc_location)\s[^>]*?\bid="([^"]+)"', text))
-        missing = set(SINGLES + GROUP + ["c", "p", "power"]) - ids
+        missing = set(SINGLES + GROUP + ["c", "p"] + ([] if self.options.watchdog else ["power"])
+                      ) - ids
         if missing:
             self.find("lost", f"not configured any more: {sorted(missing)}")
         values = dict(re.findall(r'name="(pe-\w+-series-max)" value="(\d+)"', text))
@@ -292,6 +323,9 @@ class Chaos:
     def check_daemons(self, may_forget: bool = True) -> None:
         """'may_forget': all daemons were gone at one moment."""
         for name in self.cluster.nodes:
+            for line in self.cluster.log(name, "muster-guard.log").splitlines():
+                if any(text in line for text in BAD_LINES):
+                    self.find("daemon", f"{name}: {line}")
             log = self.cluster.log(name, "musterd.log")
             for line in log[self.read_logs.get(name, 0):].splitlines():
                 if any(text in line for text in BAD_LINES):
@@ -329,14 +363,17 @@ def main() -> int:
     parser.add_argument("--nodes", type=int, choices=(2, 3, 4, 5), default=3)
     parser.add_argument("--quorum-device", nargs="?", const="ffsplit",
                         choices=("ffsplit", "lms"), help="add corosync-qnetd (ffsplit)")
+    parser.add_argument("--watchdog", action="store_true", help="fence by lease")
     parser.add_argument("--script", default="", help="play just this")
     parser.add_argument("--bound", type=float, default=180,
                         help="seconds until the cluster must be at rest")
     parser.add_argument("--list", action="store_true", help="name the faults")
     options = parser.parse_args()
     if options.list:
-        print("\n".join(faults.all_names()))
+        print("\n".join(lease_faults.names(True) if options.watchdog else faults.all_names()))
         return 0
+    if options.watchdog and options.quorum_device:
+        parser.error("--watchdog cannot be combined with --quorum-device")
     if os.geteuid() != 0:
         sys.exit("chaos.py: needs root, as a lab does")
     for number in (signal.SIGTERM, signal.SIGHUP):
@@ -346,6 +383,7 @@ def main() -> int:
     rests_s = sorted(chaos.recoveries_s) or [0]
     print(f"seed {options.seed}: {chaos.count} rounds,"
           f" {sum(writer.counts['done'] for writer in chaos.writers)} changes acknowledged;"
+          + (f" {chaos.oracle.judged_count} resets;" if options.watchdog else "") +
           f" at rest after {rests_s[len(rests_s) // 2]:.1f} s (median), {rests_s[-1]:.1f} s"
           f" (worst); {'FAILED: ' + chaos.findings[0] if chaos.findings else 'all holds'}")
     return 1 if chaos.findings else 0

@@ -16,7 +16,7 @@ from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../lab")
-from lab import Lab, LabError, kernel  # noqa: E402, F401
+from lab import Lab, LabError, arming, kernel  # noqa: E402, F401
 
 SINGLES = [f"s{number:02}" for number in range(1, 15)]
 SLOW = {"s03": "0.7", "s04": "2", "s05": "4"}
@@ -25,12 +25,13 @@ AGENT = "ocf:chaos:Lock"
 OPS = "op monitor interval=10s timeout=30s op start timeout=60s op stop timeout=15s"
 
 
-def configuration(nodes: list[str]) -> str:
+def configuration(nodes: list[str], has_device: bool = True) -> str:
     """What the cluster is to run, as crm text."""
     # Two nodes that lose each other would both fence.
     delay = ' pcmk_delay_base="node1:3s"' if len(nodes) == 2 else ""
-    lines = [f"primitive power stonith:fence_lab params pcmk_host_list=\"{' '.join(nodes)}\""
-             f"{delay} op monitor interval=60s timeout=60s",
+    device = (f"primitive power stonith:fence_lab params pcmk_host_list=\"{' '.join(nodes)}\""
+              f"{delay} op monitor interval=60s timeout=60s")
+    lines = [device if has_device else "",
              "property stonith-enabled=true no-quorum-policy=stop",
              "rsc_defaults resource-stickiness=100"]
     for name in SINGLES:
@@ -56,11 +57,16 @@ def configuration(nodes: list[str]) -> str:
 class Cluster(Lab):
     """A lab whose nodes share a folder, and whose daemons have small disks."""
 
-    def __init__(self, count: int, quorum_device: str | None = None) -> None:
+    def __init__(self, count: int, quorum_device: str | None = None,
+                 has_watchdog: bool = False) -> None:
+        self.has_watchdog = has_watchdog
+        self.has_witness = has_watchdog and count == 2
         self.quorum_device = quorum_device
         self.in_standby: set[str] = set()  # Nodes that the operator still has to put online.
         self.folder = tempfile.mkdtemp(prefix="muster-chaos.")
         device = [f"--quorum-device={quorum_device}"] if quorum_device else []
+        if has_watchdog:
+            device += ["--witness" if self.has_witness else "--watchdog", "--no-arm"]
         super().__init__(count, "--share", self.folder, *device, trace=False)
 
     def __enter__(self) -> "Cluster":
@@ -85,7 +91,12 @@ class Cluster(Lab):
         for name in self.nodes:
             self.wait(lambda n=name: not self.pids(n, "musterd"), "the first daemon ends")
         for name in self.nodes:
+            if self.has_watchdog:
+                self.ask("restart-guard", name)
             self.start_daemon(name)
+        if self.has_watchdog:
+            self.wait_online()
+            arming.arm(self.ask("status")["options"])
         return self
 
     def down(self) -> None:

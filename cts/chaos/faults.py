@@ -198,7 +198,7 @@ class Faults:
         self.cluster.stop_daemon(node)
         return {node}, lambda: self.cluster.start_daemon(node)
 
-    def freeze(self, node: str, process: str | None) -> Broken:
+    def freeze(self, node: str, process: str | None) -> Mendable:
         """As 'muster-lab freeze', which fails when a process ends meanwhile."""
         pids = self.cluster.pids(node, process)
 

@@ -37,6 +37,9 @@ class Chaos(unittest.TestCase):
         self.play("--nodes", "2", "--quorum-device", "--script",
                   "qnetd-cut + qdevice-crash node2 for 3; cut node1 for 4")
 
+    def test_without_a_fence_device(self):
+        self.play("--watchdog", "--script", "freeze-node node1 + kill-guard node2 for 5")
+
 
 if __name__ == "__main__":
     run_tests()

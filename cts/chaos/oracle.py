@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Decides whether the rules of self-fencing required a reset.
+
+It knows the faults, the lab's events and Corosync's logs, and asks Muster nothing. The
+reset of a node is required only by one of these rules:
+
+  lease     for the whole outage before the reset, the node reached no majority of voters
+  lost      in this boot it dropped out of a Corosync membership that had quorum without it
+  failed    a fault made it unclean in another way, such as a stop that hangs
+
+No rule applies to a node that is protected: it is empty, or all nodes shut down in order.
+"""
+
+import dataclasses
+import math
+import re
+import time
+
+from cluster import Cluster
+
+# The default for the lab's token timeout.
+OUTAGE_S = 3.0
+# Between a request to the lab, or a signal, and its effect.
+SLACK_S = 0.3
+# From the start of a guard until it grants: 0.5 s by the protocol, the rest for the launch.
+STARTING_S = 1.5
+STEP_S = 0.05
+WITNESS = "witness"
+
+
+@dataclasses.dataclass
+class Gap:
+    """A time in which 'node' exchanges nothing with 'peers'."""
+
+    node: str
+    peers: set[str]
+    start: float
+    end: float = math.inf
+
+    def separates(self, one: str, other: str, at: float) -> bool:
+        return self.start <= at <= self.end and (
+            (one == self.node and other in self.peers)
+            or (other == self.node and one in self.peers))
+
+
+class Oracle:
+    """One for a run."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.weights = dict.fromkeys(cluster.nodes, 2)
+        if cluster.has_witness:
+            self.weights[WITNESS] = 1
+        else:
+            self.weights[cluster.nodes[0]] += 1
+        self.begun = time.monotonic()
+        self.gaps: list[Gap] = []
+        self.failed: dict[str, str] = {}
+        self.protected: dict[str, str] = {}
+        self.orderly: set[str] = set()
+        self.judged_count = 0
+
+    def begin_round(self) -> None:
+        self.begun = time.monotonic()
+        self.gaps, self.failed, self.protected, self.orderly = [], {}, {}, set()
+
+    def open_gap(self, node: str, peers: set[str] | None = None) -> Gap:
+        """For a fault that the lab does not record. It ends at the latest with the boot."""
+        self.gaps.append(Gap(node, peers or set(self.weights), time.monotonic()))
+        return self.gaps[-1]
+
+    def judge(self) -> list[tuple[bool, str]]:
+        """Return for each new reset whether it was required, and why."""
+        resets = self.cluster.events("reset")
+        fresh, self.judged_count = resets[self.judged_count:], len(resets)
+        verdicts = []
+        for reset in fresh:
+            node = reset["node"]
+            rule = None if node in self.protected else self.find_rule(node, reset["at"])
+            why = rule or self.protected.get(node, "no rule requires it")
+            verdicts.append((bool(rule), f"{node} was reset ({reset['cause']})"
+                             f" {reset['at'] - self.begun:.1f} s into the round: {why}"))
+        return verdicts
+
+    def find_rule(self, node: str, at: float) -> str | None:
+        gaps = self.list_gaps()
+        steps = round((OUTAGE_S - 2 * SLACK_S) / STEP_S)
+        if not any(self.has_majority(gaps, node, at - SLACK_S - step * STEP_S)
+                   for step in range(steps + 1)):
+            return "lease"
+        if node not in self.orderly and self.was_lost(node, at):
+            return "lost"
+        return f"failed ({self.failed[node]})" if node in self.failed else None
+
+    def has_majority(self, gaps: list[Gap], node: str, at: float) -> bool:
+        reached = sum(weight for voter, weight in self.weights.items()
+                      if not any(gap.separates(node, voter, at) for gap in gaps))
+        return 2 * reached > sum(self.weights.values())
+
+    def list_gaps(self) -> list[Gap]:
+        events = self.cluster.events(since=self.begun)
+
+        def find_next(node: str, after: float, *kinds: str) -> float:
+            return min((event["monotonic"] for event in events if event["what"] in kinds
+                        and event["node"] == node and event["monotonic"] >= after),
+                       default=math.inf)
+        gaps = [dataclasses.replace(gap, end=min(gap.end, find_next(gap.node, gap.start, "off")))
+                for gap in self.gaps]
+        for event in events:
+            node, what, start = event.get("node"), event["what"], event["monotonic"]
+            if what == "isolate":
+                end = find_next(node, start, "rejoin")
+            elif what in ("power-off", "off", "reset"):
+                start = event.get("at", start)
+                end = find_next(node, start, "ready") + STARTING_S
+            elif what == "stop-guard":
+                end = find_next(node, start, "start-guard", "ready") + STARTING_S
+            elif what in ("kill-guard", "restart-guard"):
+                end = start + STARTING_S
+            else:
+                continue
+            gaps.append(Gap(node, set(self.weights), start, end))
+        return gaps
+
+    def was_lost(self, node: str, at: float) -> bool:
+        booted = max(event["monotonic"] for event in self.cluster.events("boot")
+                     if event["node"] == node and event["monotonic"] < at)
+        count = len(self.cluster.nodes)
+        for observer in set(self.cluster.nodes) - {node}:
+            was_member = False
+            for when, members in self.read_memberships(observer):
+                if not booted < when < at:
+                    continue
+                if node in members:
+                    was_member = True
+                elif was_member and when > self.begun and (2 * len(members) > count or count == 2):
+                    return True
+        return False
+
+    def read_memberships(self, observer: str) -> list[tuple[float, set[str]]]:
+        """Return the memberships that Corosync has logged, with monotonic times."""
+        offset = time.time() - time.monotonic()
+        year = time.localtime().tm_year
+        return [(time.mktime(time.strptime(f"{year} {stamp}", "%Y %b %d %H:%M:%S"))
+                 + int(millis) / 1000 - offset, {f"node{number}" for number in members.split()})
+                for stamp, millis, members in re.findall(
+                    r"^(\w+ +\d+ [\d:]+)\.(\d+) .*\[QUORUM\] Members\[\d+\]: ([\d ]+)$",
+                    self.cluster.log(observer, "corosync/corosync.log"), re.M)]
