@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The units and packages of muster-guard and muster-witness, on two machines that boot systemd.
 
-The service runs on the first. The second also has the witness, with an address and a port of its own."""
+The service runs on the first. The second also has the witness, with its own address and port.
+"""
 
 import os
 import shutil
@@ -52,8 +53,8 @@ class Units(unittest.TestCase):
         packages, authkey = packages_get(type(self)), os.urandom(128).hex()
         self.machine, self.device = self.boot(packages, authkey)
         self.other, self.other_device = self.boot(packages, authkey)
-        subprocess.run(["ip", "link", "add", "ring", "netns", str(self.machine.init), "type", "veth",
-                        "peer", "name", "ring", "netns", str(self.other.init)], check=True)
+        subprocess.run(["ip", "link", "add", "ring", "netns", str(self.machine.init), "type",
+                        "veth", "peer", "name", "ring", "netns", str(self.other.init)], check=True)
         self.other.run(f"{DPKG} -i /muster-witness.deb && systemctl is-active muster-witness")
         self.other.run("ip address add 192.0.2.9/32 dev lo")
         with ThreadPoolExecutor() as pool:

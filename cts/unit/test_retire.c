@@ -57,6 +57,7 @@ END_TEST
 START_TEST(an_empty_directory_is_left_alone)
 {
     mu_stage_make_folder(&stage, "lost+found");
+    mu_stage_write(&stage, MU_RETIRE_GUARD_NOTES, "refused=/dev/watchdog", 0600);
     ck_assert_int_eq(mu_retire_state(stage.folder, path, NULL), 0);
     ck_assert_str_eq(path, "");
     ck_assert(!has(stage.folder, "retired"));

@@ -114,12 +114,18 @@ static int
 options_read(struct options *options, int argc, char **argv)
 {
     static const struct option known[] = {
-        {"status", no_argument, NULL, STATUS},       {"probe", no_argument, NULL, PROBE},
-        {"test", no_argument, NULL, TEST},           {"witness", no_argument, NULL, WITNESS},
-        {"config", required_argument, NULL, CONFIG}, {"watchdog", required_argument, NULL, WATCHDOG},
-        {"port", required_argument, NULL, PORT},     {"keys", required_argument, NULL, KEYS},
-        {"state", required_argument, NULL, STATE},   {"version", no_argument, NULL, VERSION},
-        {"help", no_argument, NULL, HELP},           {NULL, 0, NULL, 0},
+        {"status", no_argument, NULL, STATUS},
+        {"probe", no_argument, NULL, PROBE},
+        {"test", no_argument, NULL, TEST},
+        {"witness", no_argument, NULL, WITNESS},
+        {"config", required_argument, NULL, CONFIG},
+        {"watchdog", required_argument, NULL, WATCHDOG},
+        {"port", required_argument, NULL, PORT},
+        {"keys", required_argument, NULL, KEYS},
+        {"state", required_argument, NULL, STATE},
+        {"version", no_argument, NULL, VERSION},
+        {"help", no_argument, NULL, HELP},
+        {NULL, 0, NULL, 0},
     };
     int status = -1;
 

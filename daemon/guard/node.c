@@ -158,8 +158,9 @@ step_due(const struct mu_guardd_node *node)
 static void
 turn_run(struct mu_guardd_node *node)
 {
-    struct pollfd fds[FDS_COUNT] = {[UDP_FD] = {.fd = node->udp.fd, .events = POLLIN},
-                                    [DISKS_FD] = {.fd = mu_disks_fd(node->disks), .events = POLLIN}};
+    struct pollfd fds[FDS_COUNT] = {
+        [UDP_FD] = {.fd = node->udp.fd, .events = POLLIN},
+        [DISKS_FD] = {.fd = mu_disks_fd(node->disks), .events = POLLIN}};
     struct mu_instant due = mu_instant_min(node->watchdog.stuck_due, node->notes.test_due);
 
     mu_guardd_server_list(&node->server, node->has_report, fds + SERVER_FD);
@@ -238,7 +239,8 @@ node_open(struct mu_guardd_node *node, const struct mu_settings *settings,
     mu_guardd_file_init(&node->record, settings->state_folder, MU_GUARD_RECORD);
     error = mu_guardd_file_read(&node->record);
     if (error) {
-        mu_guardd_log(MU_TRACE_ERROR, "cannot read \"%s\": %s", node->record.path, strerror(-error));
+        mu_guardd_log(MU_TRACE_ERROR, "cannot read \"%s\": %s", node->record.path,
+                      strerror(-error));
     }
     mu_arena_init(&node->scratch, SCRATCH_SIZE_MAX);
     node->disks = mu_disks_new();

@@ -48,7 +48,8 @@ mu_guardd_node_publish(struct mu_guardd_node *node)
     }
     bytes = report_make(node);
     node->has_report = client >= 0 && !mu_guardd_server_send(&node->server, client, bytes);
-    status = mu_text_make(&node->scratch, "STATUS=%s%s%s", mu_guardd_client_state_name(report->state),
+    status = mu_text_make(&node->scratch, "STATUS=%s%s%s",
+                          mu_guardd_client_state_name(report->state),
                           report->problem[0] != '\0' ? ": " : "",
                           mu_text_clean(&node->scratch, report->problem, MU_TEXT_LINE));
     status_id = mu_digest_of(status, strlen(status)).low;
@@ -128,7 +129,8 @@ record_check(struct mu_guardd_node *node)
         node->is_restoring = true;
         return;
     }
-    mu_guardd_log(MU_TRACE_INFO, "the record \"%s\" was removed; starting without it", record->path);
+    mu_guardd_log(MU_TRACE_INFO, "the record \"%s\" was removed; starting without it",
+                  record->path);
     record->content.size = 0;
     mu_guardd_node_boot(node, record->content);
 }

@@ -15,6 +15,10 @@ enum {
     PATIENCE_MS = 5000,
 };
 
+#define REMEDY                                                                                     \
+    "repair it and repeat \"muster fence check --watchdog\", or set another \"watchdog\" in "      \
+    "muster.conf"
+
 #define FIELD(name)                                                                                \
     {#name "=", offsetof(struct mu_guardd_notes, name), sizeof(((struct mu_guardd_notes *)0)->name)}
 
@@ -164,7 +168,8 @@ mu_guardd_notes_begin(struct mu_guardd_notes *notes, const char *boot_id)
     } else if (notes->was_watched) {
         mu_guardd_log(MU_TRACE_WARNING,
                       "the previous boot ended without warning while this node ran resources: by a "
-                      "power failure, a fence device, a kernel crash, or the watchdog after a hang");
+                      "power failure, a fence device, a kernel crash, or the watchdog after a "
+                      "hang");
     }
     test_conclude(notes, has_rebooted);
 }
@@ -236,11 +241,7 @@ bool
 mu_guardd_notes_admit(const char *refused, struct mu_guardd_device *device)
 {
     return strcmp(device->name, refused) != 0 ||
-           mu_guardd_device_fail(device,
-                                 "watchdog %s has failed its test; repair it and repeat \"muster "
-                                 "fence check --watchdog\", or set another \"watchdog\" in "
-                                 "muster.conf",
-                                 device->name);
+           mu_guardd_device_fail(device, "watchdog %s has failed its test; " REMEDY, device->name);
 }
 
 const char *
@@ -259,7 +260,7 @@ mu_guardd_notes_continue(struct mu_guardd_notes *notes, struct mu_instant now)
 
         test_set(notes, is_over ? NEVER : RUNNING, elapsed_ms);
         notes->test_due = is_over ? MU_INSTANT_NEVER : mu_instant_after(now, PROGRESS_MS);
-        fault = is_over ? "the watchdog has not reset this node in its test" : NULL;
+        fault = is_over ? "the watchdog has not reset this node in its test; " REMEDY : NULL;
     }
     if (notes->is_dirty && !notes->file.worker.is_busy) {
         notes_write(notes);

@@ -57,7 +57,8 @@ void mu_guardd_server_accept(struct mu_guardd_server *server);
 
 /* Returns 1 with a packet that is borrowed until the next call, 0 if none waits, or -1 at the
  * end of the connection. */
-int mu_guardd_server_receive(struct mu_guardd_server *server, int client, struct mu_span *ret_bytes);
+int mu_guardd_server_receive(struct mu_guardd_server *server, int client,
+                             struct mu_span *ret_bytes);
 
 /* Returns the client that has 'role', or -1. */
 int mu_guardd_server_find(const struct mu_guardd_server *server, enum mu_guardd_role role);

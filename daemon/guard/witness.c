@@ -118,7 +118,8 @@ key_serve(struct witness *witness, struct mu_digest key, const char *name)
     (void)mu_text_format(cluster->name, sizeof(cluster->name), "%s", name);
     error = mu_guardd_file_read(&cluster->record);
     if (error) {
-        mu_guardd_log(MU_TRACE_ERROR, "cannot read \"%s\": %s; the nodes announce their leases again",
+        mu_guardd_log(MU_TRACE_ERROR,
+                      "cannot read \"%s\": %s; the nodes announce their leases again",
                       cluster->record.path, strerror(-error));
     }
     mu_guardd_log(MU_TRACE_INFO, "serving key \"%s\" on UDP port %u", name, witness->options->port);
@@ -149,7 +150,8 @@ keys_follow(struct witness *witness)
     }
     (void)mu_text_format(status, sizeof(status), "STATUS=keys: %u", keys->count);
     mu_guardd_systemd_notify(status);
-    witness->scan_allowed = mu_instant_after(mu_guardd_process_now(&witness->process), SCAN_PAUSE_MS);
+    witness->scan_allowed =
+        mu_instant_after(mu_guardd_process_now(&witness->process), SCAN_PAUSE_MS);
 }
 
 static struct cluster *
@@ -260,8 +262,9 @@ state_lock(const char *directory)
     (void)mkdir(directory, 0700);
     fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || access(directory, W_OK) < 0) {
-        mu_log(MU_TRACE_ERROR, "cannot use state directory \"%s\": %s; specify another with --state",
-               directory, strerror(errno));
+        mu_log(MU_TRACE_ERROR,
+               "cannot use state directory \"%s\": %s; specify another with --state", directory,
+               strerror(errno));
         return MU_GUARDD_EXIT_FAILED;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
@@ -292,7 +295,8 @@ mu_guardd_witness_run(const struct mu_guardd_witness_options *options)
                options->port, strerror(-error));
         return MU_GUARDD_EXIT_FAILED;
     }
-    witness.stranger.key = (struct mu_digest){mu_guardd_process_random(), mu_guardd_process_random()};
+    witness.stranger.key =
+        (struct mu_digest){mu_guardd_process_random(), mu_guardd_process_random()};
     cluster_boot(&witness, &witness.stranger);
     keys_follow(&witness);
     mu_guardd_systemd_ready();

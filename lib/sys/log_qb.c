@@ -33,8 +33,7 @@ mu_log_init(const struct mu_log_config *config)
     mu_log_open(config, secrets_mask);
     qb_log_init(config->name, LOG_DAEMON, LOG_EMERG);
     (void)qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
-    qb_target =
-        qb_log_custom_open(on_qb_line, NULL, NULL, (void *)(uintptr_t)1);
+    qb_target = qb_log_custom_open(on_qb_line, NULL, NULL, &qb_target);
     if (qb_target >= 0) {
         (void)qb_log_filter_ctl(qb_target, QB_LOG_FILTER_ADD,
                                 QB_LOG_FILTER_FILE, "*", LOG_WARNING);
