@@ -113,7 +113,7 @@ struct mu_api {
  * one that is there. */
 const struct mu_sight *mu_api_sight_look(struct mu_api *api);
 
-/* What the core knows now; the plan in it may be an older one. */
+/* What the core knows now. It has a plan only if one was made for the present state. */
 const struct mu_sight *mu_api_sight_facts(struct mu_api *api);
 
 /* Brings the verdict up to date for the next request, if the cluster is idle. */

@@ -6,6 +6,26 @@
 #include "model/override.h"
 #include "node/core.h"
 
+static void
+plan_drop(struct mu_api *api)
+{
+    api->has_plan = false;
+    api->sight.plan = NULL;
+    api->sight.snapshot = NULL;
+}
+
+/* The snapshot and the plan borrow from the state, so any change of it invalidates them. */
+static bool
+is_plan_of_state(const struct mu_api *api)
+{
+    const struct mu_state *state = api->sight.state;
+
+    return api->has_plan && state && api->seen_state == state &&
+           state->position == api->seen_position &&
+           state->compactions_count == api->seen_compactions &&
+           state->config == api->sight.snapshot->config;
+}
+
 const struct mu_sight *
 mu_api_sight_facts(struct mu_api *api)
 {
@@ -31,6 +51,9 @@ mu_api_sight_facts(struct mu_api *api)
     sight->outlook = host->outlook ? host->outlook(host->context) : NULL;
     sight->readings =
         host->readings ? host->readings(host->context) : (struct mu_readings){0};
+    if (!is_plan_of_state(api)) {
+        plan_drop(api);
+    }
     return sight;
 }
 
@@ -49,9 +72,7 @@ const struct mu_sight *
 mu_api_sight_glance(struct mu_api *api)
 {
     (void)mu_api_sight_facts(api);
-    api->has_plan = false;
-    api->sight.plan = NULL;
-    api->sight.snapshot = NULL;
+    plan_drop(api);
     mu_arena_done(&api->arena);
     return &api->sight;
 }
@@ -63,18 +84,13 @@ mu_api_sight_look(struct mu_api *api)
     struct mu_sight *sight = &api->sight;
 
     (void)mu_api_sight_facts(api);
-    if (api->has_plan && sight->state && api->seen_state == sight->state &&
-        sight->state->position == api->seen_position &&
-        sight->state->compactions_count == api->seen_compactions &&
-        sight->state->config == sight->snapshot->config &&
-        sight->is_quorate == api->seen_quorate &&
+    if (api->has_plan && sight->is_quorate == api->seen_quorate &&
         sight->wall_ms < sight->plan->next_change_ms &&
         sight->wall_ms >= sight->snapshot->now_ms) {
         return sight;
     }
     mu_arena_reset(&api->arena);
-    api->has_plan = false;
-    sight->plan = NULL;
+    plan_drop(api);
     sight->snapshot =
         sight->state ? mu_core_make_snapshot(core, &api->arena, sight->wall_ms)
                      : NULL;
