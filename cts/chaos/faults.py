@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 
-from cluster import AGENT, Cluster, LabError
+from cluster import AGENT, Cluster, LabError, kernel
 from writer import Writer
 
 # The nodes that may lose their services, and what mends it.
@@ -201,9 +201,10 @@ class Faults:
     def freeze(self, node: str, process: str | None) -> Mendable:
         """As 'muster-lab freeze', which fails when a process ends meanwhile."""
         pids = self.cluster.pids(node, process)
+        waiting = kernel.entered_by(pids).values()
 
         def heal() -> None:
-            for pid in pids:
+            for pid in [*pids, *waiting]:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGCONT)
         for pid in pids:

@@ -470,11 +470,15 @@ class Devices(LabTest):
         self.assertEqual(self.ask(self.connect("node1"), "get"), ["error busy"])
         self.assertEqual(self.ask(first, "timeout 1", "get", "timeout 0"),
                          ["ok 1", "ok 1", "error invalid command"])
+        command, environment = self.lab.command_in("node1", ["sleep", "1000"])
+        entered = subprocess.Popen(command, env=environment)
+        self.lab.wait(lambda: self.lab.processes("node1", "^sleep 1000"), "a command runs")
         self.lab.freeze("node1")
         self.ask(first, "feed")
         first.close()
         reset = self.wait_reset("node1", since)
         self.assertEqual(reset["cause"], "timeout")
+        self.assertEqual(entered.wait(DEADLINE_S), -signal.SIGKILL)
         self.assertGreaterEqual(reset["at"], reset["due"])
         self.assertEqual(self.lab.shell("node1", "stat -c %t:%T /proc/sysrq-trigger"
                                         " 2>/dev/null || echo 1:3"), "1:3\n")

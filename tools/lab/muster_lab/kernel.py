@@ -169,6 +169,22 @@ def pids_in(namespace):
             if name.isdigit() and pid_namespace(name) == namespace]
 
 
+def entered_by(pids):
+    """{pid: the nsenter outside that waits for it}. nsenter stops when its child
+    does, and a namespace cannot end before nsenter has reaped that child."""
+    parents = {pid: process_parent(pid) for pid in pids}
+    return {pid: parent for pid, parent in parents.items() if parent not in parents
+            and read_text(f"/proc/{parent}/comm") == "nsenter\n"}
+
+
+def send_signal(pids, number):
+    for pid in pids:
+        try:
+            os.kill(pid, number)
+        except ProcessLookupError:
+            pass
+
+
 def read_text(path):
     try:
         with open(path, encoding="utf-8", errors="replace") as file:

@@ -189,7 +189,10 @@ class Machines:
         node.off_waiters.append(then)
         if not node.is_isolated and not node.is_paused:
             kernel.close_port(node.port)
+        frozen = kernel.pids_in(node.namespace) if node.is_frozen else []
+        waiting = kernel.entered_by(frozen).values()
         os.kill(node.pid, signal.SIGKILL)
+        kernel.send_signal(waiting, signal.SIGCONT)
         self.journal.log("power-off", node=node.name, cause=cause)
 
     def reap(self):
@@ -284,6 +287,9 @@ class Machines:
         if not found:
             raise LabError(f'process "{process}" not found on'
                            f' node "{node.name}"')
+        if not is_frozen:
+            waiting = kernel.entered_by(kernel.pids_in(node.namespace)).values()
+            kernel.send_signal(waiting, signal.SIGCONT)
         node.is_frozen = is_frozen
         self.journal.log("freeze" if is_frozen else "thaw", node=node.name,
                          process=process)

@@ -30,12 +30,15 @@ class ResetLine:
             cause = stand_in.serve()
             pids = kernel.pids_in(os.readlink(f"/proc/self/fd/{namespace}"))
             # Stopping is silent and immediate; closing a port can wait for a kernel lock.
-            send_signal(pids, signal.SIGSTOP)
+            entered = kernel.entered_by(pids)
+            kernel.send_signal(set(pids) - entered.keys(), signal.SIGSTOP)
+            kernel.send_signal(entered, signal.SIGKILL)
             other.send(json.dumps({"cause": cause, "at": time.monotonic(),
                                    "due": stand_in.due}).encode())
             with contextlib.suppress(OSError):  # An isolated node's port is on no bridge.
                 kernel.close_port(port)
-            send_signal(pids, signal.SIGKILL)
+            kernel.send_signal(pids, signal.SIGKILL)
+            kernel.send_signal(entered.values(), signal.SIGCONT)
 
         self.pid = kernel.fork_helper("lab:watchdog", serve,
                                       server.fileno(), other.fileno(), namespace)
@@ -57,9 +60,3 @@ class ResetLine:
                 with contextlib.suppress(OSError, ValueError):
                     return dict(json.loads(self.control.recv(4096, socket.MSG_DONTWAIT)))
         return None
-
-
-def send_signal(pids: list[int], number: int) -> None:
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
