@@ -612,7 +612,7 @@ END_TEST
 
 START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
 {
-    const struct mu_alert_hazard witness = {"witness", "the witness grants no lease", true};
+    struct mu_alert_hazard witness = {"witness", "it is starting", true};
     const struct mu_alert_stand bad = {.hazards = &witness, .hazards_count = 1};
 
     incident_setup(OURS, "timeout", "30s");
@@ -622,8 +622,10 @@ START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
         ck_assert_uint_eq(after(1, &idle_stand), 0);
     }
     ck_assert_uint_eq(after(GATHER_MS, &bad), 0);
+    witness.text = "wrong key";
     ck_assert_uint_eq(after(GATHER_MS, &bad), 1);
     assert_report("hazard:witness", "begin", "warning");
+    ck_assert_str_eq(told(0, "CRM_alert_summary"), "wrong key");
     ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
     ck_assert_str_eq(told(0, "CRM_alert_phase"), "end");

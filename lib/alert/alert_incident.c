@@ -316,6 +316,25 @@ raise_down(struct update *update, const struct mu_alert_down *down, uint32_t cou
     }
 }
 
+/* The cause of a slow hazard can change before it is reported; the report has the newest. */
+static void
+raise_hazard(struct update *update, const struct mu_alert_hazard *hazard)
+{
+    const struct mu_pair fact = {"desc", hazard->text};
+
+    raise_plain(update, hazard->must_last ? MU_ALERT_FAULT_SLOW_HAZARD : MU_ALERT_FAULT_HAZARD,
+                hazard->id, hazard->text);
+    for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
+        struct mu_alert_fault *one = &update->incidents->faults[i];
+
+        if (one->type == MU_ALERT_FAULT_SLOW_HAZARD && !*one->summary &&
+            strcmp(one->subject, hazard->id) == 0 && strcmp(one->text, hazard->text) != 0) {
+            describe(update, one, hazard->text,
+                     (struct mu_alert_event){.facts = &fact, .facts_count = 1});
+        }
+    }
+}
+
 static void
 find_services(struct update *update)
 {
@@ -335,10 +354,7 @@ find_services(struct update *update)
     raise_down(update, stand->down, stand->down_count);
     raise_down(update, stand->retried, stand->retried_count);
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        raise_plain(update,
-                    stand->hazards[i].must_last ? MU_ALERT_FAULT_SLOW_HAZARD
-                                                : MU_ALERT_FAULT_HAZARD,
-                    stand->hazards[i].id, stand->hazards[i].text);
+        raise_hazard(update, &stand->hazards[i]);
     }
 }
 

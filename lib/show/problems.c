@@ -533,9 +533,9 @@ add_fencing(struct report *report)
                 .what = "fencing",
                 .node = target,
                 .text = mu_text_make(
-                    report->arena, "fencing (%s) of %s failed%s%s: %s",
+                    report->arena, "fencing (%s) of %s %s%s: %s",
                     one->action, target,
-                    is_by_lease ? " by lease" : *one->device ? " with device " : "",
+                    is_by_lease ? "by lease failed" : *one->device ? "failed with device " : "failed",
                     is_by_lease ? "" : one->device, one->reason),
                 .next = fencing_next(report, one, is_entry),
                 /* The problem of an unclean node has this command already. */

@@ -92,7 +92,7 @@ mu_self_fencing_text_means(const json_t *fencing, struct mu_arena *arena)
     const char *device = mu_field_text(fencing, "device");
 
     if (mu_field_is_true(fencing, "by_lease")) {
-        return " by lease";
+        return mu_field_is(fencing, "state", "retrying") ? "" : " by lease";
     }
     if (!device) {
         return "";

@@ -15,7 +15,8 @@ const char *mu_self_fencing_text_count(const json_t *status, struct mu_arena *ar
 const char *mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena);
 
 /* Returns "by lease", "with device ID" or the confirmation of a user for an entry of the
- * fencing history, with a separator in front; or an empty string. */
+ * fencing history, with a separator in front. Empty without a device, and for a lease step that
+ * has failed. */
 const char *mu_self_fencing_text_means(const json_t *fencing, struct mu_arena *arena);
 
 #endif /* MU_TOOLS_COMMON_SELF_FENCING_TEXT_H */
