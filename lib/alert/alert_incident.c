@@ -824,7 +824,8 @@ has_lasted(const struct mu_alert_incidents *incidents, const char *id, struct mu
         const struct mu_alert_fault *one = &incidents->faults[i];
 
         if (one->type == MU_ALERT_FAULT_SLOW_HAZARD && strcmp(one->subject, id) == 0) {
-            return *one->incident || mu_instant_is_due(mu_instant_after(one->since, GATHER_MS), now);
+            return *one->incident ||
+                   mu_instant_is_due(mu_instant_after(one->since, GATHER_MS), now);
         }
     }
     return false;

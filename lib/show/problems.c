@@ -535,7 +535,9 @@ add_fencing(struct report *report)
                 .text = mu_text_make(
                     report->arena, "fencing (%s) of %s %s%s: %s",
                     one->action, target,
-                    is_by_lease ? "by lease failed" : *one->device ? "failed with device " : "failed",
+                    is_by_lease    ? "by lease failed"
+                    : *one->device ? "failed with device "
+                                   : "failed",
                     is_by_lease ? "" : one->device, one->reason),
                 .next = fencing_next(report, one, is_entry),
                 /* The problem of an unclean node has this command already. */
@@ -1235,7 +1237,8 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
 
     for (uint32_t i = 0; i < list.count; i++) {
         const struct mu_hazard *one = &list.items[i];
-        const char *id = mu_text_make(report->arena, "%s %s", one->what, one->node ? one->node : "");
+        const char *id =
+            mu_text_make(report->arena, "%s %s", one->what, one->node ? one->node : "");
 
         if (!one->is_of_lease) {
             hazards[stand->hazards_count++] = (struct mu_alert_hazard){id, one->text, false};

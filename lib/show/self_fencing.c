@@ -29,7 +29,9 @@ arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences
     const char *cause = NULL;
 
     for (uint32_t i = 0; i < missing.count; i++) {
-        cause = strcmp(missing.items[i].title, arbiter->title) == 0 ? missing.items[i].cause : cause;
+        if (strcmp(missing.items[i].title, arbiter->title) == 0) {
+            cause = missing.items[i].cause;
+        }
     }
     return json_pack("{s:s?, s:o, s:s?}", arbiter->is_witness ? "address" : "path",
                      clean(arbiter->address, arena), "granting",
@@ -173,9 +175,10 @@ mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target
             continue;
         }
         wait_ms = mu_leases_get_times(leases, i).failover_ms;
-        return wait_ms == 0 ? "the expiry of its lease"
-                            : mu_text_make(arena, "the expiry of its lease, %s after its last grant",
-                                           mu_seconds_format(arena, wait_ms));
+        return wait_ms == 0
+                   ? "the expiry of its lease"
+                   : mu_text_make(arena, "the expiry of its lease, %s after its last grant",
+                                  mu_seconds_format(arena, wait_ms));
     }
     return NULL;
 }

@@ -17,13 +17,15 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *fi
     bool is_fenceable = mu_fenceable_test(&means, node, findings->arena);
 
     if (status->state == MU_LEASE_LAPSED) {
-        mu_finding_add(findings, MU_RISK_HIGH, name, "run \"journalctl -u muster-guard\" on the node",
+        mu_finding_add(findings, MU_RISK_HIGH, name,
+                       "run \"journalctl -u muster-guard\" on the node",
                        "the node has no lease and cannot start resources: %s", status->problem);
     } else if (fault && !mu_leases_is_alone(leases, node)) {
         mu_finding_add(findings, is_fenceable ? MU_RISK_MEDIUM : MU_RISK_HIGH, name,
                        is_fenceable
                            ? "until the cause is fixed, only a fence device can fence the node"
-                           : "until the cause is fixed, its resources are not recovered if it fails",
+                           : "until the cause is fixed, its resources are not recovered if it "
+                             "fails",
                        "the node cannot be fenced by lease: %s", fault);
     }
 }

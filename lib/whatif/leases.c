@@ -364,7 +364,8 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
         }
     }
     if (names.data) {
-        absence->text = mu_text_make(arena, "grants no lease to %s: %s", names.data, absence->cause);
+        absence->text =
+            mu_text_make(arena, "grants no lease to %s: %s", names.data, absence->cause);
     }
     return names.data != NULL;
 }
