@@ -23,6 +23,7 @@ static struct mu_guard_disk_result disks[MU_GUARD_DISKS_MAX];
 static struct outside {
     int64_t now_ms;
     struct mu_span record;
+    const struct mu_guard_memory *memory;
     struct mu_guard_packet reply;
     size_t reply_size; /* 0: there was no reply. */
     int64_t timeout_ms;
@@ -55,6 +56,8 @@ perform(const struct mu_guard_effect *effect, struct mu_guard_event *ret_answer)
         outside.record = (struct mu_span){
             mu_arena_copy(&arena, effect->record.data, effect->record.size), effect->record.size};
         ret_answer->type = MU_GUARD_EVENT_STORED;
+    } else if (effect->type == MU_GUARD_EFFECT_REMEMBER) {
+        outside.memory = mu_arena_copy(&arena, &effect->memory, sizeof(effect->memory));
     } else if (effect->type == MU_GUARD_EFFECT_OPEN) {
         ret_answer->type = MU_GUARD_EVENT_WATCHDOG;
         ret_answer->watchdog.timeout_ms = outside.timeout_ms = effect->open.timeout_ms;
@@ -121,7 +124,9 @@ boot(void)
     guard = mu_guard_new();
     step((struct mu_guard_event){
         .type = MU_GUARD_EVENT_BOOT,
-        .boot = {.session = (uint64_t)outside.now_ms, .record = outside.record}});
+        .boot = {.session = (uint64_t)outside.now_ms,
+                 .record = outside.record,
+                 .memory = outside.memory}});
 }
 
 static void
@@ -313,6 +318,19 @@ START_TEST(a_pill_for_an_earlier_boot_is_cleared_unless_the_start_must_be_clean)
 }
 END_TEST
 
+START_TEST(a_restart_neither_obeys_nor_clears_a_pill_for_an_earlier_boot)
+{
+    disks[0].pill = MU_GUARD_PILL_RESET;
+    order.is_start_clean = true;
+    arm();
+    boot();
+    arm();
+    ck_assert(!outside.is_reset);
+    ck_assert_int_eq(disks[0].pill, MU_GUARD_PILL_RESET);
+    ck_assert_uint_eq(report.lease_id, 0);
+}
+END_TEST
+
 START_TEST(the_header_of_a_disk_overrides_only_the_default_outage)
 {
     disks[0].watchdog_ms = 15000;
@@ -393,6 +411,7 @@ main(void)
     tcase_add_loop_test(tcase, the_messages_test_and_exit_reset_nothing, 0, 2);
     tcase_add_loop_test(tcase, a_pill_for_an_earlier_boot_is_cleared_unless_the_start_must_be_clean,
                         0, 2);
+    tcase_add_test(tcase, a_restart_neither_obeys_nor_clears_a_pill_for_an_earlier_boot);
     tcase_add_loop_test(tcase, the_header_of_a_disk_overrides_only_the_default_outage, 0, 2);
     tcase_add_test(tcase, one_disk_under_two_paths_counts_once);
     tcase_add_test(tcase, only_an_empty_node_tests_its_watchdog);

@@ -232,4 +232,8 @@ mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result 
     }
     beats_take(guard, disk, result);
     mailbox_take(guard, index, result);
+    if (guard->was_start_refused != mu_guard_disks_refuse_start(guard)) {
+        guard->was_start_refused = !guard->was_start_refused;
+        (void)mu_guard_record_touch(guard);
+    }
 }

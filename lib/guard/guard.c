@@ -97,7 +97,7 @@ boot(struct mu_guard *guard, const struct mu_guard_boot *event)
     if (event->memory) {
         guard->memory = guard->remembered = *event->memory;
         for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
-            guard->disks[i].is_known = true;
+            guard->disks[i].is_known = !guard->was_start_refused;
         }
     } else {
         guard->memory.lease_id = event->session;

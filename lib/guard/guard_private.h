@@ -203,6 +203,7 @@ struct mu_guard {
     struct mu_guard_device device;
     struct mu_guard_holder holder;
     uint64_t disk_requests_count;
+    bool was_start_refused; /* In the record; a restart must not make an old pill a new one. */
     uint32_t ops_count;
 
     /* These are large, and mostly unused. */

@@ -59,6 +59,7 @@ visit_own(struct mu_archive *archive, struct mu_guard *guard)
     mu_guard_visit_binding(archive, &arming->binding);
     mu_archive_i64(archive, &arming->asked_ms);
     mu_archive_i64(archive, &arming->outage_ms);
+    mu_archive_bool(archive, &guard->was_start_refused);
 }
 
 /* The former process might have granted a lease just before this one started. */
