@@ -35,13 +35,8 @@ find(const json_t *list, const char *key, const char *name)
 static bool
 is_part(const json_t *resources, const json_t *one, const char *name)
 {
-    size_t length = strlen(name);
-
     for (unsigned depth = 0; one && depth < DEPTH_MAX; depth++) {
-        const char *id = text_of(one, "id");
-
-        if (strncmp(id, name, length) == 0 &&
-            (id[length] == '\0' || id[length] == ':')) {
+        if (mu_text_is_instance(text_of(one, "id"), name)) {
             return true;
         }
         one = find(resources, "id", text_of(one, "parent"));

@@ -386,20 +386,11 @@ find_resets(struct update *update)
     }
 }
 
-/* 'instance' is the id of a resource, perhaps with the number of a clone instance. */
-static bool
-is_instance_of(const char *instance, const char *resource)
-{
-    size_t length = strcspn(instance, ":");
-
-    return strncmp(resource, instance, length) == 0 && !resource[length];
-}
-
 static bool
 is_unresolved(const struct mu_alert_stand *stand, const char *resource)
 {
     for (uint32_t i = 0; i < stand->unresolved_count; i++) {
-        if (is_instance_of(resource, stand->unresolved[i])) {
+        if (mu_text_is_instance(resource, stand->unresolved[i])) {
             return true;
         }
     }
@@ -415,7 +406,7 @@ is_down(const struct update *update, const char *resource)
         const struct mu_alert_fault *one = &all->faults[i];
 
         if (one->type == MU_ALERT_FAULT_SERVICE && one->cleared.ms == INT64_MAX &&
-            is_instance_of(resource, one->subject)) {
+            mu_text_is_instance(resource, one->subject)) {
             return true;
         }
     }

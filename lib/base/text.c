@@ -684,3 +684,11 @@ mu_text_buffer_append(struct mu_text_buffer *buffer, const char *text,
     buffer->length += length;
     buffer->data[buffer->length] = '\0';
 }
+
+bool
+mu_text_is_instance(const char *name, const char *id)
+{
+    size_t length = strlen(id);
+
+    return strncmp(name, id, length) == 0 && (name[length] == '\0' || name[length] == ':');
+}

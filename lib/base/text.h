@@ -72,6 +72,9 @@ mu_text_equal_or_null(const char *a, const char *b)
     return a && b ? mu_text_equal(a, b) : a == b;
 }
 
+/* Tells whether 'name' is the resource 'id', or one of its clone instances, "ID:N". */
+bool mu_text_is_instance(const char *name, const char *id);
+
 /* Compares ASCII strings without regard to case, as strcmp does. */
 int mu_text_casecmp(const char *a, const char *b);
 

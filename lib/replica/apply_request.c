@@ -144,17 +144,16 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
 static bool
 is_covered(const struct mu_config *config, const char *id, const char *resource)
 {
-    size_t length = strlen(resource);
     uint32_t at;
 
-    if (length == 0) {
+    if (!*resource) {
         return true;
     }
     at = mu_config_find_resource(config, resource);
     if (at != MU_CONFIG_NONE) {
         return mu_apply_belongs_to(config, id, at);
     }
-    return strncmp(id, resource, length) == 0 && (!id[length] || id[length] == ':');
+    return mu_text_is_instance(id, resource);
 }
 
 /* Tells whether 'resource' is configured, or was removed and has left a history. */

@@ -120,15 +120,6 @@ promoted_max(const struct mu_state *state, uint32_t primitive)
     return text && mu_text_parse_score(text, &most) == 0 ? most : 1;
 }
 
-static bool
-is_instance_of(const char *resource, const char *id)
-{
-    size_t length = strlen(id);
-
-    return strncmp(resource, id, length) == 0 &&
-           (resource[length] == '\0' || resource[length] == ':');
-}
-
 /* The documented meaning of "requires": unless it says otherwise, a resource
  * is started only when every lost node is known to be down. */
 static bool
@@ -195,7 +186,7 @@ is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (is_instance_of(row->op.resource, id)) {
+        if (mu_text_is_instance(row->op.resource, id)) {
             return true;
         }
     }
@@ -296,7 +287,7 @@ has_promoted(const struct mu_state *state, const struct mu_state_node *node,
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_LAST &&
-            is_instance_of(row->op.resource, id) &&
+            mu_text_is_instance(row->op.resource, id) &&
             may_be_promoted(state, primitive, row)) {
             return true;
         }
@@ -322,7 +313,7 @@ promote_is_safe(const struct mu_state *state,
     }
     while ((row = mu_state_next_history(state, &cursor))) {
         if (row->slot != MU_SLOT_LAST ||
-            !is_instance_of(row->op.resource,
+            !mu_text_is_instance(row->op.resource,
                             state->config->resources[primitive].id) ||
             (row->node_id == action->node_id &&
              strcmp(row->op.resource, action->op.resource) == 0) ||

@@ -194,7 +194,7 @@ is_resource(const json_t *status, const char *id)
     {
         const char *its = mu_field_text(one, "id");
 
-        if (id && its && strncmp(its, id, strlen(id)) == 0 && strchr(":", its[strlen(id)])) {
+        if (id && its && mu_text_is_instance(its, id)) {
             return true;
         }
     }

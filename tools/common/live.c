@@ -38,13 +38,10 @@ mu_live_node(const json_t *status, const char *name)
 bool
 mu_live_is_below(const json_t *status, const json_t *resource, const char *id)
 {
-    size_t length = strlen(id);
-
     for (unsigned depth = 0; resource && depth < DEPTH_MAX; depth++) {
         const char *its = mu_field_text(resource, "id");
 
-        if (its && strncmp(its, id, length) == 0 &&
-            (its[length] == '\0' || its[length] == ':')) {
+        if (its && mu_text_is_instance(its, id)) {
             return true;
         }
         resource = mu_live_resource(status, mu_field_text(resource, "parent"));

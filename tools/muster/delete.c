@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/index.h"
+#include "base/text.h"
 #include "crm/edit.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
@@ -27,7 +28,6 @@ struct running {
 static bool
 is_active(const json_t *status, const char *id)
 {
-    size_t length = strlen(id);
     const json_t *one;
     size_t i;
 
@@ -36,8 +36,7 @@ is_active(const json_t *status, const char *id)
         const char *its = mu_field_text(one, "id");
 
         if (its && mu_field_is(one, "kind", "primitive") &&
-            strncmp(its, id, length) == 0 &&
-            (its[length] == '\0' || its[length] == ':') &&
+            mu_text_is_instance(its, id) &&
             json_array_size(json_object_get(one, "nodes")) > 0) {
             return true;
         }

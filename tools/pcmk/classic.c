@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "model/cib_update.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -422,15 +423,12 @@ const struct mu_status_op *
 mu_classic_failed_probe(const struct mu_classic *classic, const char *resource,
                         uint32_t node)
 {
-    size_t length = strlen(resource);
-
     for (size_t i = 0; i < classic->failures.count; i++) {
         const struct mu_classic_failure *one = &classic->failures.items[i];
 
         if (one->is_masked &&
             (node == MU_CONFIG_NONE || one->node == node) &&
-            strncmp(one->resource, resource, length) == 0 &&
-            (one->resource[length] == '\0' || one->resource[length] == ':')) {
+            mu_text_is_instance(one->resource, resource)) {
             return one->op;
         }
     }
