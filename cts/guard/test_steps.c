@@ -262,6 +262,33 @@ START_TEST(the_former_key_works_until_every_node_has_the_new_one)
 }
 END_TEST
 
+START_TEST(a_new_node_does_not_inherit_the_binding_of_a_removed_one)
+{
+    order.terms.voters[2] = (struct mu_guard_voter){.id = 3, .weight = 2, .name = "n3"};
+    order.terms.voters_count = 3;
+    arm();
+    renew.holder_id = 3;
+    renew.set_id = mu_guard_set_id(&order.terms);
+    renew.binding = (struct mu_guard_binding){7, renew.set_id, 2000};
+    (void)session_start();
+    order.terms.voters_count = _i == 0 ? 3 : 2;
+    arm();
+    if (_i == 2) {
+        ck_assert(is_granted(renew_make(KEY)));
+    }
+    order.terms.voters_count = 3;
+    arm();
+    boot();
+    pass(3000);
+    renew.holder_id = 2;
+    renew.entries[0] = (struct mu_guard_entry){.target_id = 3, .ask = MU_GUARD_ASK_BLOCK};
+    renew.entries_count = 1;
+    (void)session_start();
+    ck_assert_int_eq(outside.reply.entries[0].answer,
+                     _i == 0 ? MU_GUARD_EXPIRED : MU_GUARD_NOT_BOUND);
+}
+END_TEST
+
 START_TEST(a_damaged_record_binds_until_it_is_replaced)
 {
     ck_assert(!mu_guard_is_record_bound(outside.record));
@@ -406,6 +433,7 @@ main(void)
     tcase_add_test(tcase, a_forged_renewal_gets_no_answer);
     tcase_add_test(tcase, a_wrong_key_gets_a_shorter_answer);
     tcase_add_test(tcase, the_former_key_works_until_every_node_has_the_new_one);
+    tcase_add_loop_test(tcase, a_new_node_does_not_inherit_the_binding_of_a_removed_one, 0, 3);
     tcase_add_test(tcase, a_damaged_record_binds_until_it_is_replaced);
     tcase_add_loop_test(tcase, a_deadly_message_of_a_user_is_obeyed_at_once, 0, 3);
     tcase_add_loop_test(tcase, the_messages_test_and_exit_reset_nothing, 0, 2);

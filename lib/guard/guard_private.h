@@ -271,6 +271,8 @@ bool mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *
 void mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
                            struct mu_guard_entry *entry);
 void mu_guard_voter_forget(struct mu_guard *guard);
+/* Forgets the bindings of nodes that the policy does not name; another machine can get the id. */
+void mu_guard_voter_forget_strangers(struct mu_guard *guard);
 /* Tells whether a holder might still depend on this voter. */
 bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 

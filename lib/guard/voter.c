@@ -74,6 +74,18 @@ mu_guard_voter_forget(struct mu_guard *guard)
 }
 
 void
+mu_guard_voter_forget_strangers(struct mu_guard *guard)
+{
+    const struct mu_guard_terms *terms = &guard->policy.terms;
+
+    for (uint32_t i = 0; terms->voters_count > 0 && i < guard->peers.count; i++) {
+        if (mu_guard_find_voter(terms, guard->peers.items[i].id) < 0) {
+            binding_record(guard, &guard->peers.items[i], (struct mu_guard_binding){0});
+        }
+    }
+}
+
+void
 mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
                       struct mu_guard_entry *entry)
 {
