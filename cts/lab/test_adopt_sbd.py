@@ -62,7 +62,7 @@ SBD_WATCHDOG_TIMEOUT=20
 SBD_SYNC_RESOURCE_STARTUP=yes
 """
 HEADER = struct.pack(">8sBB2x5IB16s", b"SBD_SBD_", 2, 255, 512, 25, 2, 1, 50, 1, b"u" * 16)
-PROCESSES = "pgrep -fx '/bin/sleep 54321'; pgrep -x corosync"
+PROCESSES = "pgrep -fx '/bin/sleep 54321' && pgrep -x corosync"
 UNITS = "systemctl is-active sbd pacemaker muster-guard musterd; systemctl is-enabled sbd"
 
 
@@ -95,7 +95,8 @@ class SbdTest(test_adopt.PacemakerTest):
             f" cmdline_options=54321\nlocation on{number} job{number} inf: {name}\n"
             for number, name in enumerate(self.names)))
         first.run("crm -F configure load update /root/test.crm && crm_resource --wait")
-        self.before = [machine.run(PROCESSES) for machine in self.machines]
+        self.before = [machine.wait(PROCESSES, "the service runs") for machine in self.machines]
+        first.run("crm_resource --wait")
 
     def assert_managed_by(self, manager, timeout_s):
         expected = {"Muster": "inactive inactive active active disabled",

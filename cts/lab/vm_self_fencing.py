@@ -108,7 +108,7 @@ def run(guest: Guest, command: str, expected: str = "") -> str:
 
 
 def wait(guest: Guest, command: str) -> None:
-    run(guest, f"until {command}; do [ $SECONDS -lt {WAIT_S - 60} ] || exit 1; sleep 2; done")
+    run(guest, f"until {command}; do [ $SECONDS -lt {WAIT_S - 60} ] || exit 1; sleep 4; done")
 
 
 def configure(guest: Guest, text: str, program: str = "muster") -> None:
@@ -171,7 +171,6 @@ def boot(count: int) -> Iterator[list[Guest]]:
 def start_pacemaker(guests: list[Guest], fencing: str) -> None:
     for guest in guests:
         run(guest, f"echo '{corosync_conf(len(guests))}' >/etc/corosync/corosync.conf && sync"
-                   " && systemctl enable corosync pacemaker sbd"
                    " && systemctl start --no-block pacemaker")
     wait_online(guests)
     configure(guests[0], SERVICE + fencing, "crm -F")
@@ -185,7 +184,7 @@ def wait_online(guests: list[Guest]) -> None:
 
 def wait_armed(guests: list[Guest]) -> None:
     for guest in guests:
-        wait(guest, "muster-guard --status 2>&1 | grep -qw armed")
+        wait(guest, "muster-guard --status 2>&1 | head -1 | grep -qw armed")
     run(guests[0], "muster wait --timeout 500")
 
 
@@ -256,6 +255,21 @@ def check_watchdog(guests: list[Guest], guest: Guest, result: str) -> None:
     report(f"watchdog test: {' '.join(output.split())}")
 
 
+def check_watchdogs(guests: list[Guest]) -> None:
+    for _ in guests:  # The service alternates between i6300esb and softdog.
+        hang_guard(guests)
+    empty = find(guests, "test ! -e /run/marker")
+    check_watchdog(guests, empty, "passed")
+    wait_armed(guests)
+    restart = "systemctl stop musterd muster-guard && {} && systemctl start musterd"
+    run(empty, "modprobe -a lpc_ich iTCO_wdt && mkdir -p /etc/muster && "
+        + restart.format("echo 'watchdog = /dev/watchdog1' >/etc/muster/muster.conf"))
+    wait_armed(guests)
+    check_watchdog(guests, empty, "never")
+    run(empty, restart.format("rm /etc/muster/muster.conf"))
+    wait_armed(guests)
+
+
 def set_normal_pace(guests: list[Guest]) -> None:
     conf = corosync_conf(len(guests), "token: 1000\ntoken_coefficient: 200\n")
     for guest in guests:
@@ -276,17 +290,6 @@ def diskless(guests: list[Guest]) -> None:
         adopt(guests, options)
     revive(isolate(guests, "Muster with the imported timeouts"))
     wait_armed(guests)
-    for _ in range(2):  # The service alternates between i6300esb and softdog.
-        hang_guard(guests)
-    check_watchdog(guests, find(guests[:2], "test ! -e /run/marker"), "passed")
-    wait_armed(guests)
-    run(guests[2], "modprobe -a lpc_ich iTCO_wdt && systemctl stop musterd muster-guard"
-                   " && mkdir -p /etc/muster && echo 'watchdog = /dev/watchdog1'"
-                   " >/etc/muster/muster.conf && systemctl start musterd")
-    wait_armed(guests)
-    check_watchdog(guests, guests[2], "never")
-    run(guests[2], "systemctl stop musterd muster-guard && rm /etc/muster/muster.conf"
-                   " && systemctl start musterd")
     set_normal_pace(guests)
     for _ in range(2):
         revive(isolate(guests, "Muster at the normal pace"))
@@ -340,7 +343,8 @@ def lose_storage(guests: list[Guest]) -> None:
     token = os.urandom(4).hex()
     run(primary, f"echo {token} | tee -a /mnt/drbd/log >>/mnt/gfs2/log")
     begun = time.time()
-    isolate(guests, "Muster with DRBD and GFS2")
+    lose(guests, primary, lambda: (primary.qmp("stop"), primary.qmp("system_reset")),
+         "Muster with DRBD and GFS2, power loss")
     wait(survivor, f"grep -qs {token} /mnt/drbd/log")
     run(survivor, f"grep {token} /mnt/gfs2/log && echo more >>/mnt/gfs2/log && sync")
     report(f"n{survivor.node} has both file systems and their data"
@@ -364,6 +368,7 @@ def disk(guests: list[Guest]) -> None:
     revive(isolate(guests, "Muster with an SBD disk"))
     wait_armed(guests)
     send_messages(guests)
+    check_watchdogs(guests)
     start_storage(guests)
     for _ in guests:
         lose_storage(guests)
