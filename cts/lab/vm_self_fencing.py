@@ -2,10 +2,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Self-fencing in QEMU guests, with real watchdogs, the real sbd, DRBD and GFS2.
 
-Usage: MUSTER_TREE=TREE vm_self_fencing.py VMLAB_DIRECTORY [diskless|disk]
+Usage: MUSTER_TREE=TREE vm_self_fencing.py VMLAB_DIRECTORY [SCENARIO...]
 
-Each scenario starts as a Pacemaker cluster with sbd, which Muster then adopts. A failover
-is timed on the host, from the disconnection of a guest to the start of a service on another.
+  watchdogs  i6300esb, softdog and iTCO; the commands of sbd on Muster's disk and vice versa
+  storage    two nodes with one SBD disk run DRBD and GFS2 through the loss of either
+  disk       a failover of Pacemaker with an SBD disk, "cluster adopt", and one of Muster
+  diskless   the same with three nodes and diskless sbd
+
+Run it on an idle machine: a guest that stalls for 5 s is reset. A failover is timed
+on the host, from the disconnection of a guest to the start of a service on another.
 sbd is unpacked into the guests' image, and never runs on this machine."""
 
 import contextlib
@@ -47,7 +52,7 @@ find lib/systemd/system/sysinit.target.wants -type l ! -name '*journald*' ! -nam
 : >etc/resolv.conf
 echo DefaultTimeoutStartSec=600 >>etc/systemd/system.conf
 mkdir -p mnt/drbd mnt/gfs2 var/lib/drbd
-systemctl -q --root=. enable test-shell test-devices corosync pacemaker sbd
+systemctl -q --root=. enable test-shell test-devices
 systemctl -q --root=. set-default multi-user.target
 """
 AGENT = """#!/bin/sh
@@ -62,6 +67,11 @@ esac
 SERVICE = """primitive marker ocf:heartbeat:marker
 rsc_defaults resource-stickiness=100
 op_defaults timeout=300s
+"""
+# Without a delay two live nodes would poison each other. The service starts on n2.
+DISK = """primitive sbd stonith:fence_sbd params devices=/dev/vda pcmk_delay_base="n1:60;n2:0"
+location prefer-n2 marker 10: n2
+property stonith-timeout=300s
 """
 DRBD = """global { usage-count no; }
 resource r0 {
@@ -145,7 +155,6 @@ def make_image(image: test_systemd.Machine) -> None:
                            f"192.0.2.{n} n{n}\n" for n in (1, 2, 3))}.items():
         image.write(path, text)
     os.chmod(image.path("usr/lib/ocf/resource.d/heartbeat/marker"), 0o755)
-    os.unlink(image.path("etc/corosync/corosync.conf"))  # Nothing starts at the first boot.
     vmlab.run("sh", "-c", PREPARE, cwd=image.root)
     os.makedirs(f"{vmlab.LAYER}/image", exist_ok=True)
     vmlab.run("mount", "--bind", image.root, f"{vmlab.LAYER}/image")
@@ -168,10 +177,15 @@ def boot(count: int) -> Iterator[list[Guest]]:
         vmlab.down()
 
 
-def start_pacemaker(guests: list[Guest], fencing: str) -> None:
+def start(guests: list[Guest], units: str) -> None:
     for guest in guests:
-        run(guest, f"echo '{corosync_conf(len(guests))}' >/etc/corosync/corosync.conf && sync"
-                   " && systemctl start --no-block pacemaker")
+        run(guest, f"echo '{corosync_conf(len(guests))}' >/etc/corosync/corosync.conf"
+                   f" && SYSTEMCTL_SKIP_SYSV=1 systemctl enable {units} && sync"
+                   f" && systemctl start --no-block {units.split()[0]}")
+
+
+def start_pacemaker(guests: list[Guest], fencing: str) -> None:
+    start(guests, "pacemaker sbd")
     wait_online(guests)
     configure(guests[0], SERVICE + fencing, "crm -F")
     run(guests[0], "crm_resource --wait")
@@ -353,29 +367,46 @@ def lose_storage(guests: list[Guest]) -> None:
 
 
 def disk(guests: list[Guest]) -> None:
-    compare_formats(guests[0])
     run(guests[0], "sbd -d /dev/vda create")
     for guest in guests:
         run(guest, "echo SBD_DEVICE=/dev/vda >>/etc/default/sbd")
-    # Without a delay the nodes would poison each other. The service starts on n2.
-    start_pacemaker(guests, "primitive sbd stonith:fence_sbd params devices=/dev/vda"
-                            ' pcmk_delay_base="n1:30;n2:0"\nlocation prefer-n2 marker 10: n2\n'
-                            "property stonith-timeout=300s")
+    start_pacemaker(guests, DISK)
     revive(isolate(guests, "Pacemaker with an SBD disk"))
     wait_online(guests)
     adopt(guests)
     run(guests[0], "muster resource move marker n2 --wait && muster resource clear marker")
-    revive(isolate(guests, "Muster with an SBD disk"))
+    revive(isolate(guests, "Muster with the imported disk"))
+    wait_armed(guests)
+    adopt(guests, "--back")
+
+
+def start_muster(guests: list[Guest]) -> None:
+    run(guests[0], "sbd -d /dev/vda create")
+    start(guests, "musterd")
+    wait(guests[0], "muster status 2>&1 | grep -q n2")
+    configure(guests[0], SERVICE + DISK)
+    wait_armed(guests)
+
+
+def watchdogs(guests: list[Guest]) -> None:
+    compare_formats(guests[0])
+    start_muster(guests)
+    revive(isolate(guests, "Muster, lease expiry"))
     wait_armed(guests)
     send_messages(guests)
     check_watchdogs(guests)
+
+
+def storage(guests: list[Guest]) -> None:
+    start_muster(guests)
     start_storage(guests)
     for _ in guests:
         lose_storage(guests)
 
 
 def main() -> None:
-    scenarios = {"diskless": (diskless, 3), "disk": (disk, 2)}
+    scenarios = {"watchdogs": (watchdogs, 2), "storage": (storage, 2), "disk": (disk, 2),
+                 "diskless": (diskless, 3)}
     names = sys.argv[2:] or list(scenarios)
     if (len(sys.argv) < 2 or not os.path.exists(f"{sys.argv[1]}/vmlab.py")
             or not set(names) <= set(scenarios)):

@@ -18,7 +18,7 @@ struct cursor {
 static char
 peek(const struct cursor *cursor)
 {
-    return cursor->at < cursor->text.size ? (char)cursor->text.data[cursor->at] : '\0';
+    return (char)(cursor->at < cursor->text.size ? cursor->text.data[cursor->at] : 0);
 }
 
 static bool
@@ -71,7 +71,7 @@ value_read(struct cursor *cursor, char value[VALUE_SIZE])
         }
         cursor->at++;
         if (next == quote || (!quote && (next == '"' || next == '\''))) {
-            quote = quote ? '\0' : next;
+            quote = (char)(quote ? 0 : next);
             continue;
         }
         /* In quotation marks, the "\x20" of a link in /dev/disk keeps its backslash. */
