@@ -181,6 +181,26 @@ class ThreeNodes(SelfFencing):
         self.assertTrue(self.lab.events("power-asked", self.since))
 
 
+class MixedLinks(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--watchdog", trace=False)
+
+    def test_guard_gets_the_ipv6_link_of_an_ipv4_cluster(self):
+        lab = self.lab
+        lab.wait_armed()
+        if lab.shell("node1", "ip address add fd00::1/128 dev lo || echo failed"):
+            self.skipTest("this machine has no IPv6")
+        for number, node in enumerate(lab.nodes, 1):
+            lab.shell(node, f"ip address replace fd00::{number}/128 dev lo && sed -i -E"
+                            r" 's/nodeid: (.)/&\n  ring1_addr: fd00::\1/'"
+                            " /etc/corosync/corosync.conf")
+        lab.run("node1", "corosync-cfgtool", "-R")
+        lab.wait(lambda: "fd00" + "00" * 13 + "02" in lab.shell(
+            "node1", r"od -An -v -tx1 /var/lib/muster/guard | tr -d ' \n'"),
+            "the guard has stored the second address of node2")
+
+
 class Paused(LabTest):
     """No lease covers a paused virtual machine, so this service is no lock."""
 

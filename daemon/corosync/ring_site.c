@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/corosync/ring_site.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -45,9 +46,46 @@ addresses_read(corosync_cfg_handle_t cfg, struct mu_site_node *node)
     return error == CS_OK || error == CS_ERR_NOT_EXIST;
 }
 
-/* The configured votes, because votequorum knows only those of the nodes that it has seen. */
 static void
-votes_read(cmap_handle_t cmap, struct mu_site_node *nodes, uint32_t count)
+address_parse(const char *text, struct mu_guard_address *to)
+{
+    struct mu_guard_address four = {.ip = {[10] = 0xff, [11] = 0xff}, .port = MU_GUARD_PORT};
+    struct mu_guard_address six = {.port = MU_GUARD_PORT};
+
+    if (inet_pton(AF_INET, text, four.ip + 12) == 1) {
+        *to = four;
+    } else if (inet_pton(AF_INET6, text, six.ip) == 1) {
+        *to = six;
+    }
+}
+
+/* Corosync reports every link with the address family of the first, which garbles the others
+ * if IPv4 and IPv6 are mixed. A numeric address in the nodelist is therefore preferred. */
+static void
+addresses_correct(cmap_handle_t cmap, unsigned position, struct mu_site_node *node)
+{
+    struct mu_guard_address addresses[MU_GUARD_LINKS_MAX];
+    uint32_t count = 0;
+
+    memcpy(addresses, node->addresses, sizeof(addresses));
+    for (unsigned link = 0; link < MU_GUARD_LINKS_MAX; link++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        char *text = NULL;
+
+        mu_text_format(key, sizeof(key), "nodelist.node.%u.ring%u_addr", position, link);
+        if (cmap_get_string(cmap, key, &text) == CS_OK) {
+            address_parse(text, &addresses[count++]);
+            free(text);
+        }
+    }
+    if (count == node->addresses_count) {
+        memcpy(node->addresses, addresses, sizeof(addresses));
+    }
+}
+
+/* Takes the configured votes, because votequorum knows only those of the nodes that it has seen. */
+static void
+nodelist_read(cmap_handle_t cmap, struct mu_site_node *nodes, uint32_t count)
 {
     for (unsigned position = 0; position < MU_MEMBERS_COUNT_MAX; position++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -61,6 +99,7 @@ votes_read(cmap_handle_t cmap, struct mu_site_node *nodes, uint32_t count)
         for (uint32_t i = 0; i < count; i++) {
             if (nodes[i].id == id) {
                 (void)cmap_get_uint32(cmap, key, &nodes[i].votes);
+                addresses_correct(cmap, position, &nodes[i]);
             }
         }
     }
@@ -134,7 +173,7 @@ mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handl
             return NULL;
         }
     }
-    votes_read(cmap, nodes, map->nodes_count);
+    nodelist_read(cmap, nodes, map->nodes_count);
     (void)cmap_get_uint8(cmap, "quorum.last_man_standing", &is_last_man_standing);
     *site = (struct mu_site){.nodes = nodes,
                              .nodes_count = map->nodes_count,
