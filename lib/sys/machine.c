@@ -2,6 +2,7 @@
 #include "sys/machine.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -63,5 +64,13 @@ mu_machine_open_sysrq(void)
 bool
 mu_machine_sysrq(int fd, char letter)
 {
-    return fd >= 0 && write(fd, &letter, 1) == 1;
+    if (fd < 0) {
+        return false;
+    }
+    /* Processes keep running while the kernel shuts the drivers down. They are not killed,
+     * because systemd would start them again. */
+    if (letter == 'o' && !mu_machine_is_container()) {
+        (void)kill(-1, SIGSTOP);
+    }
+    return write(fd, &letter, 1) == 1;
 }

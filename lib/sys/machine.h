@@ -24,8 +24,9 @@ MU_NODISCARD bool mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE]
 int mu_machine_open_sysrq(void);
 
 /* Resets ('b'), powers off ('o') or crashes ('c') the machine without a sync. Unlike
- * reboot(2), this neither stops the watchdog nor waits for drivers. A power-off is only
- * requested. Returns false if 'fd' is -1 or the kernel refuses. */
+ * reboot(2), a reset neither stops the watchdog nor waits for drivers. A power-off does both,
+ * and is only requested, so all other processes are stopped first. Returns false if 'fd' is -1
+ * or the kernel refuses. */
 bool mu_machine_sysrq(int fd, char letter);
 
 #endif /* MU_SYS_MACHINE_H */
