@@ -233,6 +233,23 @@ class Node(Case):
         self.reboot()
         self.assertNotIn("last-reset", self.status())
 
+    def test_a_shutdown_waits_for_a_running_watchdog(self):
+        self.arm(outage_s=3)
+        self.guard.send_signal(signal.SIGUSR1)
+        self.guard.send_signal(signal.SIGTERM)
+        self.wait_log("exiting with the watchdog running")
+        feeds = self.device.requests.count("feed")
+        self.wait(lambda: "reset" in self.device.requests)
+        self.assertEqual(self.device.requests.count("feed"), feeds)
+
+    def test_a_shutdown_does_not_wait_on_an_empty_node(self):
+        self.arm()
+        self.order("none")
+        self.wait_status("^holding: no")
+        self.guard.send_signal(signal.SIGUSR1)
+        self.assertEqual(self.end(self.guard, signal.SIGTERM), 0)
+        self.assertNotIn("reset", self.device.requests)
+
     def test_a_disk_that_hangs_stops_no_keepalive(self):
         # To open a FIFO without a reader blocks, as a disk that hangs does.
         (self.top / "state").mkdir()

@@ -216,6 +216,16 @@ reset_await(struct mu_guardd_node *node)
     mu_guardd_watchdog_reset(&node->watchdog, MU_GUARD_REBOOT);
 }
 
+/* At the end of a shutdown, systemd and the kernel extend or stop a watchdog that is free. */
+static bool
+must_outlast_shutdown(const struct mu_guardd_node *node)
+{
+    struct mu_guard_memory memory;
+
+    return node->process.has_shutdown_signal && atomic_load(&node->memory->trail.is_running) &&
+           mu_guardd_memory_get(node->memory, &memory) && memory.is_holding;
+}
+
 static int
 node_open(struct mu_guardd_node *node, const struct mu_settings *settings,
           const struct mu_guardd_choice *choice)
@@ -270,7 +280,9 @@ mu_guardd_node_run(const struct mu_settings *settings, const struct mu_guardd_ch
     }
     if (node.phase == MU_GUARDD_EXITING) {
         exit_prepare(&node);
-        return MU_GUARDD_EXIT_OK;
+        if (!must_outlast_shutdown(&node)) {
+            return MU_GUARDD_EXIT_OK;
+        }
     }
     reset_await(&node);
     return MU_GUARDD_EXIT_FAILED;

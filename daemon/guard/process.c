@@ -38,6 +38,7 @@ mu_guardd_process_init(struct mu_guardd_process *process)
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGINT);
     (void)sigaddset(&signals, SIGHUP);
+    (void)sigaddset(&signals, SIGUSR1);
     (void)sigaddset(&signals, SIGCHLD);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
     /* Unlike the timeout of poll(), this timer fires at once after a suspend. */
@@ -139,6 +140,7 @@ signals_take(struct mu_guardd_process *process)
     while (read(process->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
         process->has_stop_signal |= info.ssi_signo == SIGTERM || info.ssi_signo == SIGINT;
         process->has_reload_signal |= info.ssi_signo == SIGHUP;
+        process->has_shutdown_signal |= info.ssi_signo == SIGUSR1;
     }
     /* The disk workers. A worker thread waits for its own children. */
     while (waitpid(-1, NULL, WNOHANG | __WNOTHREAD) > 0) {

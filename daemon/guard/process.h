@@ -30,6 +30,7 @@ struct mu_guardd_process {
     /* These are set by a wait, and cleared by whoever acts on them. */
     bool has_stop_signal;
     bool has_reload_signal;
+    bool has_shutdown_signal; /* The machine shuts down. */
 };
 
 /* Comes before the first thread. Returns false after logging the cause. */
