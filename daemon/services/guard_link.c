@@ -282,7 +282,7 @@ mu_guard_link_send(struct mu_guard_link *link, const struct mu_guard_order *orde
         return;
     }
     if (mu_core_get_guarding(link->config.core).is_gated) {
-        mu_watchdog_release(link->config.watchdog);
+        mu_watchdog_yield(link->config.watchdog);
     }
     mu_arena_reset(&link->order_arena);
     link->unsent = mu_guard_encode_order(order, &link->order_arena);
@@ -325,7 +325,7 @@ mu_guard_link_update(struct mu_guard_link *link)
     struct mu_core_guarding guarding = mu_core_get_guarding(link->config.core);
 
     if (guarding.is_gated) {
-        mu_watchdog_release(link->config.watchdog);
+        mu_watchdog_yield(link->config.watchdog);
     }
     if (guarding.is_on && !link->was_on) {
         mu_loop_timer_arm(&link->poll, mu_clock_now());

@@ -125,3 +125,23 @@ mu_watchdog_release(struct mu_watchdog *watchdog)
     close(watchdog->fd);
     watchdog->fd = -1;
 }
+
+void
+mu_watchdog_yield(struct mu_watchdog *watchdog)
+{
+    int options = WDIOS_DISABLECARD;
+
+    if (watchdog->is_nowayout) {
+        return;
+    }
+    if (watchdog->fd >= 0 && watchdog->is_fed &&
+        ioctl(watchdog->fd, WDIOC_SETOPTIONS, &options) < 0 && errno == EBUSY) {
+        watchdog->is_nowayout = true;
+        mu_log(MU_TRACE_WARNING,
+               "cannot use watchdog \"%s\" for self-fencing: it cannot be stopped; load its "
+               "driver with nowayout=0 and reboot",
+               watchdog->path);
+        return;
+    }
+    mu_watchdog_release(watchdog);
+}

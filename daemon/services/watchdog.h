@@ -24,6 +24,7 @@ struct mu_watchdog {
     int64_t timeout_ms;         /* After which the device resets us; 0 without
                                    a device. */
     bool is_fed;
+    bool is_nowayout; /* The device has refused to stop. */
 };
 
 /* 'path' is borrowed; an empty one means no watchdog. */
@@ -45,5 +46,9 @@ void mu_watchdog_reset(void);
 
 /* Disarms a device that is fed and closes it; a starved one stays armed. */
 void mu_watchdog_release(struct mu_watchdog *watchdog);
+
+/* Releases the device for muster-guard, unless it cannot be stopped: the guard refuses such a
+ * device, and nobody would feed it. */
+void mu_watchdog_yield(struct mu_watchdog *watchdog);
 
 #endif /* MU_DAEMON_SERVICES_WATCHDOG_H */
