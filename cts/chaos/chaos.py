@@ -55,7 +55,8 @@ ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored", "halt-all"}
 # One of two nodes is alive and out of touch: either node can win the fencing or the
 # vote of the quorum device.
 CONTESTED = {"deaf", "fence-fails", "fence-hangs", "fence-slow", "flap", "freeze-corosync",
-             "freeze-daemon", "freeze-node", "isolate", "loss", "one-way", "split"}
+             "freeze-daemon", "freeze-node", "isolate", "isolate-empty", "loss", "one-way",
+             "split"}
 MEMORY_GROWTH_KB = 48 << 10
 DESCRIPTORS_GROWTH = 40  # Each agent that runs has two.
 

@@ -54,11 +54,13 @@ class Faults:
 
     def run(self, node: str, *command: str, text: str | None = None) -> None:
         """Nothing is left to do in a node that another fault has switched off."""
+        pid = self.cluster.node(node)["pid"]
         try:
             self.cluster.run(node, *command, text=text)
-        except LabError:
-            if self.cluster.is_up(node):
-                raise
+        except LabError as error:
+            # The lab shows a node as on until its last process has exited.
+            self.cluster.wait(lambda: not self.cluster.is_up(node)
+                              or self.cluster.node(node)["pid"] != pid, str(error), 10)
 
     # -- power
 
