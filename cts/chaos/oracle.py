@@ -24,6 +24,8 @@ OUTAGE_S = 3.0
 SLACK_S = 0.3
 # From the start of a guard until it grants: 0.5 s by the protocol, the rest for the launch.
 STARTING_S = 1.5
+# A guard that stalls or exits has fed its watchdog for the last time up to so long before.
+PERIOD_S = 0.4
 STEP_S = 0.05
 WITNESS = "witness"
 
@@ -65,8 +67,10 @@ class Oracle:
         self.gaps, self.failed, self.protected, self.orderly = [], {}, {}, set()
 
     def open_gap(self, node: str, peers: set[str] | None = None) -> Gap:
-        """For a fault that the lab does not record. It ends at the latest with the boot."""
-        self.gaps.append(Gap(node, peers or set(self.weights), time.monotonic()))
+        """For a fault that the lab does not record; it ends at the latest with the boot.
+        'peers' is None if the guard stalls, and empty if the network drops everything."""
+        start = time.monotonic() - (PERIOD_S if peers is None else 0)
+        self.gaps.append(Gap(node, peers or set(self.weights), start))
         return self.gaps[-1]
 
     def judge(self) -> list[tuple[bool, str]]:
@@ -115,6 +119,7 @@ class Oracle:
                 end = find_next(node, start, "ready") + STARTING_S
             elif what == "stop-guard":
                 end = find_next(node, start, "start-guard", "ready") + STARTING_S
+                start -= PERIOD_S
             elif what in ("kill-guard", "restart-guard"):
                 end = start + STARTING_S
             else:
