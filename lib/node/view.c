@@ -1219,7 +1219,8 @@ mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
 
 /* Who is being shot right now must not come in: the shot would hit the new
  * life. It may when it proves by its boot identity that the old one is over;
- * that of a node which this state has never seen proves nothing. */
+ * that of a node which this state has never seen proves nothing. A fencing
+ * by lease has no such shot. */
 bool
 mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello)
 {
@@ -1231,7 +1232,7 @@ mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello)
     if (!mu_view_can_read(core, hello) || !mu_gather_may_count(core, hello)) {
         return false;
     }
-    return !fence || !node || fence->state != MU_FENCE_RUNNING ||
+    return !fence || !node || mu_fence_is_cancellable(&core->state, fence, &core->scratch) ||
            (node->boot_id[0] != '\0' &&
             strcmp(node->boot_id, hello->body.boot_id) != 0);
 }

@@ -858,6 +858,19 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
     }
 }
 
+/* A guard only withholds grants, which it can stop doing. A target that is not armed might be
+ * fenced through an SBD device by the real agent. */
+bool
+mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fence *fence,
+                        struct mu_arena *arena)
+{
+    struct mu_fence_attempt attempt;
+
+    return fence->state != MU_FENCE_RUNNING ||
+           (mu_fence_describe(state, fence, arena, &attempt) && attempt.is_lease &&
+            (!attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id, arena)));
+}
+
 void
 mu_fence_end_unfencing(struct mu_apply *apply, uint32_t target_id)
 {

@@ -40,6 +40,11 @@ void mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *
 void mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
                   const char *how);
 
+/* Tells whether the target of the pending 'fence' may rejoin without a reboot, which cancels
+ * the fencing: no device has a command that could still reach the node. */
+bool mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fence *fence,
+                             struct mu_arena *arena);
+
 /* A node that was being let in is lost, or begins anew: what is in flight was for
  * the life that is over. */
 void mu_fence_end_unfencing(struct mu_apply *apply, uint32_t target_id);
