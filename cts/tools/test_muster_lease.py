@@ -71,6 +71,13 @@ class Lease(OnFile):
         self.assertIn("would be armed; then", self.preview("self-fencing=true",
                                                            "self-fencing-witness=192.0.2.9"))
 
+    def test_a_change_and_verify_name_what_keeps_self_fencing_on(self):
+        self.load("lease-disks")
+        done = self.run_tool("configure", "property", "self-fencing=false")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("(fence_sbd) keeps self-fencing on", done.stderr)
+        self.assertIn("keeps self-fencing on", self.run_tool("configure", "verify").stderr)
+
 
 if __name__ == "__main__":
     run_tests()

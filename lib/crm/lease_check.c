@@ -215,6 +215,34 @@ off_check(const struct mu_config *config, const struct mu_config_options *option
     }
 }
 
+/* Only a warning: "cluster init" stores self-fencing=false, and a device may be added later. */
+static void
+still_on_check(const struct mu_config *config, const struct mu_config_options *options,
+               int64_t now_ms, struct mu_report *report)
+{
+    const struct mu_rule_input input = {.now_ms = now_ms};
+    const char *value = mu_config_lookup(&config->properties, "self-fencing", &input, NULL);
+
+    if (options->self_fencing || !value || strcmp(value, "#default") == 0) {
+        return;
+    }
+    if (options->fencing_watchdog_timeout_ms != 0) {
+        mu_report_warning(report, NULL, NULL,
+                          "self-fencing=false has no effect, because stonith-watchdog-timeout "
+                          "keeps self-fencing on; set stonith-watchdog-timeout=0 to disarm the "
+                          "nodes, or set self-fencing=true");
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (mu_lease_is_device(config, i) && mu_device_is_enabled(config, i)) {
+            mu_report_warning(report, NULL, NULL,
+                              "self-fencing=false has no effect, because fence device \"%.80s\" "
+                              "(%s) keeps self-fencing on; stop or delete the device to disarm "
+                              "the nodes, or set self-fencing=true",
+                              config->resources[i].id, config->resources[i].type);
+        }
+    }
+}
+
 void
 mu_lease_check_cluster(const struct mu_config *config, int64_t now_ms, struct mu_report *report)
 {
@@ -229,6 +257,7 @@ mu_lease_check_cluster(const struct mu_config *config, int64_t now_ms, struct mu
         off_check(config, &options, &policy, report);
         return;
     }
+    still_on_check(config, &options, now_ms, report);
     timeout_check(&policy, report);
     voters_check(config, &policy, report);
     topology_check(config, now_ms, report);
