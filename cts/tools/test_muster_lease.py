@@ -78,6 +78,12 @@ class Lease(OnFile):
         self.assertIn("(fence_sbd) keeps self-fencing on", done.stderr)
         self.assertIn("keeps self-fencing on", self.run_tool("configure", "verify").stderr)
 
+    def test_none_removes_the_witness(self):
+        self.load("lease-witness")
+        done = self.run_tool("configure", "property", "self-fencing-witness=none")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("without a third voter", done.stderr)
+
 
 if __name__ == "__main__":
     run_tests()

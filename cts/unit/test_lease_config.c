@@ -104,6 +104,8 @@ static const struct {
     {SBD "devices=/dev/a\nproperty self-fencing=false", false, "\"s\" (fence_sbd) keeps"},
     {"property self-fencing=no stonith-watchdog-timeout=-1", false, "watchdog-timeout keeps"},
     {SBD "devices=/dev/a meta target-role=Stopped" POWER "property self-fencing=no", false, NULL},
+    {ON "self-fencing-witness=none" THIRD, false, NULL},
+    {ON "self-fencing-witness=none", false, "without a third voter"},
     {ON, false, "without a third voter"},
     {ON "fencing-action=off" THIRD, false, "SBD_TIMEOUT_ACTION"},
     {ON "fencing-enabled=false", false, "self-fencing has no effect while fencing is disabled"},

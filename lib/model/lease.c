@@ -62,6 +62,12 @@ mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_context *devi
     return (uint32_t)disks.count;
 }
 
+static bool
+names_witness(const char *value)
+{
+    return value && *value && strcmp(value, "none") != 0;
+}
+
 struct mu_lease_policy
 mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int64_t now_ms)
 {
@@ -73,7 +79,7 @@ mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int
     policy.outage_ms = (options.self_fencing_outage_ms + 999) / 1000 * 1000;
     policy.least_ms =
         options.fencing_watchdog_timeout_ms < 0 ? -1 : options.fencing_watchdog_timeout_ms;
-    if (options.self_fencing_witness && *options.self_fencing_witness) {
+    if (names_witness(options.self_fencing_witness)) {
         policy.witness = options.self_fencing_witness;
     }
     policy.is_on = options.self_fencing || policy.least_ms != 0;
@@ -118,7 +124,7 @@ mu_lease_judge_property(struct mu_arena *arena, const char *name, const char *va
         return NULL;
     }
     if (option->type == MU_OPTION_TEXT) {
-        return *value ? mu_witness_parse(value, &address) : NULL;
+        return names_witness(value) ? mu_witness_parse(value, &address) : NULL;
     }
     fault = mu_option_judge(option, value, arena);
     if (!fault && option->type == MU_OPTION_DURATION && mu_text_parse_duration(value, &ms) == 0 &&

@@ -147,7 +147,7 @@ mu_witness_parse(const char *text, struct mu_witness_address *ret_address)
         uint32_t number = number_read(port, strspn(port, digits), 10);
 
         if (port[strspn(port, digits)] != '\0' || number == 0 || number > UINT16_MAX) {
-            return "has an invalid port; specify a UDP port from 1 to 65535, or none";
+            return "has an invalid port; specify a UDP port from 1 to 65535, or omit the port";
         }
         ret_address->port = (uint16_t)number;
     }
