@@ -9,6 +9,7 @@
 #include "base/prng.h"
 #include "base/text.h"
 #include "crm/crm.h"
+#include "crm/lease_check.h"
 #include "crm/verify.h"
 #include "doc/doc.h"
 #include "model/lease.h"
@@ -195,6 +196,20 @@ START_TEST(an_invalid_value_from_release_0_2_stays_readable)
 }
 END_TEST
 
+START_TEST(no_link_of_a_node_can_be_the_witness)
+{
+    struct mu_ringconf_node node = {.name = "n1", .addresses = {"a", "192.0.2.1", "2001:db8::1"}};
+    const struct mu_ringconf conf = {.nodes = &node, .nodes_count = 1};
+
+    mu_lease_check_witness(&conf, "192.0.2.9", &report);
+    ck_assert_uint_eq(report.count, 0);
+    mu_lease_check_witness(&conf, "192.0.2.1:99", &report);
+    mu_lease_check_witness(&conf, "[2001:DB8:0::1]", &report);
+    ck_assert_uint_eq(report.errors_count, 2);
+    ck_assert_ptr_nonnull(strstr(report.items[0].text, "is the cluster node \"n1\""));
+}
+END_TEST
+
 START_TEST(a_status_survives_its_attribute)
 {
     const struct mu_lease_status sent = {
@@ -255,6 +270,7 @@ main(void)
     tcase_add_loop_test(tests, properties_and_devices_enable_it, 0, COUNT(policies));
     tcase_add_test(tests, the_policy_has_the_disks_and_the_waits);
     tcase_add_test(tests, an_invalid_value_from_release_0_2_stays_readable);
+    tcase_add_test(tests, no_link_of_a_node_can_be_the_witness);
     tcase_add_test(tests, a_status_survives_its_attribute);
     tcase_add_test(tests, ipv6_addresses_are_read_as_by_the_c_library);
     suite_add_tcase(suite, tests);

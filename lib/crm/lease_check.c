@@ -92,21 +92,36 @@ mu_lease_check_device(const struct mu_config *config, uint32_t index, int64_t no
     }
 }
 
+/* An invalid witness is reported as a value, not here. */
+static void
+address_check(const char *witness, const char *node, const char *address, struct mu_report *report)
+{
+    struct mu_witness_address one;
+    struct mu_witness_address other;
+
+    if (address && !mu_witness_parse(witness, &one) && !mu_witness_parse(address, &other) &&
+        memcmp(one.ip, other.ip, sizeof(one.ip)) == 0) {
+        refuse(report, "self-fencing-witness=%.80s is the cluster node \"%.80s\", so both "
+                       "would fail together; run the witness on another machine",
+               witness, node);
+    }
+}
+
 static void
 witness_check(const struct mu_config *config, const char *witness, struct mu_report *report)
 {
-    struct mu_witness_address address;
-    struct mu_witness_address node;
-
-    if (mu_witness_parse(witness, &address)) {
-        return; /* It is reported as a value. */
-    }
     for (uint32_t i = 0; i < config->nodes_count; i++) {
-        if (!mu_witness_parse(config->nodes[i].name, &node) &&
-            memcmp(node.ip, address.ip, sizeof(node.ip)) == 0) {
-            refuse(report, "self-fencing-witness=%.80s is the cluster node \"%.80s\", so both "
-                           "would fail together; run the witness on another machine",
-                   witness, config->nodes[i].name);
+        address_check(witness, config->nodes[i].name, config->nodes[i].name, report);
+    }
+}
+
+void
+mu_lease_check_witness(const struct mu_ringconf *conf, const char *witness,
+                       struct mu_report *report)
+{
+    for (uint32_t i = 0; i < conf->nodes_count; i++) {
+        for (uint32_t k = 0; k < MU_RINGCONF_LINKS_COUNT_MAX; k++) {
+            address_check(witness, conf->nodes[i].name, conf->nodes[i].addresses[k], report);
         }
     }
 }

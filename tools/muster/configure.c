@@ -10,9 +10,12 @@
 #include <unistd.h>
 
 #include "base/index.h"
+#include "base/text.h"
 #include "crm/apply.h"
 #include "crm/crm.h"
+#include "crm/lease_check.h"
 #include "crm/lexer.h"
+#include "model/lease.h"
 #include "tools/common/accounts.h"
 #include "tools/common/agents.h"
 #include "tools/common/begin.h"
@@ -528,6 +531,47 @@ mu_muster_configure_warn(const struct mu_cib_edit *edit)
     warn_of_nodes(edit);
 }
 
+static const char *
+witness_of(struct mu_arena *arena, const struct mu_doc *doc)
+{
+    const struct mu_config *config;
+
+    return mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, NULL)
+               ? NULL
+               : mu_lease_read_policy(arena, config, mu_tool_now_ms()).witness;
+}
+
+/* Refuses a new witness that is a node, because it would disarm all nodes. A file can belong to
+ * another cluster. */
+static int
+witness_guard(const struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_ringconf conf;
+    struct mu_report report;
+    struct mu_doc *before;
+    const char *witness;
+    bool is_old = false;
+    char *text;
+    size_t size;
+
+    if ((tool->file && !tool->shadow) || !(witness = witness_of(&tool->arena, edit->doc)) ||
+        mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
+        return MU_TOOL_OK;
+    }
+    mu_ringconf_read(&tool->arena, text, &conf);
+    mu_report_init(&report, &tool->arena);
+    mu_lease_check_witness(&conf, witness, &report);
+    if (report.count == 0) {
+        return MU_TOOL_OK;
+    }
+    if (!mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
+        is_old = mu_text_equal_or_null(witness_of(&tool->arena, before), witness);
+        mu_doc_free(before);
+    }
+    return is_old ? MU_TOOL_OK : mu_tool_fail(tool, "%s", report.items[0].text);
+}
+
 int
 mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
                           const char *text, size_t size,
@@ -547,7 +591,10 @@ mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
     }
     mu_begin_complete(edit, options->mode == MU_CRM_REPLACE ||
                                 options->mode == MU_CRM_PUSH);
-    return MU_TOOL_OK;
+    /* Most statements need not pay for reading the configuration. */
+    return strstr(mu_arena_strndup(&tool->arena, text, size), "self-fencing-witness")
+               ? witness_guard(edit)
+               : MU_TOOL_OK;
 }
 
 int
