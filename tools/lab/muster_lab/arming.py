@@ -6,11 +6,10 @@ import subprocess
 from typing import Any
 
 from muster_lab.client import exec_command, ready_node, request, wait_until
-from muster_lab.place import WITNESS, LabError, address_of, disk_paths, node_names
+from muster_lab.place import WITNESS, WITNESS_KEYS, LabError, address_of, disk_paths, node_names
 
 # A slow machine may need it; one that is well never does.
 ARMED_S = 120
-WITNESS_KEYS = "/etc/muster/witness"
 
 
 def run(lab: str, name: str, *command: str, text: str = "") -> str:
@@ -27,8 +26,7 @@ def run(lab: str, name: str, *command: str, text: str = "") -> str:
 
 
 def install_witness_key(lab: str, key: str) -> None:
-    run(lab, WITNESS, "sh", "-c", f"umask 077 && mkdir -p {WITNESS_KEYS}"
-        f" && cat >{WITNESS_KEYS}/{lab}.key", text=key)
+    run(lab, WITNESS, "sh", "-c", f"umask 077 && cat >{WITNESS_KEYS}/{lab}.key", text=key)
     request(lab, op="restart-guard", node=WITNESS)
 
 

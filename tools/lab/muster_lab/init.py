@@ -17,7 +17,7 @@ from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
     read_text, set_process_name, set_session_priority, write_text)
 from muster_lab.place import (
-    CLIENT, QNETD, WATCHDOG, WITNESS, Places, address_of, corosync_conf,
+    CLIENT, QNETD, WATCHDOG, WITNESS, WITNESS_KEYS, Places, address_of, corosync_conf,
     disk_paths, has_watchdog, machine_names, node_environment)
 
 # Written by nodes, so each has its own layer over the machine's.
@@ -77,6 +77,8 @@ class NodeInit:
             self.say_ready()
             self.reap()
         self.set_up_files()
+        if self.node == WITNESS:  # As its package would.
+            os.makedirs(WITNESS_KEYS, 0o750, exist_ok=True)
         self.set_up_identity()
         self.set_up_network()
         self.say_ready()

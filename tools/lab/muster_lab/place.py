@@ -11,6 +11,7 @@ DISK_DIR = "/var/tmp/muster-lab"
 CLIENT = "client"
 QNETD = "qnetd"
 WITNESS = "witness"
+WITNESS_KEYS = "/etc/muster/witness"
 OTHER_HOSTS = {CLIENT: 200, QNETD: 201, WITNESS: 202}
 WATCHDOG = "/dev/watchdog"
 DISKS_MAX = 3
