@@ -72,7 +72,6 @@ network_spoil(struct machine *machine, const struct action *action)
     }
 }
 
-/* The protocol assumes that a guard which has stalled before a keepalive runs right after it. */
 static void
 stall(struct machine *machine, const struct action *action)
 {
@@ -91,6 +90,12 @@ stall(struct machine *machine, const struct action *action)
     } else {
         machine->trap = (struct trap){true, type, world_chance(40), action->duration_ms};
     }
+}
+
+static void
+slow_feed(struct machine *machine, const struct action *action)
+{
+    machine->trap = (struct trap){true, MU_GUARD_EFFECT_FEED, false, action->duration_ms};
 }
 
 static void
@@ -295,6 +300,7 @@ static const struct {
     [ACTION_BOOT] = {"boot", boot, false},
     [ACTION_ARM] = {"arm", arming_set, true},
     [ACTION_PAUSE] = {"pause", pause_machine, false},
+    [ACTION_SLOW_FEED] = {"block a keepalive", slow_feed, true},
     [ACTION_STOP_WORK] = {"stop work", work_set, true},
     [ACTION_HALT] = {"shut down", halt, false},
 };
@@ -305,7 +311,10 @@ action_perform(const struct action *action)
     struct machine *machine = &world.machines[action->machine];
 
     mu_assert(action->machine < MACHINES_MAX);
-    if (action->machine < NODES_MAX || !kinds[action->type].is_for_nodes) {
+    if ((action->type == ACTION_STALL || action->type == ACTION_CRASH) &&
+        world.now_ms < machine->calm_ms) {
+        action_plan(machine->calm_ms - world.now_ms, *action);
+    } else if (action->machine < NODES_MAX || !kinds[action->type].is_for_nodes) {
         world_tell(machine, "* %s (%#x, %lld ms)", kinds[action->type].name,
                    action->other & ((1U << MACHINES_MAX) - 1), (long long)action->duration_ms);
         kinds[action->type].perform(machine, action);

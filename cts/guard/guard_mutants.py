@@ -58,6 +58,9 @@ MUTANTS = [
     mutant("witness-identity", UNSAFE, "arming.c", "witness >= 0 && i <", "false && i <"),
     mutant("crash-wait", UNSAFE, "arming.c", "device->is_unkept ?", "false ?"),
     mutant("late-check", UNSAFE, "watchdog.c", "late_ms > MU_GUARD_LATE_MS", "false"),
+    mutant("late-cover", NEEDLESS, "watchdog.c", "COVER_MS = 200", "COVER_MS = 0"),
+    mutant("spare-returning", NEEDLESS, "voter.c", "!is_back &&", ""),
+    mutant("block-flapping", STUCK, "voter.c", "ask == MU_GUARD_ASK_BLOCK ||", ""),
     mutant("second-key", STUCK, "keys.c",
            "voter_id != MU_GUARD_WITNESS_ID && guard", "false && guard"),
 ]

@@ -19,7 +19,7 @@
  *   RELEASE  the target is disarmed and armed again
  *   TERMS    it can be armed with a longer timeout
  *
- * Assumed: the watchdog works, and the guard does not stall both before and after a keepalive. */
+ * Assumed: the watchdog works, and the guard runs for a moment after a late keepalive. */
 
 #if defined(DISK)
 #define VOTERS 1 /* Besides the target. */
@@ -213,6 +213,7 @@ inline send(v) {
     stage = SENT; peer = v; age = 0; carried = announcement; is_current = true
 }
 
+/* A request that a voter does not block for changes nothing, like one that is lost. */
 inline ask(v) {
     blocked[v] = BLOCK;
     if
@@ -310,6 +311,13 @@ active proctype cluster() provided (!is_reset) {
     :: d_step { may_step && !must_watch -> watchdog = 0 }
 #ifdef LATE
     :: d_step { may_step && must_watch && fits -> is_feeding = true }
+    /* After a late keepalive the guard asks for a lease, and waits for less than a tick. */
+    :: d_step { is_feeding && deadline > 0 ->
+        is_feeding = false;
+        watchdog = timeout_of(binding);
+        renew(0);
+        is_reset = !fits
+    }
     :: d_step { is_feeding ->
         is_feeding = false;
         watchdog = timeout_of(binding);

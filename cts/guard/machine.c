@@ -3,7 +3,7 @@
 
 #include "cts/guard/world.h"
 
-enum { MILLION = 1000000, BOOT_CLOCK_MS = 5000, RESET_MS_MAX = 40 };
+enum { MILLION = 1000000, BOOT_CLOCK_MS = 5000, RESET_MS_MAX = 40, CALM_MS = 270 };
 
 static int64_t
 clock_ms(const struct machine *machine)
@@ -164,6 +164,9 @@ watchdog_perform(struct machine *machine, const struct mu_guard_effect *effect)
                                                   .watchdog.fault = "a keepalive has failed"};
     } else {
         watchdog_feed(machine);
+        if (world.now_ms - machine->stepped_ms > MU_GUARD_LATE_MS / 2) {
+            machine->calm_ms = world.now_ms + CALM_MS;
+        }
         machine->has_answer = true;
         machine->answer = (struct mu_guard_event){.type = MU_GUARD_EVENT_FED};
     }
@@ -281,13 +284,14 @@ trap_spring(struct machine *machine)
     const struct mu_guard_effects *effects = &machine->effects;
 
     if (!trap->is_set || trap->before != effects->items[0].type ||
+        world.now_ms < machine->calm_ms ||
         effects->items[effects->count - 1].type == MU_GUARD_EFFECT_EXIT) {
         return false;
     }
     trap->is_set = false;
     world_tell(machine, "the guard stops for %lld ms before an effect of type %u",
                (long long)trap->duration_ms, trap->before);
-    if (world_chance(60)) {
+    if (world.is_rough && world_chance(60)) {
         action_plan(trap->duration_ms + world_between(2, 20),
                     (struct action){ACTION_STALL, machine->index, 0, 4 * world.config.outage_ms});
     }
@@ -304,6 +308,7 @@ static void
 guard_step(struct machine *machine, struct mu_guard_event *event)
 {
     world.totals.steps++;
+    machine->stepped_ms = world.now_ms;
     event->now.ms = clock_ms(machine);
     mu_guard_step(machine->guard, event, &machine->effects);
 }

@@ -298,6 +298,52 @@ eviction_plan(void)
     return delay_ms + proof_ms();
 }
 
+/* Corosync has noticed the outage, and musterd cancels the fencing when the node rejoins. */
+static int64_t
+return_plan(void)
+{
+    int64_t start_ms = world_between(0, MU_GUARD_PERIOD_MS);
+    int64_t duration_ms = world_between(850, world.config.outage_ms - 1);
+    int64_t rejoin_ms = start_ms + duration_ms + world_between(0, 2500);
+    bool is_duel = world.nodes_count == 2 && world_chance(50);
+
+    action_plan(start_ms, (struct action){is_duel ? ACTION_CUT : ACTION_ISOLATE, run.target,
+                                          1U << run.executor, duration_ms});
+    start_ms += world_between(810, duration_ms);
+    action_plan(start_ms, (struct action){ACTION_FENCE, run.target, run.executor, 0});
+    action_plan(rejoin_ms, (struct action){ACTION_CANCEL, run.target, 0, 0});
+    if (is_duel) {
+        action_plan(start_ms, (struct action){ACTION_FENCE, run.executor, run.target, 1000});
+        action_plan(rejoin_ms, (struct action){ACTION_CANCEL, run.executor, 0, 0});
+    }
+    return rejoin_ms;
+}
+
+/* The last clearing of a pill, and the heartbeat after it, can each hang for one outage. */
+static int64_t
+flapping_plan(void)
+{
+    int64_t end_ms = run.wait_ms + 3000 + proof_ms() + (world.config.disks_count > 0 ? 2400 : 0);
+
+    world.spared = ~(run.doomed = 1U << run.target);
+    run.check = proofs_check;
+    for (int64_t at_ms = 0; at_ms < end_ms - 900; at_ms += 1200) {
+        action_plan(at_ms, (struct action){ACTION_ISOLATE, run.target, 0, 900});
+    }
+    action_plan(0, (struct action){ACTION_FENCE, run.target, run.executor, 0});
+    return end_ms;
+}
+
+/* The previous keepalive is up to one period old. */
+static int64_t
+slow_feed_plan(void)
+{
+    int64_t duration_ms = world_between(1, world.config.outage_ms - MU_GUARD_PERIOD_MS - 20);
+
+    action_plan(0, (struct action){ACTION_SLOW_FEED, run.target, 0, duration_ms});
+    return MU_GUARD_PERIOD_MS + duration_ms;
+}
+
 static void
 duel_check(void)
 {
@@ -375,8 +421,8 @@ pause_plan(void)
     return duration_ms + MU_GUARD_PERIOD_MS + SLACK_MS;
 }
 
-/* The seed modulo 20 chooses one; the rest is chaos. */
-static const struct scenario scenarios[20] = {
+/* The seed modulo 25 chooses one; the rest is chaos. */
+static const struct scenario scenarios[25] = {
     {"short outage", outage_plan, false},
     {"empty nodes", empty_plan, false},
     {"restart", restart_plan, false},
@@ -393,6 +439,9 @@ static const struct scenario scenarios[20] = {
     {"stale voter", stale_voter_plan, true},
     {"stale voter", stale_voter_plan, true},
     {"disarming", disarming_plan, false},
+    {"return", return_plan, false},
+    {"flapping", flapping_plan, false},
+    {"slow keepalive", slow_feed_plan, false},
 };
 static const struct scenario chaos = {"chaos", chaos_plan, true};
 

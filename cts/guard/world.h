@@ -154,6 +154,8 @@ struct machine {
     bool has_answer;
     bool is_told_empty;
     int64_t stalled_ms;
+    int64_t stepped_ms;
+    int64_t calm_ms; /* After a late keepalive, the protocol assumes no fault until then. */
     int64_t timer_ms;
     int64_t restart_ms; /* How long after its exit it is started again. */
     struct trap trap;
@@ -282,6 +284,7 @@ enum action_type {
     ACTION_BOOT,
     ACTION_ARM,
     ACTION_PAUSE,
+    ACTION_SLOW_FEED,
     ACTION_STOP_WORK,
     ACTION_HALT,
 };

@@ -293,6 +293,10 @@ consider(struct mu_guard *guard)
         mu_guard_holder_extend(guard);
         mu_guard_holder_take_work(guard);
         mu_guard_arming_consider(guard);
+        mu_guard_watchdog_check(guard);
+        if (guard->has_ended) {
+            return;
+        }
         mu_guard_watchdog_consider(guard);
         /* Nothing is announced or reported before the watchdog is known to run. */
         if (guard->device.is_feeding) {

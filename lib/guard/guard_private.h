@@ -12,6 +12,8 @@
 enum {
     /* A voter or disk that has not answered for so long counts as missing. */
     MU_GUARD_FRESH_MS = 1000,
+    /* A node that returns from an outage has so long to rejoin before it is blocked. */
+    MU_GUARD_REJOIN_MS = 3000,
     MU_GUARD_PEERS_MAX = 2 * MU_MEMBERS_COUNT_MAX,
 };
 
@@ -46,6 +48,7 @@ struct mu_guard_peer {
     uint64_t challenge; /* What the next session must echo. */
     int64_t stamp_ms;   /* Of its newest RENEW, on its own clock. */
     int64_t heard_ms;
+    int64_t back_ms;    /* When it last ended a silence. */
     int64_t expiry_ms;  /* When the last grant has run out. */
     int64_t blocked_ms; /* Until when it gets no grant. */
     uint32_t blocker_id;
@@ -125,6 +128,7 @@ struct mu_guard_device {
     bool is_feeding; /* The answer to a FEED is awaited. */
     int64_t fed_ms;
     int64_t fed_deadline_ms; /* Of the lease at that time. */
+    int64_t late_fed_ms;     /* When a late keepalive returned that no lease covers yet. */
     int64_t retry_ms;        /* BROKEN: when it is opened again. */
     enum mu_guard_test test;
     char fault[MU_GUARD_TEXT_SIZE];
@@ -309,6 +313,8 @@ int64_t mu_guard_arming_third_ms(const struct mu_guard *guard);
 void mu_guard_watchdog_boot(struct mu_guard *guard);
 void mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog *answer);
 void mu_guard_watchdog_fed(struct mu_guard *guard);
+/* Resets the node if no lease has come to cover a late keepalive. */
+void mu_guard_watchdog_check(struct mu_guard *guard);
 void mu_guard_watchdog_test(struct mu_guard *guard);
 void mu_guard_watchdog_consider(struct mu_guard *guard);
 void mu_guard_watchdog_leave(struct mu_guard *guard);

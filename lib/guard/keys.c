@@ -53,6 +53,14 @@ mu_guard_keys_retire(struct mu_guard *guard)
             return;
         }
     }
+    /* A removed node is not given the new key, and needs the old one to disarm. */
+    for (uint32_t i = 0; i < guard->peers.count; i++) {
+        const struct mu_guard_peer *peer = &guard->peers.items[i];
+
+        if (!peer->has_present_key && mu_guard_is_fresh(guard, peer->heard_ms)) {
+            return;
+        }
+    }
     guard->keys.has_former = false;
     guard->keys.former = (struct mu_digest){0};
     (void)mu_guard_record_touch(guard);

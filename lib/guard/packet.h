@@ -31,9 +31,10 @@ enum mu_guard_grant {
 /* What a RENEW asks about another node. */
 enum mu_guard_ask {
     MU_GUARD_ASK_ONLY,
-    MU_GUARD_ASK_IF_SILENT, /* Block it unless it still renews its lease. */
+    MU_GUARD_ASK_IF_EXPIRED, /* Block it once its last grant has expired. */
+    MU_GUARD_ASK_IF_STEADY,  /* Block it also if it has renewed its lease without a gap. */
     MU_GUARD_ASK_BLOCK,
-    MU_GUARD_ASK_PROVEN,    /* Its lease has expired; tell it if it returns. */
+    MU_GUARD_ASK_PROVEN,     /* Its lease has expired; tell it if it returns. */
 };
 
 /* What a REPLY says about it. From RENEWING on, each is closer to a proof. */

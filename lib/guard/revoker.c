@@ -90,6 +90,24 @@ is_due(const struct mu_guard *guard, const struct mu_guard_op *op)
     return guard->now_ms - op->begun_ms >= op->request.delay_ms;
 }
 
+/* In the end the block has no condition, or a target that comes and goes would evade it. */
+static enum mu_guard_ask
+ask_choose(struct mu_guard *guard, const struct mu_guard_op *op)
+{
+    const struct mu_guard_peer *target = mu_guard_voter_find(guard, op->request.target_id);
+    int64_t wait_ms = target && target->binding.id != 0
+                          ? target->binding.wait_ms
+                          : mu_guard_wait_ms(guard->arming.terms.outage_ms);
+
+    if (!is_due(guard, op)) {
+        return MU_GUARD_ASK_IF_EXPIRED;
+    }
+    return guard->now_ms - op->begun_ms - MU_GUARD_REJOIN_MS >=
+                   mu_instant_after((struct mu_instant){op->request.delay_ms}, wait_ms).ms
+               ? MU_GUARD_ASK_BLOCK
+               : MU_GUARD_ASK_IF_STEADY;
+}
+
 static void
 vote_take(struct mu_guard *guard, uint32_t voter, const struct mu_guard_entry *entry,
           int64_t stamp_ms)
@@ -119,7 +137,7 @@ mu_guard_revoker_ask(struct mu_guard *guard, struct mu_guard_packet *renew)
         } else if (op->verdict != MU_GUARD_WAITING) {
             continue;
         } else if (op->may_block) {
-            entry.ask = is_due(guard, op) ? MU_GUARD_ASK_BLOCK : MU_GUARD_ASK_IF_SILENT;
+            entry.ask = ask_choose(guard, op);
         }
         renew->entries[renew->entries_count++] = entry;
         guard->holder.hurry_ms = guard->now_ms + MU_GUARD_PERIOD_MS;

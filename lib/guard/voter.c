@@ -85,6 +85,24 @@ mu_guard_voter_forget_strangers(struct mu_guard *guard)
     }
 }
 
+static bool
+is_silent(const struct mu_guard *guard, const struct mu_guard_peer *peer)
+{
+    return guard->now_ms - peer->heard_ms > SILENT_MS;
+}
+
+/* The lease of a silent node expires without a block. A block would only reset the node if it
+ * returned in time, so it would not survive the outage that it is meant to. */
+static bool
+must_block(const struct mu_guard *guard, const struct mu_guard_peer *target, enum mu_guard_ask ask)
+{
+    bool is_back = target->back_ms != 0 && guard->now_ms - target->back_ms < MU_GUARD_REJOIN_MS;
+    bool is_steady = !is_back && !is_silent(guard, target);
+
+    return ask == MU_GUARD_ASK_BLOCK || (ask == MU_GUARD_ASK_IF_STEADY && is_steady) ||
+           (ask != MU_GUARD_ASK_ONLY && target->expiry_ms <= guard->now_ms);
+}
+
 void
 mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
                       struct mu_guard_entry *entry)
@@ -103,9 +121,8 @@ mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id
         entry->answer = MU_GUARD_NOT_BOUND;
     } else if (target->binding.set_id != set_id) {
         entry->answer = MU_GUARD_OTHER_VOTERS;
-    } else if (entry->ask == MU_GUARD_ASK_ONLY ||
-               (entry->ask == MU_GUARD_ASK_IF_SILENT && now_ms - target->heard_ms < SILENT_MS)) {
-        entry->answer = MU_GUARD_RENEWING;
+    } else if (!must_block(guard, target, entry->ask)) {
+        entry->answer = is_silent(guard, target) ? MU_GUARD_EXPIRING : MU_GUARD_RENEWING;
     } else {
         target->blocked_ms = now_ms + MU_GUARD_BLOCK_MS;
         target->blocker_id = asker_id;
@@ -165,6 +182,9 @@ mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew
     }
     if (renew->stamp_ms > peer->stamp_ms) {
         peer->stamp_ms = renew->stamp_ms;
+        if (peer->heard_ms != 0 && is_silent(guard, peer)) {
+            peer->back_ms = guard->now_ms;
+        }
         peer->heard_ms = guard->now_ms;
     } else if (renew->stamp_ms < peer->stamp_ms || guard->now_ms - peer->heard_ms > COPY_MS) {
         return false;

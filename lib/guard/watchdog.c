@@ -10,6 +10,8 @@
 static const int64_t RETRY_MS = 5000;
 /* The last keepalive under a lease is planned so much early, because timers are late. */
 static const int64_t EARLY_MS = 25;
+/* After a late keepalive, a lease that covers it is awaited for so long. */
+static const int64_t COVER_MS = 200;
 static const int64_t TEST_TIMEOUT_MS = 3000;
 
 static void
@@ -86,8 +88,8 @@ mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog 
     }
 }
 
-/* The process can stall between its decision and the keepalive. The watchdog would then
- * outlast the lease, and a second stall would go unnoticed. */
+/* The process can stall between its decision and the keepalive, or the driver can block. The
+ * watchdog would then outlast the lease, and a second stall would go unnoticed. */
 void
 mu_guard_watchdog_fed(struct mu_guard *guard)
 {
@@ -100,11 +102,25 @@ mu_guard_watchdog_fed(struct mu_guard *guard)
         device->test = MU_GUARD_TESTING;
         mu_guard_add(guard, MU_GUARD_EFFECT_TEST)->text = NULL;
     } else if (mu_guard_must_watch(guard) && late_ms > MU_GUARD_LATE_MS) {
+        device->late_fed_ms = guard->now_ms;
+        mu_guard_holder_hurry(guard);
+    }
+}
+
+void
+mu_guard_watchdog_check(struct mu_guard *guard)
+{
+    struct mu_guard_device *device = &guard->device;
+    int64_t late_ms = device->late_fed_ms + device->timeout_ms - guard->memory.deadline_ms;
+
+    if (!mu_guard_must_watch(guard) || late_ms <= MU_GUARD_LATE_MS) {
+        device->late_fed_ms = 0;
+    } else if (device->late_fed_ms != 0 && guard->now_ms >= device->late_fed_ms + COVER_MS) {
         mu_guard_reset(guard, guard->policy.action,
                        mu_text_make(&guard->scratch,
-                                    "muster-guard stalled for %lld ms while it fed the watchdog, "
-                                    "which would have fired %lld ms after the end of the lease",
-                                    (long long)(guard->now_ms - device->fed_ms),
+                                    "a keepalive took %lld ms and the lease was not renewed, so "
+                                    "the watchdog would have fired %lld ms after its end",
+                                    (long long)(device->late_fed_ms - device->fed_ms),
                                     (long long)late_ms));
     }
 }
@@ -215,5 +231,8 @@ mu_guard_watchdog_leave(struct mu_guard *guard)
 int64_t
 mu_guard_watchdog_due_ms(const struct mu_guard *guard)
 {
+    if (guard->device.late_fed_ms != 0) {
+        return guard->device.late_fed_ms + COVER_MS;
+    }
     return mu_guard_must_watch(guard) ? feed_due_ms(guard) : INT64_MAX;
 }
