@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "explain/why.h"
 #include "model/failcount.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/fence.h"
@@ -346,6 +347,22 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             .since_ms = node->since_ms});
 }
 
+/* Returns what happens to a node whose daemon is away. */
+static const char *
+lost_next(const struct mu_state_node *node)
+{
+    const struct mu_status_node status = {.attributes = node->attributes,
+                                          .attributes_count = node->attributes_count};
+
+    if (!mu_state_is_left_alone(node)) {
+        return "the node will be fenced unless musterd returns shortly";
+    }
+    return mu_lease_read_status(&status).state == MU_LEASE_UNARMED
+               ? "the node is disarmed; if musterd has not returned when maintenance ends, a fence "
+                 "device must fence the node, or you must confirm that it is off"
+               : "the node will be fenced if musterd has not returned when maintenance ends";
+}
+
 /* Returns what happens to a node that has not joined since the cluster started. */
 static const char *
 unseen_next(const struct report *report)
@@ -450,11 +467,7 @@ add_nodes(struct report *report)
         case MU_NODE_STATE_LOST_GRACE:
             problem.text = "musterd is not responding; the node's resources "
                            "keep running";
-            problem.next =
-                mu_state_is_left_alone(node)
-                    ? "the node will be fenced if musterd has not returned "
-                      "when maintenance ends"
-                    : "the node will be fenced unless musterd returns shortly";
+            problem.next = lost_next(node);
             break;
         case MU_NODE_STATE_DOWN:
             problem.text = node->was_fenced ? "offline: fenced or confirmed off"

@@ -55,7 +55,7 @@ missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
 
 /* Only the daemon can report which nodes it has confirmed. */
 static int
-request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
+request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes, bool disarms)
 {
     json_t *request =
         json_pack("{s:s, s:s}", "request", "force-start", "value", missing);
@@ -72,6 +72,11 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
                          *missing ? "" : "; no node was missing");
     }
     json_decref(result);
+    if (disarms) {
+        mu_tool_warn(tool, "self-fencing does not cover this node until the others have rejoined, "
+                           "but they assume that it does; boot them one at a time, and check that "
+                           "each has joined, or they might start resources that run here");
+    }
     if (takes_device_votes) {
         mu_tool_warn(
             tool,
@@ -143,5 +148,5 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
             "--yes",
             effect);
     }
-    return request_send(tool, missing, takes_device_votes);
+    return request_send(tool, missing, takes_device_votes, disarms);
 }
