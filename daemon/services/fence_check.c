@@ -208,10 +208,9 @@ way_check(struct check *check, const struct sight *sight,
                                       : &sight->state->config->resources[way->device];
     json_t *row;
 
-    /* Beside a running sbd, the real agent does the fencing. */
-    if (!way->is_lease ||
-        (device && mu_lease_classify(device->type) == MU_LEASE_AGENT_SBD &&
-         mu_agent_lease_has_sbd())) {
+    /* Beside a running sbd, the real agent does the fencing. A built-in agent is never asked,
+     * because it also answers while self-fencing is off. */
+    if (device && !mu_agent_lease_is_builtin(device->type)) {
         way_ask(check, sight, target, way);
         return;
     }

@@ -51,15 +51,36 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
                      lines_json(status->missing), "last_test", text_json(status->last_test));
 }
 
+/* Returns why self-fencing is off, or null. */
+static const char *
+off_explain(const struct mu_state *state, struct mu_arena *arena)
+{
+    struct mu_config_options options;
+
+    if (mu_lease_read_policy(arena, state->config, state->wall_ms).is_on) {
+        return NULL;
+    }
+    mu_config_options_at(state->config, state->wall_ms, &options, NULL);
+    return options.fencing_enabled
+               ? "self-fencing is off; set the property self-fencing=true"
+               : "self-fencing is off, because fencing is disabled; set the property "
+                 "stonith-enabled=true";
+}
+
 /* A node without a lease runs nothing and is still armed, so its expiry can be proven. */
 static const char *
 fault_explain(const struct mu_state *state, const struct mu_state_node *node,
               const struct mu_lease_status *status, struct mu_arena *arena)
 {
+    const char *off = off_explain(state, arena);
+
+    if (off) {
+        return off;
+    }
     if (status->state == MU_LEASE_UNKNOWN) {
         return mu_state_find_member(state, node->id)
                    ? "the node has not reported whether it is armed"
-                   : "it is unknown whether the node was armed";
+                   : "the node is offline, so its lease cannot be checked";
     }
     if (status->state == MU_LEASE_UNARMED) {
         return mu_text_make(arena, "not armed%s%s", *status->problem ? ": " : "", status->problem);

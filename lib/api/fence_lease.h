@@ -5,7 +5,7 @@
 /* Fence lease: checks the lease as a way to fence a node.
  *
  * No agent is asked: the node's guard reports continuously whether its voters could prove an
- * expiry. Invariant: a node that has not reported never passes. */
+ * expiry. Invariant: no node passes that has not reported, or while self-fencing is off. */
 
 #include <jansson.h>
 

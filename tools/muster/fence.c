@@ -32,9 +32,10 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
     const char *fault = mu_field_text(way, "text");
     const char *problem = mu_field_text(lease, "problem");
     const char *test = mu_field_text(lease, "last_test");
+    bool is_old = !mu_field_is_true(lease, "online") && !mu_field_is(lease, "state", "unknown");
 
     mu_output_format("  %s (lease%s): ", mu_field_text(way, "device"),
-                     mu_field_is_true(lease, "online") ? "" : ", before the node went offline");
+                     is_old ? ", before the node went offline" : "");
     if (fault) {
         mu_output_line(fault);
     } else {
