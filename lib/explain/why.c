@@ -24,10 +24,13 @@ mu_why_step(struct mu_arena *arena, const char **rest)
 {
     const char *text = *rest;
     bool is_quoted = false;
+    unsigned depth = 0; /* Of parentheses. */
 
     for (const char *at = text; *at; at++) {
         is_quoted = is_quoted != (*at == '"');
-        if (!is_quoted && at[0] == ';' && at[1] == ' ') {
+        depth += !is_quoted && *at == '(';
+        depth -= !is_quoted && *at == ')' && depth > 0;
+        if (!is_quoted && depth == 0 && at[0] == ';' && at[1] == ' ') {
             *rest = at + 2;
             return mu_text_make(arena, "%.*s", (int)(at - text), text);
         }
