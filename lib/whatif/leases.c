@@ -370,6 +370,15 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
     return names.data != NULL;
 }
 
+/* The words are those of guard/report.c. */
+static bool
+has_wrong_key(const struct mu_leases_absence *absence)
+{
+    static const char words[] = "wrong key";
+
+    return absence->cause && strncmp(absence->cause, words, strlen(words)) == 0;
+}
+
 struct mu_leases_absences
 mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
 {
@@ -385,6 +394,10 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
                             "fence disk list"};
 
         if (absence_find(leases, leases->arbiters[i].key, arena, &one)) {
+            if (has_wrong_key(&one)) {
+                one.remedy = "install the output of \"muster fence witness-key\" on the witness, "
+                             "as /etc/muster/witness/CLUSTER.key";
+            }
             *mu_vec_add(arena, &list) = one;
         }
     }
@@ -396,6 +409,9 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
                       "that node"};
 
         if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &one)) {
+            if (has_wrong_key(&one)) {
+                one.remedy = "copy Corosync's authkey to that node";
+            }
             *mu_vec_add(arena, &list) = one;
         }
     }
