@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "guard/guard.h"
+#include "guard/guard_private.h"
 #include "guard/packet.h"
 
 static const struct mu_digest KEY = {1, 2};
@@ -420,6 +421,22 @@ START_TEST(no_proof_comes_before_the_least_wait)
 }
 END_TEST
 
+/* Of four nodes, two (_i is 0) or one answer this one, which breaks ties. */
+START_TEST(the_tie_breaker_is_blamed_only_where_it_decides)
+{
+    order.terms.voters[0].weight = 3;
+    order.terms.voters[2] = (struct mu_guard_voter){3, 2, "n3", {{{3}, 1}}, 1};
+    order.terms.voters[3] = (struct mu_guard_voter){4, 2, "n4", {{{4}, 1}}, 1};
+    order.terms.voters_count = 4;
+    arm();
+    guard->holder.links[1].granted_ms = outside.now_ms;
+    guard->holder.links[2].granted_ms = _i == 0 ? outside.now_ms : 0;
+    mu_guard_make_report(guard, &arena, &report);
+    ck_assert_int_eq(report.state, MU_GUARD_DEGRADED);
+    ck_assert_int_eq(strstr(report.problem, "tie-breaking vote") != NULL, _i == 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -444,6 +461,7 @@ main(void)
     tcase_add_test(tcase, one_disk_under_two_paths_counts_once);
     tcase_add_test(tcase, only_an_empty_node_tests_its_watchdog);
     tcase_add_test(tcase, no_proof_comes_before_the_least_wait);
+    tcase_add_loop_test(tcase, the_tie_breaker_is_blamed_only_where_it_decides, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

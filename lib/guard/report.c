@@ -133,6 +133,21 @@ unarmed_explain(const struct mu_guard *guard, struct mu_arena *arena)
     return "the node is being armed";
 }
 
+/* Tells whether the voters that answer would be blocking if this node did not break ties. */
+static bool
+lacks_tie_breaker(const struct mu_guard_terms *terms, const bool *answers)
+{
+    int64_t lead = 0;
+
+    for (uint32_t i = 0; i < terms->voters_count; i++) {
+        uint32_t weight = terms->voters[i].weight;
+
+        weight -= terms->voters[i].id == terms->self_id ? weight % 2 : 0;
+        lead += answers[i] ? (int64_t)weight : -(int64_t)weight;
+    }
+    return lead >= 0 && !mu_guard_is_blocking(terms, answers);
+}
+
 /* Returns why the other nodes could not prove now that this node's lease has expired. */
 static const char *
 degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
@@ -152,6 +167,10 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     for (uint32_t i = 0; i < terms->disks_count; i++) {
         disks += !mu_guard_disk_fault(guard, i) &&
                  guard->disks[i].granted_ms >= guard->arming.announced_ms;
+    }
+    if (lacks_tie_breaker(terms, answers)) {
+        return with_missing(guard, "too few voters are left to confirm an expiry, because this "
+                                   "node has the tie-breaking vote", arena);
     }
     if (!mu_guard_is_blocking(terms, answers) || disks < mu_guard_disks_to_prove(terms)) {
         return with_missing(guard, "too few voters or disks are left to confirm an expiry", arena);
