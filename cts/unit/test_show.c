@@ -7,9 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/fence_lease.h"
 #include "base/text.h"
 #include "daemon/api/api_private.h"
 #include "doc/doc.h"
+#include "explain/why.h"
 #include "show/hazard.h"
 #include "show/show.h"
 
@@ -887,6 +889,53 @@ START_TEST(a_witness_is_unknown_until_a_guard_reports_on_it)
     ck_assert_ptr_nonnull(strstr(lease_summary(), "\"granting\":false"));
     ck_assert_str_eq(problem_field("witness 192.0.2.9", "text"),
                      "grants no lease to node2: wrong key");
+    ck_assert_ptr_nonnull(strstr(problem_field("witness 192.0.2.9", "next"), "fence witness-key"));
+}
+END_TEST
+
+/* Returns what the check of the lease finds wrong with node2. */
+static const char *
+lease_fault(void)
+{
+    json_t *way = json_pack("{s:s}", "node", "node2");
+    const char *text;
+
+    mu_fence_lease_check(way, &state);
+    text = json_string_value(json_object_get(way, "text"));
+    text = mu_arena_strdup(&arena, text ? text : "");
+    json_decref(way);
+    return text;
+}
+
+START_TEST(a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline)
+{
+    nodes[1].attributes = mu_arena_copy(&arena, armed, sizeof(armed));
+    nodes[1].attributes_count = 2;
+    ck_assert_ptr_nonnull(strstr(lease_fault(), "off, because fencing is disabled"));
+    lease_setup(3, NULL, armed);
+    ck_assert_str_eq(lease_fault(), "");
+    nodes[1].attributes_count = 0;
+    state.members_count = 1;
+    ck_assert_ptr_nonnull(strstr(lease_fault(), "the node is offline"));
+}
+END_TEST
+
+START_TEST(a_cause_is_not_split_inside_parentheses)
+{
+    const char *rest = "too few (witness: wrong key; install it; n2: no answer); wait";
+
+    ck_assert_str_eq(mu_why_step(&arena, &rest),
+                     "too few (witness: wrong key; install it; n2: no answer)");
+    ck_assert_str_eq(rest, "wait");
+}
+END_TEST
+
+START_TEST(a_split_brain_does_not_say_how_the_node_was_fenced)
+{
+    const struct mu_core_splits splits = {.items = {{2, sight.wall_ms}}, .count = 1};
+
+    sight.splits = &splits;
+    ck_assert_ptr_nonnull(strstr(problem_field("split brain", "text"), "was assumed to be off"));
 }
 END_TEST
 
@@ -1132,6 +1181,9 @@ main(void)
     tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
     tcase_add_test(tcase, a_cluster_is_healthy_only_while_all_nodes_are_armed);
     tcase_add_test(tcase, a_witness_is_unknown_until_a_guard_reports_on_it);
+    tcase_add_test(tcase, a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline);
+    tcase_add_test(tcase, a_cause_is_not_split_inside_parentheses);
+    tcase_add_test(tcase, a_split_brain_does_not_say_how_the_node_was_fenced);
     tcase_add_test(tcase, the_survivor_of_two_nodes_is_disarmed_without_alarm);
     tcase_add_test(tcase, a_failed_stop_with_a_failing_device_has_remedies_that_work);
     tcase_add_test(tcase, a_node_that_cannot_be_fenced_has_the_failure_of_its_device);

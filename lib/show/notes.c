@@ -471,7 +471,7 @@ compare_splits(struct pass *pass)
         pass->history->splits_ms[i] = split->wall_ms;
         link = link_make(NULL, "s%" PRIu32 ".%" PRId64, split->node_id, split->wall_ms);
         mu_text_format(text, sizeof(text),
-                       "split brain: %s was confirmed off, but kept running "
+                       "split brain: %s was assumed to be off, but kept running "
                        "with quorum; resources might have run on two nodes at "
                        "once; see SPLIT BRAIN in muster-recovery(7)",
                        node);

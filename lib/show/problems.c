@@ -163,7 +163,7 @@ add_splits(struct report *report)
                     .severity = NOTICE,
                     .what = "split brain",
                     .node = mu_show_node(sight->state, split->node_id),
-                    .text = "the node was confirmed off, but kept running with "
+                    .text = "the node was assumed to be off, but kept running with "
                             "quorum; resources might have run on two nodes at "
                             "once",
                     .next = "check the data of each resource, then reboot the "
