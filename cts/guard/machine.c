@@ -81,7 +81,7 @@ machine_cut_power(struct machine *machine)
     machine->is_on = machine->is_running = machine->is_halting = machine->has_memory = false;
     machine->daemon.is_up = false;
     machine->boot_epoch++;
-    machine->watchdog.is_open = false;
+    machine->watchdog.is_open = machine->watchdog.is_lost = false;
     machine->watchdog.fire_ms = machine->watchdog.event_ms = machine->paused_ms = 0;
     process_end(machine, false);
     daemon_stop(machine);
@@ -109,7 +109,7 @@ static void
 reset_check(struct machine *machine, const char *cause)
 {
     world_tell(machine, "RESET: %s", cause);
-    if (machine->is_empty) {
+    if (machine->is_empty && !machine->watchdog.is_lost) {
         world_fail(machine, "needless reset of an empty node: %s", cause);
     } else if (world.spared & (1U << machine->index)) {
         world_fail(machine, "needless reset: %s", cause);
@@ -135,6 +135,8 @@ watchdog_open(struct machine *machine, const struct mu_guard_effect *effect)
 
     machine->has_answer = true;
     machine->answer = (struct mu_guard_event){.type = MU_GUARD_EVENT_WATCHDOG};
+    watchdog->is_lost =
+        world.now_ms < watchdog->broken_ms && !watchdog->is_open && watchdog->fire_ms != 0;
     if (world.now_ms < watchdog->broken_ms) {
         machine->answer.watchdog.fault = "the watchdog is busy";
         return;

@@ -9,7 +9,7 @@
 
 static const int64_t ARMING_MS = 1500;
 static const int64_t SETTLING_MS = 1100; /* After a change, renewals are more frequent. */
-static const int64_t RECOVERY_MS = 25000;
+static const int64_t RECOVERY_MS = 45000; /* Two stalls in a row can outlast the repair. */
 static const int64_t PROMPT_MS = 200; /* A restart by systemd. */
 static const int64_t SLACK_MS = 200;  /* A few rounds of requests. */
 static const int64_t STOP_MS = 2 * (int64_t)TICK_MS; /* Until the guard knows of a stop. */

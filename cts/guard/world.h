@@ -110,6 +110,7 @@ struct daemon {
 struct watchdog {
     bool is_open;
     bool is_unkept;
+    bool is_lost;     /* It runs, and has refused to be opened again, so nothing can stop it. */
     int64_t least_ms; /* The smallest timeout that it takes. */
     int64_t permille; /* Of its timeout, the time that it really takes. */
     int64_t timeout_ms;
