@@ -31,7 +31,7 @@ VALUES = {"TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=
           "NAME[=VALUE]": "A=b", "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
 LAB_ONLY = ("cluster ", "report ", "apply --no-wait", "node drain --deadline",
-            "resource move --stay", "status --format oneline")
+            "resource move --stay", "status --format oneline", "fence check --watchdog")
 
 
 def source(path: str) -> str:
@@ -122,6 +122,8 @@ class Options(OnFile):
                 functions.append(rows["node standby"])
             text = "".join(text for text in texts
                            if any(f"\n{function}(" in text for function in functions))
+            if "mu_setup_self_fencing_read(" in text:
+                text += source("tools/setup/self_fencing.c")
             if option["name"] != "--format":
                 self.assertIn(option["name"], re.findall(READ, text), command)
         self.assertEqual(set(re.findall(READ, "".join(texts))),
