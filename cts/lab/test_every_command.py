@@ -88,7 +88,7 @@ OTHERS = {
     "site ticket": "grant paper --force --yes",
     "cib new": "copy", "cib diff": "copy", "cib reset": "copy", "cib commit": "copy",
     "cib delete": "copy", "cib import": "/run/base.xml imported",
-    "cibstatus save": "/run/saved.xml",
+    "cibstatus save": "/run/saved.xml", "fence disk": "create /var/lib/sbd.img",
     "ra list": "ocf heartbeat", "ra info": DUMMY, "ra validate": DUMMY, "ra providers": "Dummy",
 }
 # These need a terminal, a shell, another node, a fence device, a waiting job or systemd;
@@ -132,7 +132,8 @@ class EveryCommand(LabTest):
     def prepare_lab(cls):
         cls.lab.write("node1", "/run/base.crm", CONFIGURATION)
         cls.lab.shell("node1", "muster configure load update /run/base.crm --force --wait"
-                      " && muster cibstatus save /run/base.xml")
+                      " && muster cibstatus save /run/base.xml && truncate -s 4M /var/lib/sbd.img"
+                      " && head -c 256 /dev/urandom >/etc/corosync/authkey")
         cls.commands = json.loads(cls.lab.shell("node1", "muster help --format json"))["commands"]
 
     def run_all(self, lines):
