@@ -207,8 +207,9 @@ setup(void)
                                     .nodelist = nodelist,
                                     .nodelist_count = 1}});
     post((struct mu_event){.type = MU_EVENT_SITE, .site = &site});
-    post((struct mu_event){.type = MU_EVENT_RING, .ring = {{1, 4}, ring_nodes, 1, members, 1}});
-    post((struct mu_event){.type = MU_EVENT_QUORUM, .quorum = {{1, 4}, true}});
+    post((struct mu_event){.type = MU_EVENT_RING,
+                           .ring = {{1, 4}, ring_nodes, 1, members, 1, false}});
+    post((struct mu_event){.type = MU_EVENT_QUORUM, .quorum = {{1, 4}, true, 0, 0}});
     run(5000);
     ck_assert(mu_core_is_quorate(world.core));
 }

@@ -249,12 +249,12 @@ event_dispatch(struct mu_guard *guard, const struct mu_guard_event *event)
 static void
 report_consider(struct mu_guard *guard)
 {
-    struct mu_guard_report report;
+    struct mu_guard_report *report = mu_arena_new(&guard->scratch, struct mu_guard_report, 1);
     struct mu_span bytes;
     uint64_t id;
 
-    mu_guard_make_report(guard, &guard->scratch, &report);
-    bytes = mu_guard_encode_report(&report, &guard->scratch);
+    mu_guard_make_report(guard, &guard->scratch, report);
+    bytes = mu_guard_encode_report(report, &guard->scratch);
     id = mu_digest_of(bytes.data, bytes.size).low | 1;
     if (id != guard->report_id) {
         guard->report_id = id;
