@@ -91,12 +91,16 @@ def guide():
 
 
 class Network:
-    """What the machines are plugged into: a bridge of its own."""
+    """What the machines are plugged into: a bridge of its own.
+
+    Without a fixed address, a bridge takes that of a port and changes it when that machine
+    crashes. The others then cannot reach a BMC until their ARP entries expire."""
 
     def __init__(self):
         self.process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "--", "unshare", "-n", "sh", "-c",
-             "ip link add ring type bridge && ip link set ring up && echo && exec cat"],
+             "ip link add ring address 02:00:00:00:00:fe type bridge && ip link set ring up"
+             " && echo && exec cat"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.process.stdout.readline()
 

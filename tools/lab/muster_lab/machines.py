@@ -68,8 +68,9 @@ class Machines:
 
     def set_up_bridge(self):
         address = f"{self.options['network']}.{KEEPER_HOST}"
+        # Without a fixed MAC address, the bridge changes it when a node's port is removed.
         self.ip(f"link set lo up\n"
-                f"link add {self.bridge} type bridge stp_state 0"
+                f"link add {self.bridge} address 02:00:00:00:00:fe type bridge stp_state 0"
                 f" forward_delay 0 mcast_snooping 0\n"
                 f"addr add {address}/24 dev {self.bridge}\n"
                 f"link set {self.bridge} up\n")
