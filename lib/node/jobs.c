@@ -18,8 +18,14 @@
 static const int64_t ANSWER_MS = 20000;
 /* What was said and is not in the table by then is said again. */
 static const int64_t AGAIN_MS = 2000;
-/* So often, at most, is looked for what could run. */
+/* Shortest interval between picks for changes other than those of the job table. A failover
+ * makes many such changes, and must not pay for a pick after each. */
 static const int64_t PICK_MS = 50;
+/* After a change of the job table, the next pick waits 1 ms for this many unfinished jobs, so
+ * that picks take a small share of the coordinator's time. */
+enum { PICK_JOBS_PER_MS = 2000 };
+/* A row of operation history costs a pick as much as this many jobs. */
+enum { PICK_JOBS_PER_ROW = 10 };
 /* Time passes for jobs, too. */
 static const int64_t PICK_MS_MAX = 1000;
 /* So long a node that is to be empty waits for runs to end by themselves. */
@@ -456,14 +462,31 @@ is_picking(const struct mu_core *core)
            mu_view_coordinator(core) == core->node_id;
 }
 
+/* The pause that the size of the cluster and of the job table requires between picks. */
+static int64_t
+pick_pause_ms(const struct mu_state *state)
+{
+    int64_t cost = state->jobs.totals.open;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        cost += (int64_t)mu_state_node_history(state, state->nodes[i].id)->count *
+                PICK_JOBS_PER_ROW;
+    }
+    return cost / PICK_JOBS_PER_MS < PICK_MS ? cost / PICK_JOBS_PER_MS : PICK_MS;
+}
+
 static struct mu_instant
 pick_due(const struct mu_core *core)
 {
     struct mu_core_job_stamp stamp = stamp_make(core);
+    int64_t pause_ms = PICK_MS_MAX;
 
-    return mu_instant_after(core->jobs.pick_sent, stamp_is_equal(&stamp, &core->jobs.pick_seen)
-                                                 ? PICK_MS_MAX
-                                                 : PICK_MS);
+    if (stamp.decided != core->jobs.pick_seen.decided) {
+        pause_ms = pick_pause_ms(&core->state);
+    } else if (!stamp_is_equal(&stamp, &core->jobs.pick_seen)) {
+        pause_ms = PICK_MS;
+    }
+    return mu_instant_after(core->jobs.pick_sent, pause_ms);
 }
 
 static void
@@ -475,8 +498,8 @@ pick_consider(struct mu_core *core)
     uint32_t count;
     uint32_t picked_count;
 
-    if (!is_picking(core) || !mu_instant_is_due(pick_due(core), core->now) ||
-        is_order_waiting(core)) {
+    if (!is_picking(core) || is_order_waiting(core) ||
+        !mu_instant_is_due(pick_due(core), core->now)) {
         return;
     }
     core->jobs.pick_sent = core->now;
