@@ -137,6 +137,7 @@ visit_series(struct mu_archive *archive, struct mu_job_series *series)
 {
     visit_text(archive, &series->name);
     mu_archive_i64(archive, &series->newest_due_ms);
+    series->calendar = series->calendar ? series->calendar : "";
 }
 
 static bool

@@ -91,12 +91,6 @@ mu_job_table_find_run(const struct mu_jobs *jobs, uint64_t number)
     return run_get(jobs, number);
 }
 
-uint32_t
-mu_job_waiting(const struct mu_job *job)
-{
-    return job->parts + 1 - job->next + mu_job_ranges_size(&job->again);
-}
-
 MU_PRINTF(3, 4)
 static struct mu_job_answer
 refuse(const struct work *work, int error, const char *format, ...)
@@ -292,6 +286,15 @@ series_at(const struct mu_jobs *jobs, const char *name, bool *ret_is_there)
     return at;
 }
 
+const struct mu_job_series *
+mu_job_table_find_series(const struct mu_jobs *jobs, const char *name)
+{
+    bool is_there;
+    uint32_t at = series_at(jobs, name, &is_there);
+
+    return is_there ? &jobs->series[at] : NULL;
+}
+
 static struct mu_job_series *
 series_put(const struct work *work, const char *name)
 {
@@ -310,7 +313,9 @@ series_put(const struct work *work, const char *name)
             (jobs->series_count - at) * sizeof(*jobs->series));
     jobs->series_count++;
     jobs->series[at] =
-        (struct mu_job_series){mu_arena_strdup(work->arena, name), INT64_MIN};
+        (struct mu_job_series){.name = mu_arena_strdup(work->arena, name),
+                               .newest_due_ms = INT64_MIN,
+                               .calendar = ""};
     return &jobs->series[at];
 }
 
@@ -705,7 +710,8 @@ run_end(const struct work *work, uint32_t at, enum mu_job_how how)
                              .text = mu_arena_strdup(
                                  work->arena, how == MU_JOB_LOST ? "" : entry->text)};
     enum fate fate = fate_of(job, &run, how, end.rc);
-    struct mu_job_range part = {run.part, 1, run.tries, run.losses};
+    struct mu_job_range part = {
+        .first = run.part, .count = 1, .tries = run.tries, .losses = run.losses};
 
     jobs->runs_count--;
     memmove(&jobs->runs[at], &jobs->runs[at + 1],

@@ -13,7 +13,11 @@
  * Always true: jobs are sorted by id, runs by number, ranges by their first part
  * and without overlap. Each part of a job is in exactly one place: not begun yet
  * (from 'next' on), in 'again', in a run, in 'failed', or counted as ok. The number
- * of a run is never used twice. */
+ * of a run is never used twice.
+ *
+ * Members marked "option" need MU_FEATURE_JOB_OPTIONS. They are zero or empty unless
+ * 'has_options' is set, and whatever lacks that flag is encoded and treated exactly as by
+ * release 0.2. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,7 +35,11 @@ enum {
     MU_JOBS_SIZE_MAX = 32 << 20,     /* Of all commands and names. */
     MU_JOB_PARTS_MAX = 100000,       /* Of one job, */
     MU_JOBS_PARTS_MAX = 1000000,     /* and of all that have not ended. */
-    MU_JOB_SPEC_SIZE_MAX = 4 << 10,
+    MU_JOB_SPEC_SIZE_MAX = 4 << 10,  /* Without the script. */
+    MU_JOB_SCRIPT_SIZE_MAX = 64 << 10,
+    MU_JOB_INDEX_MAX = INT32_MAX,    /* The highest task index. */
+    MU_JOB_PRIORITY_MAX = 1000,      /* And its negative; release 0.2 had no bound. */
+    MU_JOB_SPANS_MAX = 64,           /* Task ranges in one request. */
     MU_JOB_AFTER_MAX = 8,
     MU_JOB_NEEDS_MAX = 16,
     MU_JOB_RUNS_MAX = 20000,         /* At once. */
@@ -53,6 +61,8 @@ struct mu_job_range {
     uint32_t count;
     uint32_t tries;
     uint32_t losses;
+    int64_t ready_ms; /* Option. Wall clock: the end of the pause before a retry. */
+    bool is_fresh;    /* Option. Never started: a later task was cancelled. */
 };
 
 struct mu_job_ranges {
@@ -67,6 +77,29 @@ struct mu_job_counts {
     uint32_t failed;
     uint32_t lost;      /* Its node died, and it may not be begun twice. */
     uint32_t cancelled; /* Ended at somebody's wish, or never begun. */
+};
+
+/* Which outcome of another job a job waits for. */
+enum mu_job_after {
+    MU_JOB_AFTER_SUCCESS,
+    MU_JOB_AFTER_FAILURE, /* A task failed, was lost or was cancelled. */
+    MU_JOB_AFTER_ANY,
+};
+
+/* The outcome of a whole job; of several, the first in this order after OK. */
+enum mu_job_outcome {
+    MU_JOB_OUTCOME_NONE, /* Not finished, or not known. */
+    MU_JOB_OUTCOME_OK,
+    MU_JOB_OUTCOME_FAILED,
+    MU_JOB_OUTCOME_LOST,
+    MU_JOB_OUTCOME_CANCELLED,
+};
+
+/* Exit statuses that are not the command's own. */
+enum {
+    MU_JOB_STATUS_LATE = 124,
+    MU_JOB_STATUS_NO_OUTCOME = 125, /* Cancelled, lost or never started. */
+    MU_JOB_STATUS_SIGNAL = 128,     /* Plus the number of the signal. */
 };
 
 struct mu_job {
@@ -89,7 +122,7 @@ struct mu_job {
     int64_t not_before_ms;  /* Wall clock; 0: at once. */
     int64_t begin_by_ms;    /* Wall clock: parts not begun by then are cancelled;
                                0: none. */
-    uint64_t after[MU_JOB_AFTER_MAX]; /* Jobs that have not succeeded yet. */
+    uint64_t after[MU_JOB_AFTER_MAX]; /* Dependencies that are not met yet. */
     uint32_t after_count;
     bool is_held;
     bool is_once;           /* No part is begun twice. */
@@ -98,6 +131,16 @@ struct mu_job {
     uint64_t incarnation;   /* The daemon that took it from a client, */
     uint64_t request;       /* and that one's number for the request. */
     int64_t submitted_ms;   /* Wall clock. */
+
+    bool has_options;
+    enum mu_job_after after_kinds[MU_JOB_AFTER_MAX]; /* Option. Parallel to 'after'. */
+    uint32_t first_index;   /* Option. The user's index of part 1, if 'index_step' is set. */
+    uint32_t index_step;    /* Option. 0: the index of a task is its part. */
+    int64_t retry_delay_ms; /* Option. The pause between a failure and the next try. */
+    bool is_cpu_declared;   /* Option. Its need cpu=1 is not the implied one. */
+    bool is_manual;         /* Option. Of a series, but for no due time. */
+    uint64_t unmet;         /* Option. It was cancelled because this job had the other
+                               outcome; 0: it was not. */
 
     uint32_t next;          /* The first part that was never begun. */
     struct mu_job_ranges again;  /* Begun before, and waiting again. */
@@ -109,6 +152,7 @@ struct mu_job {
     uint32_t running;
     int64_t ended_ms;       /* Wall clock of the last outcome; 0: not ended. */
     struct mu_digest digest; /* Of all above; zeros since it has changed. */
+    uint32_t dependents;    /* How often 'after' of other jobs names it; not encoded. */
 };
 
 /* Why a run is to be ended before it ends by itself. */
@@ -161,7 +205,24 @@ struct mu_job_end {
 
 struct mu_job_series {
     const char *name;
-    int64_t newest_due_ms; /* Only grows: a due time leads to one job at most. */
+    int64_t newest_due_ms; /* Only grows: a due time leads to one job at most. INT64_MIN:
+                              there were only manual runs. */
+    /* The others are options; times are wall clock, and 0 is unknown or never. */
+    int64_t next_due_ms;   /* As the schedule announced it last. */
+    const char *calendar;  /* What 'next_due_ms' was computed from; never null. */
+    uint64_t last_job;     /* The job that finished last. */
+    enum mu_job_outcome last_outcome;
+    int32_t last_status;   /* As mu_job_end_status(). */
+    int64_t last_ended_ms;
+    int64_t last_success_ms;
+};
+
+/* What the unfinished jobs of one user take of the table. */
+struct mu_job_usage {
+    const char *user;
+    uint32_t open;
+    uint64_t parts;
+    size_t size;
 };
 
 /* The newest request that any job came with, by the daemon that took it. */
@@ -177,6 +238,10 @@ struct mu_job_totals {
     uint32_t ended;   /* Jobs that have. */
     uint32_t waiting; /* Jobs that wait for others. */
     size_t size;      /* Of all texts and commands. */
+    size_t ended_scripts_size; /* Of the finished jobs with large scripts. */
+    struct mu_job_usage *users; /* Those with unfinished jobs, sorted by name. */
+    uint32_t users_count;
+    uint32_t users_capacity;
     struct mu_job_source *sources;
     uint32_t sources_count;
     uint32_t sources_capacity;
@@ -223,6 +288,13 @@ enum mu_job_entry_type {
     MU_JOB_ENTRY_TYPES_COUNT,
 };
 
+/* The tasks with the indexes 'first', 'first' + 'step', ... up to 'last'. */
+struct mu_job_span {
+    uint32_t first;
+    uint32_t last;
+    uint32_t step;
+};
+
 /* One step. Only the members that its type names mean anything. */
 struct mu_job_entry {
     enum mu_job_entry_type type;
@@ -242,6 +314,13 @@ struct mu_job_entry {
     int32_t rc;
     const char *text;
     int64_t due_ms;
+
+    bool has_options;     /* SUBMIT and WORD only. */
+    bool is_limited;      /* Option. SUBMIT: the limits for users other than root apply. */
+    int64_t next_due_ms;  /* Option. SUBMIT: for the series. */
+    const char *calendar; /* Option. SUBMIT: for the series; may be null. */
+    struct mu_job_span *spans; /* Option. WORD: cancel or retry only these tasks. */
+    uint32_t spans_count;
 };
 
 /* What came of an entry. */
@@ -249,6 +328,10 @@ struct mu_job_answer {
     int error;        /* 0, or negative errno; 'text' says what, why, what next. */
     uint64_t id;      /* SUBMIT: the job's; GRANT: the number of the run. */
     const char *text; /* On the arena for answers; never null. */
+    /* Copies of the jobs that the entry has finished, on the arena for answers: the table
+     * might have dropped them already. */
+    struct mu_job *ended;
+    uint32_t ended_count;
 };
 
 /* Makes 'jobs' empty. */
@@ -269,8 +352,40 @@ const struct mu_job *mu_job_table_find(const struct mu_jobs *jobs, uint64_t id);
 const struct mu_job_run *mu_job_table_find_run(const struct mu_jobs *jobs,
                                           uint64_t number);
 
-/* How many parts wait. */
+const struct mu_job_series *mu_job_table_find_series(const struct mu_jobs *jobs,
+                                                     const char *name);
+
+/* How many parts wait, including those that pause before a retry. */
 uint32_t mu_job_waiting(const struct mu_job *job);
+
+/* How many waiting parts do not pause at 'wall_ms', and the i-th of them in the order in
+ * which they must be granted. Holds, dependencies and limits are not considered. */
+uint32_t mu_job_ready_count(const struct mu_job *job, int64_t wall_ms);
+uint32_t mu_job_ready_task(const struct mu_job *job, int64_t wall_ms, uint32_t i);
+
+/* When the next pause ends after 'wall_ms'; 0: no part pauses. */
+int64_t mu_job_next_ready_ms(const struct mu_job *job, int64_t wall_ms);
+
+/* Whether it has parts that were never started, which 'begin_by_ms' cancels. */
+bool mu_job_has_unstarted(const struct mu_job *job);
+
+/* The index that the user knows a part by, and the part of an index (0: there is none). */
+uint32_t mu_job_task_index(const struct mu_job *job, uint32_t part);
+uint32_t mu_job_task_part(const struct mu_job *job, uint64_t index);
+
+/* The amount of 'name' that the user asked for; 0: none, or only the implied cpu=1. */
+int32_t mu_job_declared_need(const struct mu_job *job, const char *name);
+
+enum mu_job_outcome mu_job_outcome(const struct mu_job *job);
+
+/* "ok", "failed", "lost" or "cancelled"; null for MU_JOB_OUTCOME_NONE. */
+const char *mu_job_outcome_name(enum mu_job_outcome outcome);
+
+/* "success", "failure" or "any". */
+const char *mu_job_after_name(enum mu_job_after kind);
+
+/* The exit status that stands for the end of a run, as in muster-job(8). */
+int32_t mu_job_end_status(enum mu_job_how how, int32_t rc);
 
 /* A boot identity as a number. */
 uint64_t mu_job_life(const char *boot_id);

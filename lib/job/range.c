@@ -55,7 +55,7 @@ static bool
 are_one(const struct mu_job_range *a, const struct mu_job_range *b)
 {
     return a->first + a->count == b->first && a->tries == b->tries &&
-           a->losses == b->losses;
+           a->losses == b->losses && a->ready_ms == b->ready_ms && a->is_fresh == b->is_fresh;
 }
 
 void
@@ -103,7 +103,9 @@ mu_job_ranges_take(struct mu_job_ranges *ranges, struct mu_arena *arena,
     if (before.count > 0) {
         *range_insert(ranges, arena, at) = before;
     }
-    return (struct mu_job_range){part, 1, before.tries, before.losses};
+    before.first = part;
+    before.count = 1;
+    return before;
 }
 
 uint32_t

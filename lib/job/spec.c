@@ -2,9 +2,14 @@
 #include "job/spec.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <string.h>
 
-void
-mu_job_spec_visit(struct mu_archive *archive, struct mu_job_spec *spec)
+#include "base/text.h"
+
+/* The encoding of release 0.2. */
+static void
+visit_command(struct mu_archive *archive, struct mu_job_spec *spec)
 {
     mu_archive_u32(archive, &spec->uid);
     mu_archive_text(archive, &spec->folder);
@@ -17,6 +22,24 @@ mu_job_spec_visit(struct mu_archive *archive, struct mu_job_spec *spec)
         mu_archive_text(archive, &spec->words[i]);
     }
     mu_archive_pairs(archive, &spec->environment, &spec->environment_count);
+}
+
+static void
+visit_options(struct mu_archive *archive, struct mu_job_spec *spec)
+{
+    spec->script = spec->script ? spec->script : "";
+    mu_archive_text(archive, &spec->script);
+    mu_archive_bool(archive, &spec->is_output_pattern);
+}
+
+void
+mu_job_spec_visit(struct mu_archive *archive, struct mu_job_spec *spec)
+{
+    visit_command(archive, spec);
+    spec->script = spec->script ? spec->script : "";
+    if (mu_archive_more(archive, spec->script[0] || spec->is_output_pattern)) {
+        visit_options(archive, spec);
+    }
 }
 
 void
@@ -34,7 +57,75 @@ mu_job_order_visit(struct mu_archive *archive, struct mu_job_order *order)
     mu_archive_text(archive, &order->name);
     mu_archive_text(archive, &order->user);
     mu_archive_text(archive, &order->schedule);
-    mu_job_spec_visit(archive, &order->spec);
+    visit_command(archive, &order->spec);
+    if (!mu_archive_more(archive, true)) { /* Release 0.2 wrote it. */
+        order->spec.script = "";
+        order->index = order->part;
+        return;
+    }
+    visit_options(archive, &order->spec);
+    mu_archive_u32(archive, &order->index);
+    mu_archive_i32(archive, &order->cpu);
+    mu_archive_i32(archive, &order->memory_mib);
+}
+
+static bool
+is_placeholder(const char *text)
+{
+    return text[0] == '%' && text[1] && strchr("jAaxN%", text[1]);
+}
+
+unsigned
+mu_job_output_placeholders(const char *output, const char **ret_unknown)
+{
+    unsigned count = 0;
+
+    *ret_unknown = NULL;
+    for (const char *at = output; *at; at++) {
+        if (is_placeholder(at)) {
+            count++;
+            at++;
+        } else if (*at == '%' && !*ret_unknown) {
+            *ret_unknown = at;
+        }
+    }
+    return count;
+}
+
+static void
+placeholder_add(struct mu_text_buffer *path, const struct mu_job_order *order, char letter)
+{
+    if (letter == 'j' || letter == 'A') {
+        mu_text_buffer_add(path, "%" PRIu64, order->job);
+    } else if (letter == 'a') {
+        mu_text_buffer_add(path, "%" PRIu32, order->index);
+    } else if (letter == '%') {
+        mu_text_buffer_append(path, "%", 1);
+    } else {
+        /* A name must not select another directory. */
+        for (const char *at = letter == 'x' ? order->name : order->node; *at; at++) {
+            mu_text_buffer_append(path, *at == '/' ? "_" : at, 1);
+        }
+    }
+}
+
+const char *
+mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena)
+{
+    struct mu_text_buffer path;
+
+    if (!order->spec.is_output_pattern) {
+        return order->spec.output;
+    }
+    mu_text_buffer_init(&path, arena);
+    for (const char *at = order->spec.output; *at; at++) {
+        if (is_placeholder(at)) {
+            placeholder_add(&path, order, *++at);
+        } else {
+            mu_text_buffer_append(&path, at, 1);
+        }
+    }
+    return path.data ? path.data : "";
 }
 
 void

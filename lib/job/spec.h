@@ -26,6 +26,11 @@ struct mu_job_spec {
     uint32_t words_count;
     struct mu_pair *environment; /* Beside the usual one. */
     uint32_t environment_count;
+    /* The others need MU_FEATURE_JOB_OPTIONS. Release 0.2 refuses to run such a spec. */
+    const char *script;  /* Not empty: this text is run, by /bin/sh unless it starts with
+                            "#!". words[0] is then only its name; the other words are its
+                            arguments. Never null after reading. */
+    bool is_output_pattern; /* 'output' has placeholders; see mu_job_order_output(). */
 };
 
 /* One run on its node. */
@@ -43,6 +48,9 @@ struct mu_job_order {
     const char *user;
     const char *schedule; /* Runs while this one is started on the node; or empty. */
     struct mu_job_spec spec;
+    uint32_t index;     /* Of the task, as the user counts. */
+    int32_t cpu;        /* Processors that the user declared; 0: none. */
+    int32_t memory_mib; /* Memory that the user declared; 0: none. */
 };
 
 /* How a run ended. */
@@ -56,6 +64,14 @@ struct mu_job_result {
 void mu_job_spec_visit(struct mu_archive *archive, struct mu_job_spec *spec);
 void mu_job_order_visit(struct mu_archive *archive, struct mu_job_order *order);
 void mu_job_result_visit(struct mu_archive *archive, struct mu_job_result *result);
+
+/* Returns the name of the output file of a run, or an empty string. In a pattern, %j and %A
+ * are the job ID, %a the task index, %x the job name, %N the node and %% a per cent sign. */
+const char *mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena);
+
+/* Counts the placeholders in the name of an output file. '*ret_unknown' is the first "%"
+ * that starts none, or null. */
+unsigned mu_job_output_placeholders(const char *output, const char **ret_unknown);
 
 /* Reads a spec; what it points to is on 'arena'. 0 or -EBADMSG. */
 MU_NODISCARD int mu_job_spec_read(struct mu_span bytes, struct mu_arena *arena,

@@ -40,6 +40,8 @@ enum {
     MU_FEATURE_START_DELAY = 8,
     /* Job output travels over a direct connection. */
     MU_FEATURE_JOB_TRANSFER = 8,
+    /* Job entries can have the members that job/job.h marks as options. */
+    MU_FEATURE_JOB_OPTIONS = 8,
     /* A configuration cannot grow beyond MU_NODES_COUNT_MAX nodes. */
     MU_FEATURE_NODE_LIMIT = 8,
     /* A cleanup can name a removed resource. */

@@ -143,11 +143,11 @@ mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entr
     mu_apply_jobs(&apply, &(struct mu_body_jobs){&wanted, 1});
     proposals_store(&apply);
     answer = answer_find(&apply);
-    return answer ? (struct mu_job_answer){answer->error, answer->job,
-                                           answer->text}
-                  : (struct mu_job_answer){-EAGAIN, 0,
-                                           "another change is in progress; try "
-                                           "again"};
+    if (!answer) {
+        return (struct mu_job_answer){.error = -EAGAIN,
+                                      .text = "another change is in progress; try again"};
+    }
+    return (struct mu_job_answer){.error = answer->error, .id = answer->job, .text = answer->text};
 }
 
 void
