@@ -329,6 +329,8 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_JOB_TAKEN:
         mu_job_link_perform(driver->jobs, effect, own_name(driver));
         break;
+    case MU_EFFECT_JOBS_APPLIED:
+        break;
     case MU_EFFECT_GUARD_ORDER:
         mu_guard_link_send(driver->guard, effect->guard_order);
         break;

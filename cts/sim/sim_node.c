@@ -432,6 +432,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         break;
     case MU_EFFECT_NODE_QUERY:
     case MU_EFFECT_NODE_REPLY:
+    case MU_EFFECT_JOBS_APPLIED:
     case MU_EFFECT_CHANGED:
         break;
     case MU_EFFECT_JOB_BEGIN:

@@ -9,6 +9,7 @@
 #include "base/panic.h"
 #include "base/rows.h"
 #include "base/text.h"
+#include "job/finish.h"
 #include "job/range.h"
 
 /* What an entry works on. */
@@ -17,6 +18,7 @@ struct work {
     struct mu_arena *arena;
     struct mu_arena *scratch;
     const struct mu_job_entry *entry;
+    struct mu_job_finishes *finishes;
 };
 
 static const struct mu_job_answer done = {.text = ""};
@@ -483,6 +485,7 @@ job_settle(const struct work *work, struct mu_job *job)
     job_count(&work->jobs->totals, job, -1);
     job->ended_ms = work->entry->wall_ms > 0 ? work->entry->wall_ms : 1;
     job_count(&work->jobs->totals, job, 1);
+    mu_job_finishes_add(work->finishes, work->scratch, job, NULL);
     if (job->failed.count == 0) {
         after_release(work->jobs, job->id);
     }
@@ -646,6 +649,7 @@ end_add(const struct work *work, const struct mu_job_end *end)
     }
     MU_ROWS_ROOM(work->arena, jobs->ends, jobs->ends_count, jobs->ends_capacity);
     jobs->ends[jobs->ends_count++] = *end;
+    mu_job_finishes_add(work->finishes, work->scratch, mu_job_table_find(jobs, end->job), end);
 }
 
 /* What becomes of a part whose run has ended 'how'. Counted apart: it failed, its
@@ -827,33 +831,42 @@ forget_apply(const struct work *work)
     return done;
 }
 
-struct mu_job_answer
-mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena *scratch,
-              uint64_t epoch, const struct mu_job_entry *entry)
+static struct mu_job_answer
+entry_apply(const struct work *work, uint64_t epoch)
 {
-    const struct work work = {jobs, arena, scratch, entry};
-
-    switch (entry->type) {
+    switch (work->entry->type) {
     case MU_JOB_ENTRY_SUBMIT:
-        return submit_apply(&work);
+        return submit_apply(work);
     case MU_JOB_ENTRY_WORD:
-        return word_apply(&work);
+        return word_apply(work);
     case MU_JOB_ENTRY_GRANT:
-        return grant_apply(&work, epoch);
+        return grant_apply(work, epoch);
     case MU_JOB_ENTRY_STOP:
-        return stop_apply(&work);
+        return stop_apply(work);
     case MU_JOB_ENTRY_END:
-        return end_apply(&work);
+        return end_apply(work);
     case MU_JOB_ENTRY_LOST:
-        return lost_apply(&work);
+        return lost_apply(work);
     case MU_JOB_ENTRY_EXPIRE:
-        return expire_apply(&work);
+        return expire_apply(work);
     case MU_JOB_ENTRY_GIVE_UP:
-        return give_up_apply(&work);
+        return give_up_apply(work);
     case MU_JOB_ENTRY_FORGET:
-        return forget_apply(&work);
+        return forget_apply(work);
     case MU_JOB_ENTRY_TYPES_COUNT:
         break;
     }
     return done;
+}
+
+struct mu_job_answer
+mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena *scratch,
+              uint64_t epoch, const struct mu_job_entry *entry)
+{
+    struct mu_job_finishes finishes = {0};
+    const struct work work = {jobs, arena, scratch, entry, &finishes};
+    struct mu_job_answer answer = entry_apply(&work, epoch);
+
+    answer.finished = finishes.first;
+    return answer;
 }

@@ -328,10 +328,7 @@ struct mu_job_answer {
     int error;        /* 0, or negative errno; 'text' says what, why, what next. */
     uint64_t id;      /* SUBMIT: the job's; GRANT: the number of the run. */
     const char *text; /* On the arena for answers; never null. */
-    /* Copies of the jobs that the entry has finished, on the arena for answers: the table
-     * might have dropped them already. */
-    struct mu_job *ended;
-    uint32_t ended_count;
+    struct mu_job_finish *finished; /* What has finished by the entry; see finish.h. */
 };
 
 /* Makes 'jobs' empty. */

@@ -487,6 +487,10 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
     case MU_OUTCOME_NODE_REPLY:
         node_query_settle(core, outcome);
         break;
+    case MU_OUTCOME_JOBS_APPLIED:
+        mu_core_add(core, MU_EFFECT_JOBS_APPLIED)->jobs_applied =
+            (struct mu_effect_jobs_applied){.batch = outcome->index, .finished = outcome->finished};
+        break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);
         effect->trace = outcome->trace;

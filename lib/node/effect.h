@@ -40,6 +40,7 @@ enum mu_effect_type {
     MU_EFFECT_JOB_BEGIN, /* Run a part of a job; see below. */
     MU_EFFECT_JOB_STOP,  /* End a run; JOB_END comes as of any other. */
     MU_EFFECT_JOB_TAKEN, /* The end of a run is known for good: forget it. */
+    MU_EFFECT_JOBS_APPLIED, /* A batch has changed the job table; see below. */
     MU_EFFECT_UNBLOCK_QUORUM, /* Make Corosync quorate with the nodes in the ring. */
     MU_EFFECT_GUARD_ORDER, /* Send it to the connected guard. It replaces an older order
                               that could not be sent yet. */
@@ -114,6 +115,13 @@ struct mu_effect_job {
     uint64_t number;              /* Of the run. */
 };
 
+/* Every member gets each batch once, as it is applied. There is none for what a node learns
+ * from its disk or from a state transfer: the numbers then have a gap. */
+struct mu_effect_jobs_applied {
+    uint64_t batch;                       /* 'decided' of the table after the batch. */
+    const struct mu_job_finish *finished; /* Oldest first, or null; see job/finish.h. */
+};
+
 struct mu_effect {
     enum mu_effect_type type;
     union {
@@ -127,6 +135,7 @@ struct mu_effect {
         bool watchdog_feed;
         uint32_t evict_node_id;
         struct mu_effect_job job;
+        struct mu_effect_jobs_applied jobs_applied;
         const struct mu_guard_order *guard_order;
         int exit_code;
     };

@@ -25,6 +25,7 @@ enum mu_outcome_type {
     MU_OUTCOME_NODE_QUERY, /* 'node_id' asks with 'request' what we find. */
     MU_OUTCOME_NODE_REPLY, /* 'text' is what 'node_id' found for our 'request';
                               'index' is our node id. */
+    MU_OUTCOME_JOBS_APPLIED, /* Batch number 'index' of the job table; see 'finished'. */
     MU_OUTCOME_TRACE,      /* A line of the story. */
 };
 
@@ -39,6 +40,7 @@ struct mu_outcome {
     const char *text;     /* On the scratch arena. */
     const char *revision; /* ANSWER to a CONFIG: the new one; or null. */
     uint64_t job;         /* ANSWER to a submission: its id. */
+    const struct mu_job_finish *finished; /* JOBS_APPLIED: see job/finish.h; or null. */
     struct mu_trace trace;
 };
 

@@ -11,6 +11,7 @@
 
 #include "base/rows.h"
 #include "base/text.h"
+#include "job/finish.h"
 #include "replica/apply.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
@@ -249,7 +250,9 @@ void
 mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *proposal)
 {
     struct mu_state *state = apply->state;
+    struct mu_job_finishes finishes = {0};
     struct batch batch = {0};
+    struct mu_outcome *applied;
 
     proposed_drop(state);
     state->jobs.decided++;
@@ -263,7 +266,11 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
             &state->jobs, state->arena, apply->scratch, batch.epoch, entry);
 
         entry_answer(apply, entry, &answer);
+        mu_job_finishes_join(&finishes, answer.finished);
     }
+    applied = mu_apply_add(apply, MU_OUTCOME_JOBS_APPLIED);
+    applied->index = state->jobs.decided;
+    applied->finished = finishes.first;
     leaving_release(apply);
     mu_apply_jobs_propose(apply);
 }
