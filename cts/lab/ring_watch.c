@@ -115,6 +115,7 @@ on_event(void *context, struct mu_event *event)
     case MU_EVENT_SITE:
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
+    case MU_EVENT_LOAD:
         printf("unexpected event %d", (int)event->type);
         break;
     }

@@ -154,6 +154,7 @@ mu_sim_story_event(struct mu_sim *sim, uint32_t node,
     case MU_EVENT_SITE:
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
+    case MU_EVENT_LOAD:
         break; /* Told by those who caused it. */
     }
 }

@@ -14,24 +14,25 @@ complain() {
     status=1
 }
 
-for layer in base doc wire guard model sched explain whatif job replica alert node show api crm; do
+for layer in base doc wire guard load model sched explain whatif job replica alert node show api crm; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
     doc) known='base doc' ;;
     wire) known='base wire' ;;
     guard) known='base wire guard' ;;
+    load) known='base wire load' ;;
     model) known='base doc model' ;;
     sched) known='base model sched' ;;
     explain) known='base model sched explain' ;;
-    whatif) known='base wire guard model sched explain whatif' ;;
+    whatif) known='base load wire guard model sched explain whatif' ;;
     crm) known='base wire guard doc model crm' ;;
-    job) known='base wire model job' ;;
-    replica) known='base guard doc wire model sched job replica' ;;
+    job) known='base load wire model job' ;;
+    replica) known='base load guard doc wire model sched job replica' ;;
     alert) known='base guard doc wire model replica alert' ;;
-    node) known='base guard doc wire model sched job replica node' ;;
-    show) known='base guard doc wire model sched explain whatif job replica alert node show' ;;
-    api) known='base guard doc wire model job replica node show api' ;;
+    node) known='base load guard doc wire model sched job replica node' ;;
+    show) known='base load guard doc wire model sched explain whatif job replica alert node show' ;;
+    api) known='base load guard doc wire model job replica node show api' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks

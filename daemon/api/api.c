@@ -34,6 +34,7 @@ mu_api_new(const struct mu_api_host *host)
     }
     mu_arena_init(&api->arena, ARENA_SIZE_MAX);
     mu_arena_init(&api->scratch, ARENA_SIZE_MAX);
+    mu_arena_init(&api->loads_arena, ARENA_SIZE_MAX);
     mu_arena_init(&api->origins_arenas[0], ARENA_SIZE_MAX);
     mu_arena_init(&api->origins_arenas[1], ARENA_SIZE_MAX);
     return api;
@@ -52,6 +53,7 @@ mu_api_free(struct mu_api *api)
     mu_api_cache_done(&api->cib_cache);
     mu_arena_done(&api->arena);
     mu_arena_done(&api->scratch);
+    mu_arena_done(&api->loads_arena);
     mu_arena_done(&api->origins_arenas[0]);
     mu_arena_done(&api->origins_arenas[1]);
     free(api->waiters);

@@ -81,6 +81,7 @@ struct mu_api {
     struct mu_api_host host;
     struct mu_arena arena;     /* Of the plan and its snapshot. */
     struct mu_arena scratch;   /* Of one answer. */
+    struct mu_arena loads_arena; /* Of the loads in the sight. */
     struct mu_sight sight; /* As of the newest look. */
     uint64_t seen_position;    /* For which the plan was made. */
     uint64_t seen_compactions; /* The plan borrows from the state. */

@@ -5,6 +5,7 @@
 #include "explain/annotate.h"
 #include "model/override.h"
 #include "node/core.h"
+#include "sys/clock.h"
 
 static void
 plan_drop(struct mu_api *api)
@@ -51,6 +52,9 @@ mu_api_sight_facts(struct mu_api *api)
     sight->outlook = host->outlook ? host->outlook(host->context) : NULL;
     sight->readings =
         host->readings ? host->readings(host->context) : (struct mu_readings){0};
+    mu_arena_reset(&api->loads_arena);
+    sight->loads =
+        core ? mu_core_loads(core, &api->loads_arena, mu_clock_now()) : (struct mu_loads){0};
     if (!is_plan_of_state(api)) {
         plan_drop(api);
     }

@@ -79,6 +79,7 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->jobs.arena);
     mu_arena_done(&core->draft.arena);
     mu_arming_done(core);
+    mu_loads_done(core);
     own = core->own;
     mu_arena_done(&own);
 }
@@ -177,6 +178,9 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_GUARD_REPORT:
         mu_arming_report(core, event->guard_report);
         break;
+    case MU_EVENT_LOAD:
+        mu_loads_measured(core, event->load);
+        break;
     case MU_EVENT_SHUTDOWN:
         if (event->is_cluster_shutdown) {
             core->cluster_shutdown = core->now;
@@ -207,6 +211,7 @@ consider(struct mu_core *core)
     mu_revocation_consider(core);
     mu_arming_consider(core);
     mu_lease_report_consider(core);
+    mu_loads_consider(core);
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&
         mu_instant_is_due(core->shutdown_deadline, core->now)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,

@@ -18,6 +18,7 @@
 #include "base/instant.h"
 #include "base/span.h"
 #include "job/job.h"
+#include "load/load.h"
 #include "model/exec_request.h"
 #include "model/op.h"
 #include "model/zone.h"
@@ -44,6 +45,7 @@ enum mu_event_type {
     MU_EVENT_SITE,        /* The facts of the site, at first and when they change. */
     MU_EVENT_GUARD_LINK,  /* The connection to the guard was made, is lost or has failed. */
     MU_EVENT_GUARD_REPORT, /* From the connected guard. */
+    MU_EVENT_LOAD,        /* A measurement of this node that all members shall have. */
 };
 
 struct mu_node_id_name {
@@ -185,6 +187,7 @@ struct mu_event {
         const struct mu_site *site;
         struct mu_event_guard_link guard_link;
         const struct mu_guard_report *guard_report;
+        const struct mu_load *load;
     };
 };
 

@@ -194,6 +194,9 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_SNAPSHOT:
         mu_view_snapshot(core, node_id, body);
         return;
+    case MU_MSG_LOAD:
+        mu_loads_receive(core, node_id, message->incarnation, body);
+        return;
     case MU_MSG_SYNCED:
     case MU_MSG_PROMISED:
     case MU_MSG_TICK:

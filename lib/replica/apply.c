@@ -215,7 +215,8 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
     case MU_MSG_EXCLUDE:
     case MU_MSG_VIEW:
     case MU_MSG_SNAPSHOT:
-        break; /* These belong to the view machine. */
+    case MU_MSG_LOAD:
+        break; /* These belong to lib/node. */
     }
 }
 

@@ -57,6 +57,7 @@ struct mu_sight {
     const char *cluster_name; /* Corosync's, or null. */
     const struct mu_resilience_answer *outlook; /* Or null. */
     struct mu_readings readings;
+    struct mu_loads loads; /* They change all the time: no cached answer may hold them. */
     const struct mu_origins *origins; /* Who set the overrides; or null. */
 };
 

@@ -34,9 +34,10 @@ enum mu_msg_type {
     MU_MSG_RECURRING, /* A recurring monitor sees something new. */
     MU_MSG_REQUEST,  /* A change of status that a client asked for. */
     MU_MSG_JOBS,     /* Steps in the lives of jobs. */
+    MU_MSG_LOAD,     /* What the sender has measured; changes no state. */
 };
 
-#define MU_MSG_TYPES_COUNT (MU_MSG_JOBS + 1)
+#define MU_MSG_TYPES_COUNT (MU_MSG_LOAD + 1)
 
 struct mu_msg {
     enum mu_msg_type type;

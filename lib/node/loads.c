@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/loads.h"
+
+#include "load/report.h"
+#include "node/core_private.h"
+
+static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
+/* Far more than a report of a thousand resources needs. */
+static const size_t REPORT_SIZE_MAX = (size_t)1 << 20;
+
+void
+mu_loads_done(struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->loads.slots_count; i++) {
+        mu_arena_done(&core->loads.slots[i].arena);
+    }
+    mu_arena_done(&core->loads.own.arena);
+}
+
+static bool
+is_fresh(const struct mu_core *core, const struct mu_core_load *slot, struct mu_instant now)
+{
+    for (uint32_t i = 0; i < core->state.members_count; i++) {
+        if (core->state.members[i].incarnation == slot->incarnation) {
+            return now.ms - slot->arrived.ms < MU_LOAD_STALE_MS;
+        }
+    }
+    return false;
+}
+
+/* Returns the slot of 'node_id', else a new one, else the one with the oldest report. */
+static struct mu_core_load *
+slot_choose(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_core_loads *loads = &core->loads;
+    struct mu_core_load *oldest = &loads->slots[0];
+
+    for (uint32_t i = 0; i < loads->slots_count; i++) {
+        if (loads->slots[i].load.node_id == node_id) {
+            return &loads->slots[i];
+        }
+        if (loads->slots[i].arrived.ms < oldest->arrived.ms) {
+            oldest = &loads->slots[i];
+        }
+    }
+    return loads->slots_count < MU_MEMBERS_COUNT_MAX ? &loads->slots[loads->slots_count++] : oldest;
+}
+
+/* A body that cannot be decoded leaves the slot free. */
+static void
+slot_fill(struct mu_core *core, struct mu_core_load *slot, uint32_t node_id, struct mu_span body)
+{
+    if (slot->arena.size_max == 0) {
+        mu_arena_init(&slot->arena, ARENA_SIZE_MAX);
+    }
+    mu_arena_reset(&slot->arena);
+    slot->arrived = core->now;
+    if (body.size <= REPORT_SIZE_MAX && mu_load_decode(body, &slot->arena, &slot->load)) {
+        slot->load.node_id = node_id;
+    } else {
+        slot->load = mu_load_unknown();
+    }
+}
+
+void
+mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnation, struct mu_span body)
+{
+    struct mu_core_load *slot = slot_choose(core, node_id);
+
+    slot_fill(core, slot, node_id, body);
+    slot->incarnation = incarnation;
+    core->loads.serial++;
+}
+
+static uint64_t
+members_sum(const struct mu_state *state)
+{
+    uint64_t sum = 0;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        sum += state->members[i].incarnation;
+    }
+    return sum;
+}
+
+static bool
+may_send(const struct mu_core *core)
+{
+    return core->phase == MU_CORE_ACTIVE && core->membership.has_ring &&
+           core->membership.is_decided && core->loads.own.load.node_id != 0;
+}
+
+static void
+own_send(struct mu_core *core)
+{
+    struct mu_core_loads *loads = &core->loads;
+    struct mu_load load = mu_load_age(&loads->own.load, core->now.ms - loads->own.arrived.ms);
+
+    (void)mu_outbox_send(core, MU_MSG_LOAD, MU_LANE_BULK, mu_load_encode(&load, &core->scratch));
+    loads->sent_members = members_sum(&core->state);
+}
+
+void
+mu_loads_measured(struct mu_core *core, const struct mu_load *load)
+{
+    slot_fill(core, &core->loads.own, core->node_id, mu_load_encode(load, &core->scratch));
+    core->loads.sent_members = 0;
+}
+
+void
+mu_loads_consider(struct mu_core *core)
+{
+    /* A node that has just joined has missed the last report. */
+    if (!may_send(core)) {
+        core->loads.sent_members = 0;
+    } else if (core->loads.sent_members != members_sum(&core->state) &&
+               core->now.ms - core->loads.own.arrived.ms < MU_LOAD_STALE_MS) {
+        own_send(core);
+    }
+}
+
+struct mu_loads
+mu_core_loads(const struct mu_core *core, struct mu_arena *arena, struct mu_instant now)
+{
+    const struct mu_core_loads *loads = &core->loads;
+    struct mu_load *items = mu_arena_new(arena, struct mu_load, loads->slots_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; core->phase == MU_CORE_ACTIVE && i < core->state.nodes_count; i++) {
+        const struct mu_state_node *node = &core->state.nodes[i];
+
+        for (uint32_t j = 0; node->id != 0 && j < loads->slots_count; j++) {
+            const struct mu_core_load *slot = &loads->slots[j];
+
+            if (slot->load.node_id == node->id && count < loads->slots_count &&
+                is_fresh(core, slot, now)) {
+                items[count] = mu_load_age(&slot->load, now.ms - slot->arrived.ms);
+                items[count++].node = node->name;
+            }
+        }
+    }
+    return (struct mu_loads){.items = items, .count = count};
+}
+
+struct mu_load_policy
+mu_core_get_load_policy(const struct mu_core *core)
+{
+    const struct mu_config *config = core->state.config;
+
+    if (!config) {
+        return (struct mu_load_policy){.threshold = 100, .hold_ms = INT32_MAX};
+    }
+    return (struct mu_load_policy){.threshold = config->options.balance_threshold,
+                                   .hold_ms = config->options.balance_hold_ms};
+}
