@@ -2,6 +2,7 @@
 """Asking the keeper of a lab."""
 
 import json
+import shlex
 import socket
 import time
 
@@ -72,8 +73,14 @@ def ready_node(lab, name):
 
 def exec_command(node, command):
     """The command that runs 'command' inside a node that is ready."""
-    return ["nsenter", "--target", str(node["pid"]), "--mount", "--net",
-            "--pid", "--uts", "--ipc", "--", *command]
+    enter = ["nsenter", "--target", str(node["pid"]), "--mount", "--net",
+             "--pid", "--uts", "--ipc"]
+    if not node.get("cgroup_files"):
+        return [*enter, "--", *command]
+    # nsenter can enter the cgroup namespace, but not the cgroups.
+    join = "".join(f"echo 0 >{shlex.quote(path)}; " for path in node["cgroup_files"])
+    return ["/bin/sh", "-c", join + 'unset PWD OLDPWD; exec "$@"', "muster-lab",
+            *enter, "--cgroup", "--", *command]
 
 
 def wait_until(condition, timeout_s):

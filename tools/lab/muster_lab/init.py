@@ -41,7 +41,8 @@ exec corosync-qdevice -f"""
 class NodeInit:
     """Set up a node's world, start its daemons, reap what is left behind."""
 
-    def __init__(self, options, node, boot_id, ready_fd):
+    def __init__(self, options, node, boot_id, ready_fd, cgroups):
+        self.cgroups = cgroups
         self.options = options
         self.ready_fd = ready_fd
         self.places = Places(options["lab"])
@@ -111,7 +112,7 @@ class NodeInit:
             self.set_up_self_fencing()
         mount("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755")
         mount("tmpfs", "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777")
-        mount("sysfs", "/sys", "sysfs", MS_NOSUID | MS_NODEV | MS_NOEXEC)
+        self.cgroups.mount_sys(self.node)
         # Of the lab's own folder a node sees the power switch's socket.
         os.makedirs(self.places.power)
         mount(f"{shared}/power", self.places.power, None, MS_BIND)
@@ -248,6 +249,8 @@ class NodeInit:
         try:
             signal.pthread_sigmask(signal.SIG_SETMASK, ())
             os.setsid()
+            if priority == CLOSE_TO_REAL_TIME:
+                self.cgroups.leave_cpu_limit()
             set_session_priority(priority)
             out = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o640)
             os.dup2(out, 1)

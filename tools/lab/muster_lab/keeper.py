@@ -12,7 +12,7 @@ import signal
 import socket
 import struct
 
-from muster_lab import guard, kernel
+from muster_lab import cgroups, guard, kernel
 from muster_lab.disks import Disks
 from muster_lab.init import RESTART_COROSYNC_SIGNAL
 from muster_lab.loop import Journal, Loop
@@ -49,6 +49,7 @@ class Keeper:
         kernel.set_process_name("muster-lab")
         # What it is told of agents it has to look up while they are there.
         kernel.set_session_priority(KEEPER_NICENESS)
+        self.machines.cgroups.create()
         if self.options["trace"]:
             self.start_trace()
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET)
@@ -71,6 +72,7 @@ class Keeper:
         self.disks.stop()
         if self.options["owner"]:
             # Nobody is left to ask for it.
+            cgroups.remove(self.places)
             self.places.remove()
 
     def set_up_self_fencing(self):

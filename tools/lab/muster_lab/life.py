@@ -9,7 +9,7 @@ import shutil
 import signal
 import subprocess
 
-from muster_lab import arming, kernel
+from muster_lab import arming, cgroups, kernel
 from muster_lab.client import (
     exec_command, keeper_pid, ready_node, request, wait_until)
 from muster_lab.keeper import Keeper
@@ -25,6 +25,7 @@ def up(arguments):
     arguments.tree = arguments.tree or own_tree(arguments)
     check_self_fencing(arguments)
     check_can_up(arguments, places)
+    cgroups.remove(places)
     places.remove()
     os.makedirs(places.power)
     os.makedirs(places.disk)
@@ -124,6 +125,8 @@ def prepare_options(arguments, places):
         "watchdog": arguments.watchdog, "witness": arguments.witness,
         "disks": arguments.disks, "outage": arguments.outage,
         "boot_delay_ms": arguments.boot_delay, "trace": arguments.trace,
+        "cpus": cgroups.parse_limits("--cpus", arguments.cpus, arguments.count),
+        "memory": cgroups.parse_limits("--memory", arguments.memory, arguments.count),
         "owner": arguments.owner}
 
 
@@ -171,6 +174,9 @@ def start_keeper(options, places):
         os.rename(f"{places.identity}.new", places.identity)
         try:
             Keeper(options).run()
+        except LabError as error:
+            os.write(2, f"{error}\n".encode())
+            os._exit(1)
         except BaseException as error:  # pylint: disable=broad-except
             os.write(2, f"muster-lab: {error!r}\n".encode())
             os._exit(1)
@@ -247,5 +253,6 @@ def down(places, logs=None):
             wait_until(is_gone, 30)
     if logs:
         keep_logs(places, logs)
+    cgroups.remove(places)
     if places.exist():
         places.remove()

@@ -9,6 +9,7 @@ import subprocess
 import uuid
 
 from muster_lab import kernel, watchdog
+from muster_lab.cgroups import Cgroups
 from muster_lab.init import NodeInit
 from muster_lab.place import (
     KEEPER_HOST, LabError, address_of, has_watchdog, machine_names,
@@ -49,6 +50,7 @@ class Machines:
         self.places = places
         self.loop = loop
         self.journal = journal
+        self.cgroups = Cgroups(options, places)
         names = machine_names(options)
         self.nodes = {name: Node(name, number)
                       for number, name in enumerate(names, 1)}
@@ -88,6 +90,7 @@ class Machines:
         """Switch a node on; its first process goes on by itself."""
         if node.pid:
             return
+        self.cgroups.prepare(node.name)
         node.boots_count += 1
         node.boot_id = str(uuid.uuid4())
         node.port = f"p{node.number}b{node.boots_count}"
@@ -133,6 +136,7 @@ class Machines:
             kernel.close_all_but(0, 1, 2, ready_write, go_read)
             os.setsid()
             kernel.set_priority(0)
+            self.cgroups.enter(node.name)
             kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET
                            | kernel.CLONE_NEWUTS | kernel.CLONE_NEWIPC)
             # The port needs the namespace, and set-up needs the port.
@@ -140,7 +144,7 @@ class Machines:
             os.read(go_read, 1)
             os.close(go_read)
             NodeInit(self.options, node.name, node.boot_id,
-                     ready_write).run()
+                     ready_write, self.cgroups).run()
         except BaseException as error:  # pylint: disable=broad-except
             os.write(2, f"muster-lab: {node.name}: {error!r}\n".encode())
         finally:
@@ -308,6 +312,7 @@ class Machines:
             "resets": node.resets_count,
             "watchdog": node.watchdog_mode
             if has_watchdog(self.options, node.name) else None,
+            "cgroup_files": self.cgroups.join_files(node.name),
             "log_dir": self.places.log_dir(node.name),
             "environment": node_environment(self.options,
                                             node.boot_id or "")}

@@ -38,6 +38,7 @@ class Places:
         self.control = f"{self.run}/control"
         self.power = f"{self.run}/power"
         self.identity = f"{self.run}/keeper.json"
+        self.cgroups = f"{self.run}/cgroups.json"
         self.events = f"{self.run}/events.jsonl"
         self.keeper_log = f"{self.run}/keeper.log"
         self.devices = f"{self.run}/devices"
