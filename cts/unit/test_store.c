@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -66,6 +67,8 @@ close_store(void)
     store = NULL;
 }
 
+static bool may_append;
+
 static void
 persist(uint64_t id, enum mu_persist_type type, const char *revision,
         const char *text)
@@ -74,6 +77,7 @@ persist(uint64_t id, enum mu_persist_type type, const char *revision,
         .persist_id = id,
         .type = type,
         .revision = revision,
+        .may_append = may_append && type == MU_PERSIST_STEP,
         .bytes = {(const unsigned char *)text, strlen(text)}};
 
     mu_store_persist(store, &effect);
@@ -116,6 +120,7 @@ shell(const char *format, ...)
 static void
 setup(void)
 {
+    may_append = false;
     mu_stage_open(&stage, "test_store");
     snprintf(folder, sizeof(folder), "%s/muster", stage.folder);
     open_store();
@@ -180,6 +185,7 @@ END_TEST
 /* A step is of use only behind what it changes. */
 START_TEST(steps_come_back_behind_the_newest_revision)
 {
+    may_append = _i;
     persist(1, MU_PERSIST_CONFIG, "2-1", "old");
     persist(2, MU_PERSIST_STEP, "2-2", "in the next one");
     persist(3, MU_PERSIST_CONFIG, "2-3", "new");
@@ -218,6 +224,114 @@ START_TEST(steps_behind_a_damaged_one_are_set_aside)
     ck_assert(content.is_damaged);
     ck_assert_uint_eq(content.steps_count, 1);
     ck_assert(shell("ls %s/conflict/1-3.* %s/conflict/1-4.* >/dev/null", folder, folder));
+}
+END_TEST
+
+enum { BLOCK = 4096, STEP_AT = 112 }; /* The layout of a journal. */
+
+static void
+journal_write(void)
+{
+    may_append = true;
+    persist(1, MU_PERSIST_CONFIG, "1-1", "base");
+    persist(2, MU_PERSIST_STEP, "1-2", "a");
+    persist(3, MU_PERSIST_STEP, "1-3", "b");
+    persist(4, MU_PERSIST_STEP, "1-4", "c");
+    wait_for(4);
+}
+
+/* Opens the store again; every step has one letter. */
+static void
+expect_steps(const char *letters, bool is_damaged)
+{
+    close_store();
+    open_store();
+    ck_assert_int_eq(content.is_damaged, is_damaged);
+    ck_assert_uint_eq(content.steps_count, strlen(letters));
+    for (uint32_t i = 0; i < content.steps_count; i++) {
+        ck_assert(content_is(content.steps[i], (char[]){letters[i], '\0'}));
+    }
+}
+
+START_TEST(steps_share_a_file_and_follow_those_of_release_0_2)
+{
+    journal_write();
+    may_append = false;
+    persist(5, MU_PERSIST_STEP, "2-5", "d");
+    may_append = true;
+    persist(6, MU_PERSIST_STEP, "3-6", "e");
+    persist(7, MU_PERSIST_EPOCH, NULL, "promise");
+    persist(8, MU_PERSIST_STEP, "4-7", "f");
+    wait_for(8);
+    ck_assert(shell("test \"$(echo $(ls %s/steps))\" = '1-2 2-5 3-6'", folder));
+    expect_steps("abcdef", false);
+}
+END_TEST
+
+/* Without the magic behind it, the last step was not acknowledged. */
+START_TEST(torn_end_of_a_journal_is_no_damage)
+{
+    static const int sizes[] = {2 * BLOCK + 5, 2 * BLOCK + STEP_AT, 3 * BLOCK};
+
+    journal_write();
+    close_store();
+    scribble("steps/1-2", 2 * BLOCK + STEP_AT, "X", 1);
+    ck_assert(shell("truncate -s %d %s/steps/1-2", sizes[_i], folder));
+    expect_steps("ab", false);
+    persist(1, MU_PERSIST_STEP, "1-4", "d");
+    wait_for(1);
+    expect_steps("abd", false);
+}
+END_TEST
+
+START_TEST(corrupt_step_of_a_journal_is_noticed)
+{
+    static const char *const sound[] = {"", "a", "ab"};
+
+    journal_write();
+    close_store();
+    scribble("steps/1-2", _i * BLOCK + STEP_AT, "X", 1);
+    expect_steps(sound[_i], true);
+    ck_assert(shell("ls %s/conflict/1-2.* >/dev/null", folder));
+    expect_steps(sound[_i], true);
+}
+END_TEST
+
+START_TEST(dropped_steps_leave_the_journal)
+{
+    journal_write();
+    persist(5, MU_PERSIST_DROP, "1-4", "");
+    persist(6, MU_PERSIST_STEP, "2-4", "d");
+    wait_for(6);
+    expect_steps("abd", false);
+    persist(1, MU_PERSIST_DROP, "2-4", "");
+    persist(2, MU_PERSIST_DROP, "1-3", "");
+    wait_for(2);
+    expect_steps("a", false);
+    persist(1, MU_PERSIST_DROP, "1-2", "");
+    wait_for(1);
+    expect_steps("", false);
+}
+END_TEST
+
+START_TEST(step_that_does_not_fit_leaves_nothing_in_the_journal)
+{
+    static char large[8 * BLOCK];
+    struct rlimit limit;
+    struct rlimit former;
+
+    memset(large, 'x', sizeof(large) - 1);
+    journal_write();
+    ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &former), 0);
+    limit = (struct rlimit){.rlim_cur = 6 * BLOCK, .rlim_max = former.rlim_max};
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    persist(5, MU_PERSIST_STEP, "1-5", large);
+    persist(6, MU_PERSIST_STEP, "2-5", "d");
+    wait_for(6);
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &former), 0);
+    ck_assert_int_eq(answers[4].error, -EFBIG);
+    ck_assert_int_eq(answers[5].error, 0);
+    expect_steps("abcd", false);
 }
 END_TEST
 
@@ -454,7 +568,12 @@ main(void)
     tcase_add_test(tcase, new_folder_is_empty_and_private);
     tcase_add_test(tcase, what_was_acknowledged_comes_back);
     tcase_add_test(tcase, dropped_revision_is_forgotten);
-    tcase_add_test(tcase, steps_come_back_behind_the_newest_revision);
+    tcase_add_loop_test(tcase, steps_come_back_behind_the_newest_revision, 0, 2);
+    tcase_add_test(tcase, steps_share_a_file_and_follow_those_of_release_0_2);
+    tcase_add_loop_test(tcase, torn_end_of_a_journal_is_no_damage, 0, 3);
+    tcase_add_loop_test(tcase, corrupt_step_of_a_journal_is_noticed, 0, 3);
+    tcase_add_test(tcase, dropped_steps_leave_the_journal);
+    tcase_add_test(tcase, step_that_does_not_fit_leaves_nothing_in_the_journal);
     tcase_add_test(tcase, steps_behind_a_damaged_one_are_set_aside);
     tcase_add_test(tcase, oldest_records_go_beyond_eight);
     tcase_add_test(tcase, sec_revision_name_cannot_leave_its_folder);

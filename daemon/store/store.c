@@ -18,6 +18,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/store/store_file.h"
+#include "daemon/store/store_journal.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -40,6 +41,7 @@ struct job {
     struct job *next;
     struct answer *answer; /* Owned until it is given. */
     enum mu_persist_type type;
+    bool may_append;
     char revision[MU_STORE_REVISION_SIZE];
     int64_t wall_ms;
     size_t size;
@@ -54,6 +56,7 @@ struct mu_store {
     int steps_fd;    /* Folder of steps. */
     int conflict_fd; /* Folder of what was set aside. */
     int epoch_fd;
+    struct mu_store_journal journal; /* Worker's. */
     uint64_t sequence; /* Of the newest epoch record; worker's after load. */
     bool is_damaged;   /* The mark is on disk; worker's after load. */
     int failed;        /* Negative errno once a sync failed; worker's. */
@@ -282,10 +285,15 @@ static void
 step_perform(struct mu_store *store, struct job *job)
 {
     struct mu_span record = {job->bytes, job->size};
+    int error = job->may_append
+                    ? mu_store_journal_append(&store->journal, store->steps_fd, job->revision,
+                                              record)
+                    : mu_store_record_write(store->steps_fd, job->revision, record, job->wall_ms);
 
-    job_answer(store, job,
-               mu_store_record_write(store->steps_fd, job->revision, record,
-                                     job->wall_ms));
+    if (store->journal.is_failed) {
+        store->failed = error;
+    }
+    job_answer(store, job, error);
 }
 
 /* 0 when it is gone for good, or never was there. */
@@ -304,7 +312,8 @@ drop_perform(struct mu_store *store, struct job *job)
     int error = -EINVAL;
 
     if (mu_store_revision_is_valid(job->revision)) {
-        error = record_remove(store->steps_fd, job->revision);
+        error = mu_store_journal_drop(store->steps_fd, job->revision);
+        error = error == 0 ? record_remove(store->steps_fd, job->revision) : error;
         error = error == 0 ? record_remove(store->config_fd, job->revision) : error;
     }
     job_answer(store, job, error);
@@ -327,6 +336,9 @@ job_perform(struct mu_store *store, struct job *job)
     if (store->failed < 0) {
         job_answer(store, job, store->failed);
         return;
+    }
+    if (job->type != MU_PERSIST_EPOCH && !job->may_append) {
+        mu_store_journal_close(&store->journal);
     }
     switch (job->type) {
     case MU_PERSIST_EPOCH:
@@ -427,6 +439,7 @@ mu_store_open(const struct mu_store_config *config, struct mu_store **ret_store,
     store->conflict_fd = -1;
     store->epoch_fd = -1;
     store->event_fd = -1;
+    store->journal.fd = -1;
     store->todo_end = &store->todo;
     store->done_end = &store->done;
     store->path = strdup(config->folder ? config->folder : "/var/lib/muster");
@@ -446,28 +459,33 @@ mu_store_open(const struct mu_store_config *config, struct mu_store **ret_store,
     return 0;
 }
 
+struct aside {
+    char name[MU_STORE_REVISION_SIZE + 64];
+};
+
 /* Moves what cannot be read out of the way, for a person to look at. */
-static void
+static struct aside
 set_aside(struct mu_store *store, int folder, const char *name)
 {
-    char aside[MU_STORE_REVISION_SIZE + 64];
+    struct aside aside;
 
-    (void)mu_text_format(aside, sizeof(aside), "%s.%" PRId64, name,
+    (void)mu_text_format(aside.name, sizeof(aside.name), "%s.%" PRId64, name,
                          mu_clock_wall_ms());
-    if (renameat(folder, name, store->conflict_fd, aside) < 0) {
+    if (renameat(folder, name, store->conflict_fd, aside.name) < 0) {
         mu_log_with(MU_TRACE_ERROR,
                     &(struct mu_log_fields){.kind = MU_LOG_STATE_CORRUPT},
                     "state directory \"%s\": file \"%s\" is corrupt "
                     "and cannot be moved aside: %s",
                     store->path, name, strerror(errno));
         (void)unlinkat(folder, name, 0);
-        return;
+        return aside;
     }
     mu_log_with(
         MU_TRACE_ERROR, &(struct mu_log_fields){.kind = MU_LOG_STATE_CORRUPT},
         "state directory \"%s\": file \"%s\" is corrupt and was moved to "
         "\"conflict/%s\"; the state will be recovered from the other nodes",
-        store->path, name, aside);
+        store->path, name, aside.name);
+    return aside;
 }
 
 static int
@@ -532,6 +550,78 @@ steps_forget(struct mu_store *store)
     store->steps_count = 0;
 }
 
+struct steps_loader {
+    struct mu_store *store;
+    uint32_t capacity;
+};
+
+static int
+step_keep(void *user, const struct mu_store_journal_step *step)
+{
+    struct steps_loader *loader = user;
+    struct mu_store *store = loader->store;
+    unsigned char *copy;
+
+    if (store->steps_count == loader->capacity) {
+        void *grown = reallocarray(store->steps, 2 * loader->capacity + 16, sizeof(*store->steps));
+
+        if (!grown) {
+            return -ENOMEM;
+        }
+        store->steps = grown;
+        loader->capacity = 2 * loader->capacity + 16;
+    }
+    copy = malloc(step->bytes.size + 1);
+    if (!copy) {
+        return -ENOMEM;
+    }
+    memcpy(copy, step->bytes.data, step->bytes.size);
+    store->steps[store->steps_count++] = (struct mu_span){copy, step->bytes.size};
+    return 0;
+}
+
+static int
+step_restore(void *user, const struct mu_store_journal_step *step)
+{
+    struct mu_store *store = ((struct steps_loader *)user)->store;
+    int rc = mu_store_journal_append(&store->journal, store->steps_fd, step->name, step->bytes);
+
+    return rc < 0 ? rc : step_keep(user, step);
+}
+
+/* Stores and loads the steps that precede the corrupt one in a journal that was set aside. */
+static int
+steps_salvage(struct steps_loader *loader, const char *aside)
+{
+    int rc = mu_store_journal_read(loader->store->conflict_fd, aside, step_restore, loader);
+
+    mu_store_journal_close(&loader->store->journal);
+    return rc == -ENOMEM ? rc : 0;
+}
+
+/* Loads a journal or a single step; of a corrupt file, nothing. */
+static int
+steps_file_load(struct steps_loader *loader, const char *name)
+{
+    struct mu_store *store = loader->store;
+    struct mu_store_bytes step = {0};
+    uint32_t count = store->steps_count;
+    int rc = mu_store_journal_read(store->steps_fd, name, step_keep, loader);
+
+    if (rc == -EMEDIUMTYPE) {
+        rc = mu_store_record_read(store->steps_fd, name, &step, NULL);
+    }
+    if (step.data) {
+        rc = step_keep(loader, &(struct mu_store_journal_step){.name = name,
+                                                               .bytes = {step.data, step.size}});
+        free(step.data);
+    }
+    while (rc < 0 && store->steps_count > count) {
+        free((void *)(uintptr_t)store->steps[--store->steps_count].data);
+    }
+    return rc;
+}
+
 /* Loads what was stored after 'revision'. What comes after one that is damaged is of
  * no use without it. */
 static int
@@ -539,33 +629,33 @@ steps_load(struct mu_store *store, const char *revision)
 {
     char(*names)[MU_STORE_REVISION_SIZE] = NULL;
     int count = mu_store_record_list(store->steps_fd, &names);
+    struct steps_loader loader = {.store = store};
     bool is_broken = false;
     int rc = count < 0 ? count : 0;
 
     steps_forget(store);
-    if (count > 0) {
-        store->steps = calloc((size_t)count, sizeof(*store->steps));
-        rc = store->steps ? 0 : -ENOMEM;
-    }
     for (int i = 0; rc == 0 && i < count; i++) {
-        struct mu_store_bytes step = {0};
+        struct aside aside;
 
+        /* A journal ends when a revision is stored, so none reaches across one. */
         if (!*revision || mu_text_natural_cmp(names[i], revision) <= 0) {
             continue;
         }
         if (!is_broken) {
-            rc = mu_store_record_read(store->steps_fd, names[i], &step, NULL);
+            rc = steps_file_load(&loader, names[i]);
         }
         if (rc == -ENOMEM) {
             break;
         }
         if (rc == 0 && !is_broken) {
-            store->steps[store->steps_count++] = (struct mu_span){step.data, step.size};
             continue;
         }
-        is_broken = true;
-        set_aside(store, store->steps_fd, names[i]);
+        aside = set_aside(store, store->steps_fd, names[i]);
         rc = damage_mark(store, true);
+        if (rc == 0 && !is_broken) {
+            rc = steps_salvage(&loader, aside.name);
+        }
+        is_broken = true;
     }
     free(names);
     return rc;
@@ -611,6 +701,7 @@ mu_store_persist(struct mu_store *store, const struct mu_effect_persist *effect)
     answer->stored.persist_id = effect->persist_id;
     *job = (struct job){.answer = answer,
                         .type = effect->type,
+                        .may_append = effect->may_append,
                         .wall_ms = mu_clock_wall_ms(),
                         .size = effect->bytes.size};
     if (effect->bytes.size > 0) {
@@ -693,6 +784,7 @@ mu_store_close(struct mu_store *store)
         (void)pthread_mutex_destroy(&store->mutex);
         (void)pthread_cond_destroy(&store->wakeup);
     }
+    mu_store_journal_close(&store->journal);
     while (store->done) {
         struct answer *answer = store->done;
 

@@ -5,9 +5,10 @@
 /* Store: what survives a power cut?
  *
  * A small epoch record that is rewritten often; one file per revision of the
- * configuration, the newest eight kept; and one for each step that was stored since
- * the newest of them. It knows nothing of what the bytes mean. Writing happens in a thread of its own in the order asked for; the
- * loop never waits for a disk.
+ * configuration, the newest eight kept; and the steps that were stored since the newest
+ * of them, in journals or in one file each. It knows nothing of what the bytes mean.
+ * Writing happens in a thread of its own in the order asked for; the loop never waits
+ * for a disk.
  *
  * Invariant: success is reported only after the disk confirmed it; a record is
  * read back whole and as it was written, or set aside in conflict/ and named

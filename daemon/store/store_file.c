@@ -52,8 +52,8 @@ mu_store_epoch_open(int folder)
     return fd;
 }
 
-static int
-read_all(int fd, void *data, size_t size)
+int
+mu_store_file_read_all(int fd, void *data, size_t size)
 {
     unsigned char *bytes = data;
 
@@ -122,7 +122,7 @@ mu_store_epoch_read(int fd, struct mu_store_bytes *ret_record,
         return -ENOMEM;
     }
     rc = lseek(fd, 0, SEEK_SET) < 0 ? -errno
-                                    : read_all(fd, file, 2 * EPOCH_COPY_SIZE);
+                                    : mu_store_file_read_all(fd, file, 2 * EPOCH_COPY_SIZE);
     for (int i = 0; rc == 0 && i < 2; i++) {
         const unsigned char *copy = file + i * EPOCH_COPY_SIZE;
         struct mu_span record;
@@ -153,8 +153,8 @@ mu_store_epoch_read(int fd, struct mu_store_bytes *ret_record,
     return rc;
 }
 
-static int
-write_all(int fd, const void *data, size_t size, off_t offset)
+int
+mu_store_file_write_at(int fd, const void *data, size_t size, off_t offset)
 {
     const unsigned char *bytes = data;
 
@@ -204,7 +204,7 @@ mu_store_epoch_write(int fd, int copy, uint64_t sequence, struct mu_span record)
     memcpy(bytes + 24, &(uint32_t){(uint32_t)record.size}, sizeof(uint32_t));
     memcpy(bytes + 28, digest, MU_DIGEST_TEXT_SIZE - 1);
 
-    rc = write_all(fd, bytes, size, (off_t)copy * EPOCH_COPY_SIZE);
+    rc = mu_store_file_write_at(fd, bytes, size, (off_t)copy * EPOCH_COPY_SIZE);
     if (rc == 0 && fdatasync(fd) < 0) {
         rc = -errno;
     }
@@ -333,7 +333,7 @@ mu_store_record_read(int folder, const char *name,
         rc = -ENOMEM;
         goto out;
     }
-    rc = read_all(fd, record.data, record.size);
+    rc = mu_store_file_read_all(fd, record.data, record.size);
     if (rc == 0) {
         mu_digest_to_text(mu_digest_of(record.data, record.size), digest);
         rc = strcmp(digest, expected) == 0 ? 0 : -EBADMSG;

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "base/attr.h"
 #include "base/span.h"
@@ -28,6 +29,12 @@ struct mu_store_bytes {
     unsigned char *data; /* Null when there is none. */
     size_t size;
 };
+
+/* Reads exactly 'size' bytes. 0, -EBADMSG if the file ends before, or another error. */
+MU_NODISCARD int mu_store_file_read_all(int fd, void *data, size_t size);
+
+/* Writes all bytes at 'offset', without a sync. 0 or negative errno. */
+int mu_store_file_write_at(int fd, const void *data, size_t size, off_t offset);
 
 /* Opens or makes the epoch file and reserves its room on the disk. Returns a
  * descriptor or negative errno. */
