@@ -41,6 +41,7 @@ mu_core_new(void)
     }
     mu_arena_init(&core->storage.pending_arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->storage.kept_arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->storage.backlog.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->jobs.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->draft.arena, ARENA_SIZE_MAX);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
@@ -76,6 +77,7 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->outbox.partial_arena);
     mu_arena_done(&core->storage.pending_arena);
     mu_arena_done(&core->storage.kept_arena);
+    mu_arena_done(&core->storage.backlog.arena);
     mu_arena_done(&core->jobs.arena);
     mu_arena_done(&core->draft.arena);
     mu_arming_done(core);

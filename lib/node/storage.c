@@ -76,6 +76,24 @@ step_visit(struct mu_archive *archive, struct mu_core_step *step)
     mu_archive_u64(archive, &step->place.epoch);
     mu_archive_u64(archive, &step->place.index);
     mu_archive_span(archive, &step->batch);
+    if (mu_archive_more(archive, step->missed.count > 0)) {
+        uint32_t ignored;
+
+        MU_ARCHIVE_ROWS(archive, step->missed.items, step->missed.count, ignored,
+                        mu_archive_span);
+        (void)ignored;
+    }
+}
+
+static size_t
+step_size(const struct mu_core_step *step)
+{
+    size_t size = step->batch.size;
+
+    for (uint32_t i = 0; i < step->missed.count; i++) {
+        size += step->missed.items[i].size;
+    }
+    return size;
 }
 
 /* 'step', with its batch on the arena of the newest record, is on disk. */
@@ -85,7 +103,7 @@ step_add(struct mu_core *core, const struct mu_core_step *step)
     struct mu_core_record *record = &core->storage.record;
 
     *mu_vec_add(&core->storage.record_arena, &record->steps) = *step;
-    record->steps_size += step->batch.size;
+    record->steps_size += step_size(step);
     record->place = step->place;
 }
 
@@ -93,7 +111,7 @@ step_add(struct mu_core *core, const struct mu_core_step *step)
 static void
 step_drop(struct mu_core_record *record)
 {
-    record->steps_size -= record->steps.items[--record->steps.count].batch.size;
+    record->steps_size -= step_size(&record->steps.items[--record->steps.count]);
     record->place = record->steps.count > 0
                         ? record->steps.items[record->steps.count - 1].place
                         : record->base;
@@ -107,7 +125,7 @@ steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
         struct mu_core_step step = {0};
 
         if (!mu_body_decode(&core->storage.record_arena, boot->steps[i], step_visit, &step) ||
-            step.place.index != core->storage.record.place.index + 1 ||
+            step.place.index != core->storage.record.place.index + step.missed.count + 1 ||
             step.place.epoch < core->storage.record.place.epoch) {
             core->is_damaged = true;
             return;
@@ -316,8 +334,13 @@ mu_storage_load(struct mu_core *core)
     mu_removed_load(state, &core->scratch);
     state->jobs = record.jobs;
     for (size_t i = 0; i < core->storage.record.steps.count; i++) {
-        mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch,
-                             core->storage.record.steps.items[i].batch);
+        const struct mu_core_step *step = &core->storage.record.steps.items[i];
+
+        for (uint32_t k = 0; k < step->missed.count; k++) {
+            mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch,
+                                 step->missed.items[k]);
+        }
+        mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch, step->batch);
     }
 }
 
@@ -694,32 +717,63 @@ is_promise_due(const struct mu_core *core)
     return false;
 }
 
-/* Whether the proposal can be stored as a step: it follows what is on disk. Now and
- * then all is written anew, or a cold start would have much to do. */
+/* Whether a step can follow what is on disk. Now and then all is written anew, or a cold
+ * start would have much to do. */
 static bool
 may_step(const struct mu_core *core)
 {
     const struct mu_core_record *record = &core->storage.record;
 
-    return core->state.proposal.is_jobs && record->bytes.size > 0 &&
-           record->steps.count < STEPS_MAX &&
+    return record->bytes.size > 0 && record->steps.count < STEPS_MAX &&
            (record->steps.count < STEPS_MIN || record->steps_size < record->bytes.size);
 }
 
 static void
-step_persist(struct mu_core *core)
+step_persist(struct mu_core *core, struct mu_core_step step)
+{
+    struct mu_effect_persist *effect =
+        config_persist(core, MU_PERSIST_STEP, step.place.epoch, step.place.index);
+
+    effect->may_append = mu_state_level(&core->state) >= MU_FEATURE_JOB_JOURNAL;
+    effect->bytes = mu_body_encode(&core->scratch, step_visit, &step);
+    /* Decoding copies the batches to the arena of the record. */
+    core->storage.step = (struct mu_core_step){.place = step.place};
+    mu_assert(mu_body_decode(&core->storage.record_arena, effect->bytes, step_visit,
+                             &core->storage.step));
+}
+
+static void
+proposal_step_persist(struct mu_core *core)
 {
     const struct mu_state_proposal *proposal = &core->state.proposal;
-    struct mu_effect_persist *effect = config_persist(
-        core, MU_PERSIST_STEP, core->state.epoch, proposal->index);
 
-    core->storage.step = (struct mu_core_step){
-        .place = {core->state.epoch, proposal->index, proposal->origin_incarnation,
-                  proposal->request},
-        .batch = {mu_arena_copy(&core->storage.record_arena, proposal->job_batch.data,
-                                proposal->job_batch.size),
-                  proposal->job_batch.size}};
-    effect->bytes = mu_body_encode(&core->scratch, step_visit, &core->storage.step);
+    step_persist(core, (struct mu_core_step){.place = {core->state.epoch, proposal->index,
+                                                       proposal->origin_incarnation,
+                                                       proposal->request},
+                                             .batch = proposal->job_batch});
+}
+
+/* Stores the batches that were committed without this disk, as one step. That leaves the
+ * same content under the same name as force_record() would. Returns whether it can. */
+static bool
+backlog_persist(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_core_record *record = &core->storage.record;
+    struct mu_backlog_batches missed =
+        mu_backlog_find(&core->storage.backlog, state, record->place.index);
+
+    if (missed.count == 0 || mu_state_level(state) < MU_FEATURE_JOB_JOURNAL ||
+        record->is_superseded || record->place.epoch != state->epoch || !may_step(core) ||
+        (state->proposal.is_present && !state->proposal.is_jobs)) {
+        return false;
+    }
+    missed.count--;
+    step_persist(core, (struct mu_core_step){
+                           .place = {.epoch = state->epoch, .index = mu_state_sequence(state)},
+                           .batch = missed.items[missed.count],
+                           .missed = missed});
+    return true;
 }
 
 static void
@@ -797,14 +851,18 @@ config_consider(struct mu_core *core)
         }
         return false;
     }
+    if (standing == STANDING_BEHIND && !is_held && backlog_persist(core)) {
+        return false;
+    }
     if (is_answer_due(core)) {
         if (standing == STANDING_PROPOSED &&
             rank_epoch(core) == core->state.epoch) {
             stored_send(core, NULL);
         } else if (standing == STANDING_PROPOSED && is_promise_due(core)) {
             return true; /* Once the promise covers it, it counts in this epoch. */
-        } else if (!is_held && standing == STANDING_IN_FORCE && may_step(core)) {
-            step_persist(core);
+        } else if (!is_held && standing == STANDING_IN_FORCE && core->state.proposal.is_jobs &&
+                   may_step(core)) {
+            proposal_step_persist(core);
             return false;
         } else if (!is_held) {
             record = proposal_record(core, core->state.epoch);
@@ -875,6 +933,11 @@ mu_storage_consider(struct mu_core *core)
 {
     struct promise promise;
 
+    if (core->phase == MU_CORE_ACTIVE) {
+        mu_backlog_update(&core->storage.backlog, &core->state, core->storage.record.place.index);
+    } else {
+        mu_backlog_clear(&core->storage.backlog);
+    }
     if (core->phase != MU_CORE_ACTIVE || core->storage.config_persist_id != 0 ||
         core->storage.epoch_persist_id != 0) {
         return;
@@ -957,6 +1020,8 @@ config_answered(struct mu_core *core, int error)
         return;
     }
     core->storage.step = (struct mu_core_step){0};
+    /* The next attempt includes the open proposal, so that a failure refuses it. */
+    mu_backlog_clear(&core->storage.backlog);
     core->storage.config_hold = mu_instant_after(core->now, RETRY_MS);
     core->storage.failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
@@ -1032,4 +1097,5 @@ void
 mu_storage_reset(struct mu_core *core)
 {
     core->storage.record.is_superseded = false;
+    mu_backlog_clear(&core->storage.backlog);
 }

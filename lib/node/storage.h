@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/vec.h"
+#include "node/backlog.h"
 #include "node/core.h"
 #include "replica/apply.h"
 
@@ -25,6 +26,7 @@ struct mu_core_place {
 struct mu_core_step {
     struct mu_core_place place;
     struct mu_span batch;
+    struct mu_backlog_batches missed; /* Committed batches that come before it. */
 };
 
 /* A configuration with the jobs beside it, on disk or on its way there, and the steps
@@ -61,6 +63,7 @@ struct mu_core_storage {
     bool is_saving;             /* It writes the file of 'conflict'. */
     struct mu_core_place failed; /* What could not be stored last. */
     struct mu_core_step step;   /* Under way, if it has an index. */
+    struct mu_backlog backlog;
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
     uint32_t epoch_persist_ids[MU_MEMBERS_COUNT_MAX];
