@@ -1,26 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#define _GNU_SOURCE /* pipe2, SCHED_IDLE */
+#define _GNU_SOURCE /* SCHED_IDLE */
 #include "daemon/services/resilience.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <sched.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "base/text.h"
+#include "daemon/services/background.h"
 #include "sys/clock.h"
 #include "sys/log.h"
-#include "sys/spawn.h"
 #include "whatif/verdict.h"
 
 enum {
-    CHILD_SECONDS_MAX = 120,
     REST_FACTOR = 20, /* A child rests so many times longer than it ran. */
     REAP_MS = 100,    /* It has answered: is it gone? */
     LOWEST_PRIORITY = 19,
@@ -33,24 +25,12 @@ struct mu_resilience {
     struct mu_loop_timer timer;
     struct mu_instant began;   /* The child that runs or ran last. */
     struct mu_instant rest_to; /* No child before that. */
-    pid_t pid;                 /* 0: none. */
-    int fd;                    /* Where it answers; -1: it has. */
+    struct mu_background child;
+    struct mu_resilience_answer received; /* From the child. */
     bool has_changed;          /* Since the child was started. */
     bool has_answer;
     struct mu_resilience_answer answer;
 };
-
-/* It runs at the lowest priority: even its end may take a while on a busy
- * machine, and nobody waits for that. */
-static bool
-child_is_gone(struct mu_resilience *outlook)
-{
-    if (outlook->pid > 0 && waitpid(outlook->pid, NULL, WNOHANG) == 0) {
-        return false;
-    }
-    outlook->pid = 0;
-    return true;
-}
 
 static void
 answer_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
@@ -69,101 +49,41 @@ answer_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     (void)mu_text_format(answer->figure, sizeof(answer->figure), "%s", summary.figure);
 }
 
-/* The child of a daemon that others watch: it must not hold its sockets open,
- * nor outlive it, nor take time from it. */
-static void
-child_run(const struct mu_resilience *outlook, int answer_fd)
+/* The child must take no time from the daemon. */
+static bool
+child_run(void *user, struct mu_arena *arena)
 {
+    struct mu_resilience *outlook = user;
     const struct sched_param none = {.sched_priority = 0};
     const struct mu_snapshot *snapshot;
     struct mu_audit_facts facts = {0};
-    struct mu_resilience_answer answer;
-    struct mu_arena arena;
 
     (void)sched_setscheduler(0, SCHED_IDLE, &none);
-    mu_arena_init(&arena, ARENA_SIZE_MAX);
-    snapshot = outlook->config.snapshot(outlook->config.user, &arena, &facts);
+    snapshot = outlook->config.snapshot(outlook->config.user, arena, &facts);
     if (snapshot) {
-        answer_make(&arena, snapshot, &facts, &answer);
-        (void)!write(answer_fd, &answer, sizeof(answer)); /* Below PIPE_BUF: atomic. */
+        answer_make(arena, snapshot, &facts, &outlook->received);
     }
+    return snapshot != NULL;
 }
 
 static void
-pipe_close(struct mu_resilience *outlook)
-{
-    if (outlook->fd >= 0) {
-        mu_loop_fd_remove(outlook->config.loop, outlook->fd);
-        (void)close(outlook->fd);
-        outlook->fd = -1;
-    }
-}
-
-static void
-on_answer(void *user, int fd, int events)
+on_answer(void *user, bool has_answer)
 {
     struct mu_resilience *outlook = user;
-    struct mu_resilience_answer answer;
-    ssize_t size = read(fd, &answer, sizeof(answer));
     struct mu_instant now = mu_clock_now();
 
-    (void)events;
-    if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
-        return;
-    }
-    pipe_close(outlook);
     outlook->rest_to = mu_instant_after(
         now, (now.ms - outlook->began.ms) * (int64_t)REST_FACTOR);
     mu_loop_timer_arm(&outlook->timer, mu_instant_after(now, REAP_MS));
     /* An outdated answer must not replace one of mu_resilience_refresh(). */
-    if (size == sizeof(answer) && !outlook->answer.is_current) {
-        outlook->answer = answer;
+    if (has_answer && !outlook->answer.is_current) {
+        outlook->answer = outlook->received;
         outlook->answer.is_current = !outlook->has_changed;
         outlook->has_answer = true;
     }
-    if (size == sizeof(answer)) {
+    if (has_answer) {
         outlook->config.told(outlook->config.user);
     }
-}
-
-static int
-child_start(struct mu_resilience *outlook)
-{
-    int pipe_fds[2];
-    int error = 0;
-
-    if (pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) < 0) {
-        return -errno;
-    }
-    outlook->pid = mu_spawn_fork(&(struct mu_spawn_worker){
-        .name = "muster-outlook", /* So that pidof finds only the daemon. */
-        .timeout_s = CHILD_SECONDS_MAX,
-        .options = {.closes_fds = true,
-                    .kept_fd = pipe_fds[1],
-                    .niceness = LOWEST_PRIORITY,
-                    .parent_death_signal = SIGKILL}});
-    if (outlook->pid == 0) {
-        child_run(outlook, pipe_fds[1]);
-        _exit(EXIT_SUCCESS);
-    }
-    error = outlook->pid < 0 ? outlook->pid : 0;
-    (void)close(pipe_fds[1]);
-    outlook->fd = pipe_fds[0];
-    if (!error) {
-        error = mu_loop_fd_add(outlook->config.loop, outlook->fd, POLLIN,
-                               on_answer, outlook);
-    }
-    if (error) {
-        pipe_close(outlook);
-        if (outlook->pid > 0) {
-            (void)kill(outlook->pid, SIGKILL);
-            mu_loop_timer_arm(&outlook->timer,
-                              mu_instant_after(mu_clock_now(), REAP_MS));
-        } else {
-            outlook->pid = 0;
-        }
-    }
-    return error;
 }
 
 static void
@@ -172,7 +92,7 @@ on_timer(void *user)
     struct mu_resilience *outlook = user;
     int error;
 
-    if (!child_is_gone(outlook)) {
+    if (!mu_background_reap(&outlook->child)) {
         mu_loop_timer_arm(&outlook->timer,
                           mu_instant_after(mu_clock_now(), REAP_MS));
         return;
@@ -190,8 +110,9 @@ on_timer(void *user)
         return;
     }
     outlook->began = mu_clock_now();
-    error = child_start(outlook);
+    error = mu_background_start(&outlook->child);
     if (error) {
+        mu_loop_timer_arm(&outlook->timer, mu_instant_after(mu_clock_now(), REAP_MS));
         /* Nothing depends on it; the next change tries again. */
         mu_log(MU_TRACE_WARNING,
                "cannot analyze which failures the cluster tolerates: %s",
@@ -208,7 +129,14 @@ mu_resilience_new(const struct mu_resilience_config *config)
         return NULL;
     }
     outlook->config = *config;
-    outlook->fd = -1;
+    outlook->child = (struct mu_background){.loop = config->loop,
+                                            .name = "muster-outlook",
+                                            .niceness = LOWEST_PRIORITY,
+                                            .answer = &outlook->received,
+                                            .answer_size = sizeof(outlook->received),
+                                            .compute = child_run,
+                                            .done = on_answer,
+                                            .user = outlook};
     mu_loop_timer_init(&outlook->timer, config->loop, on_timer, outlook);
     return outlook;
 }
@@ -220,10 +148,7 @@ mu_resilience_free(struct mu_resilience *outlook)
         return;
     }
     mu_loop_timer_disarm(&outlook->timer);
-    if (outlook->pid > 0) {
-        (void)kill(outlook->pid, SIGKILL);
-    }
-    pipe_close(outlook);
+    mu_background_stop(&outlook->child);
     free(outlook);
 }
 
@@ -232,7 +157,7 @@ mu_resilience_changed(struct mu_resilience *outlook)
 {
     outlook->has_changed = true;
     outlook->answer.is_current = false;
-    if (outlook->pid == 0) {
+    if (outlook->child.pid == 0) {
         mu_loop_timer_arm(
             &outlook->timer,
             mu_instant_after(mu_clock_now(), outlook->config.quiet_ms));
