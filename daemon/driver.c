@@ -26,6 +26,7 @@
 #include "daemon/job/job_link.h"
 #include "daemon/job/job_transfer.h"
 #include "daemon/services/alerts.h"
+#include "daemon/services/balancer.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
 #include "daemon/services/guard_link.h"
@@ -70,6 +71,7 @@ struct mu_driver {
     struct mu_api *api;
     struct mu_event_log *journal;
     struct mu_resilience *outlook;
+    struct mu_balancer *balancer;
     struct mu_pcmk_files *pcmk_files;
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
@@ -309,6 +311,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         break;
     case MU_EFFECT_CHANGED:
         mu_resilience_changed(driver->outlook);
+        mu_balancer_changed(driver->balancer);
         mu_fence_watch_changed(driver->fence_watch);
         mu_readings_update(driver->readings);
         arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
@@ -637,8 +640,10 @@ static struct mu_readings
 api_readings(void *context)
 {
     const struct mu_driver *driver = context;
+    struct mu_readings readings = mu_readings_get(driver->readings);
 
-    return mu_readings_get(driver->readings);
+    readings.balance = mu_balancer_get_notice(driver->balancer, &readings.version);
+    return readings;
 }
 
 static bool
@@ -800,6 +805,8 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->fence_watch = mu_fence_watch_new(&(struct mu_fence_watch_config){
         driver->config.loop, api_core, fencing_ask, driver});
     driver->outlook = mu_resilience_new(&outlook);
+    driver->balancer = mu_balancer_new(&(struct mu_balancer_config){
+        driver->config.loop, driver->core, snapshot_take, api_submit, on_changed, driver});
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
         mu_errbuf_set(err, "out of memory");
@@ -1373,6 +1380,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);
     mu_resilience_free(driver->outlook);
+    mu_balancer_free(driver->balancer);
     mu_alerts_free(driver->alerts);
     mu_job_transfers_free(driver->transfers);
     mu_job_link_free(driver->jobs);

@@ -41,6 +41,7 @@ REFUSED = {
 CHANGING = {
     "apply": [["/run/dry.crm"]],
     "rollback": [["-1"]],
+    "balance": [["--apply"], ["resume"]],
     "cluster force-start": [[]],
     "configure load": [["update", "/run/dry.crm"]],
     "configure commit": [],  # Needs the draft of a session.

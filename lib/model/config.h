@@ -346,6 +346,7 @@ struct mu_config_options {
     const char *cluster_name;    /* Null when not set. */
     int64_t recheck_interval_ms; /* cluster-recheck-interval */
     int64_t shutdown_escalation_ms;
+    const char *balance; /* "off", "suggest" or "auto" */
     int32_t balance_threshold; /* In per cent. */
     int64_t balance_hold_ms;
     const char *fencing_reaction; /* "stop" or "panic" */

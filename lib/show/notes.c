@@ -72,6 +72,7 @@ struct mu_notes {
     char newest[MU_TIME_SIZE];    /* So far the daemon before this one knew. */
     bool has_seen;                    /* The rest is meaningful. */
     struct mu_resilience_answer outlook; /* No nodes: none yet. */
+    char balance[LINE_SIZE];             /* The notice of load balancing; empty: none. */
     uint64_t view;
     bool is_quorate;
     uint32_t coordinator;
@@ -936,6 +937,22 @@ compare_outlook(struct pass *pass)
     }
 }
 
+static void
+compare_balance(struct pass *pass)
+{
+    const json_t *notice = pass->sight->readings.balance;
+    const char *text = json_string_value(json_object_get(notice, "text"));
+    const struct link link = link_make(NULL, "b%" PRIu64, pass->history->numbers + 1);
+
+    if (text && strcmp(text, pass->history->balance) != 0) {
+        note(pass,
+             &(struct about){.kind = "balance",
+                             .node = json_string_value(json_object_get(notice, "node"))},
+             &link, text);
+    }
+    mu_text_format(pass->history->balance, sizeof(pass->history->balance), "%s", text ? text : "");
+}
+
 /* Those that are over have had their notes. */
 static void
 flights_forget(struct mu_notes *history)
@@ -1053,6 +1070,7 @@ mu_notes_update(struct mu_notes *history,
         compare_plan(&pass);
         compare_flights(&pass);
         compare_outlook(&pass);
+        compare_balance(&pass);
         mu_timeline_look(history->timeline, sight, history->ended);
     } else {
         char text[] = "musterd started recording events on this node";

@@ -1119,6 +1119,20 @@ add_outlook(struct report *report)
     }
 }
 
+/* A notice: all services run, and no command could clear an overload. */
+static void
+add_balance(struct report *report)
+{
+    const json_t *notice = report->sight->readings.balance;
+
+    if (notice) {
+        add(report, &(struct problem){.severity = NOTICE,
+                                      .what = "load",
+                                      .text = json_string_value(json_object_get(notice, "text")),
+                                      .next = json_string_value(json_object_get(notice, "next"))});
+    }
+}
+
 json_t *
 mu_show_problems(const struct mu_sight *sight,
                  const struct mu_tree *tree,
@@ -1151,6 +1165,7 @@ mu_show_problems(const struct mu_sight *sight,
         add_held(&report);
         add_warnings(&report);
         add_outlook(&report);
+        add_balance(&report);
     }
     *ret_is_degraded = report.is_degraded;
     return report.problems;

@@ -18,6 +18,7 @@
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
+#include "tools/muster/balance.h"
 #include "tools/muster/commands.h"
 #include "whatif/audit.h"
 
@@ -39,6 +40,8 @@ struct answer {
     struct mu_text_buffer text;
     json_t *json;    /* Array of instances, actions or nodes. */
     json_t *status;  /* The daemon's reply to "status"; null: not read. */
+    bool has_moves;
+    struct mu_balance_history moves; /* Those of load balancing. */
 };
 
 /* An action that is asked for. */
@@ -563,6 +566,29 @@ write_remedy(struct answer *answer, const char *remedy)
     mu_text_buffer_add(&answer->text, "%s\n", remedy);
 }
 
+/* The scheduler only knows that the resource stays where it is. */
+static void
+write_balance(struct answer *answer, const struct mu_plan_instance *about, json_t *object)
+{
+    const char *text;
+
+    if (answer->tool->file || about->config == MU_PLAN_NONE || about->node == MU_PLAN_NONE) {
+        return;
+    }
+    if (!answer->has_moves) {
+        answer->has_moves = true;
+        (void)!mu_muster_balance_history(answer->tool, &answer->moves);
+    }
+    text = mu_muster_balance_explain(
+        answer->tool, &answer->moves,
+        answer->config->resources[mu_config_outermost(answer->config, about->config)].id,
+        node_name(answer, about->node));
+    if (text) {
+        mu_text_buffer_add(&answer->text, "  %s\n", text);
+        (void)json_object_set_new(object, "balance", json_string(text));
+    }
+}
+
 static void
 answer_instance(struct answer *answer, uint32_t instance)
 {
@@ -583,6 +609,7 @@ answer_instance(struct answer *answer, uint32_t instance)
     mu_text_buffer_add(&answer->text, "\n");
     write_steps(answer, rest);
     (void)json_object_set_new(object, "sentence", json_string(sentence));
+    write_balance(answer, about, object);
     write_nodes(answer, instance, object);
     write_cost(answer, about->id, object);
     if (remedy && about->current != MU_PLAN_NONE &&

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/balance.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "whatif/balance_needs.h"
+
+static const char *
+text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text ? text : "";
+}
+
+struct mu_balance_history
+mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
+{
+    struct mu_balance_history history = {0};
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(revisions, "revisions"), i, one)
+    {
+        struct mu_balance_revision revision = {.name = text_of(one, "revision"),
+                                               .user = text_of(one, "by"),
+                                               .message = text_of(one, "message")};
+
+        if (mu_time_parse(text_of(one, "at"), &revision.wall_ms) < 0) {
+            revision.wall_ms = 0;
+        }
+        mu_balance_record_add(arena, &history, &revision);
+    }
+    return history;
+}
+
+const char *
+mu_show_balance_reason(const struct mu_balance *balance, const struct mu_balance_move *move,
+                       struct mu_arena *arena)
+{
+    char span[MU_TIME_SIZE] = "";
+
+    for (uint32_t i = 0; i < balance->nodes_count; i++) {
+        if (strcmp(balance->nodes[i].name, move->from.node) == 0) {
+            mu_time_span(balance->nodes[i].overloaded_ms, span);
+        }
+    }
+    return mu_text_make(arena, "%s uses %d%% of its %s and has been overloaded for %s",
+                        move->from.node, move->from.before, mu_balance_metric_name(move->metric),
+                        span);
+}
+
+const char *
+mu_show_balance_gain(const struct mu_balance_move *move, struct mu_arena *arena)
+{
+    return mu_text_make(arena, "%s from %d%% to %d%%, %s from %d%% to %d%%; gain: %d points",
+                        move->from.node, move->from.before, move->from.after, move->to.node,
+                        move->to.before, move->to.after, mu_balance_gain(move));
+}
+
+json_t *
+mu_show_balance_figure(int32_t figure)
+{
+    return figure < 0 ? json_null() : json_integer(figure);
+}
+
+static json_t *
+end_build(const struct mu_balance_end *end)
+{
+    return json_pack("{s:s, s:i, s:i}", "node", end->node, "percent", end->before,
+                     "expected_percent", end->after);
+}
+
+static json_t *
+move_build(const struct mu_balance *balance, const struct mu_balance_move *move,
+           struct mu_arena *arena)
+{
+    json_t *members = json_array();
+
+    for (const char *at = move->members; *at; at += *at == ',') {
+        (void)json_array_append_new(members, json_stringn(at, strcspn(at, ",")));
+        at += strcspn(at, ",");
+    }
+    return json_pack("{s:s, s:o, s:o, s:o, s:s, s:b, s:i, s:s}", "resource", move->resource,
+                     "resources", members, "from", end_build(&move->from), "to",
+                     end_build(&move->to), "metric", mu_balance_need_name(move->metric), "live",
+                     move->is_live, "gain", mu_balance_gain(move), "reason",
+                     mu_show_balance_reason(balance, move, arena));
+}
+
+static json_t *
+obstacle_build(const struct mu_balance_obstacle *obstacle)
+{
+    return json_pack("{s:s, s:s?, s:s?, s:s, s:s?}", "condition",
+                     mu_balance_condition_name(obstacle->condition), "node", obstacle->node,
+                     "resource", obstacle->resource, "text", obstacle->text, "remedy",
+                     obstacle->remedy);
+}
+
+static json_t *
+node_build(const struct mu_balance_node *node)
+{
+    return json_pack("{s:s, s:b, s:o, s:o, s:I}", "name", node->name, "online", node->is_online,
+                     "cpu_percent", mu_show_balance_figure(node->percent[MU_BALANCE_CPU]),
+                     "memory_percent", mu_show_balance_figure(node->percent[MU_BALANCE_MEMORY]),
+                     "overloaded_ms", (json_int_t)node->overloaded_ms);
+}
+
+json_t *
+mu_show_balance(const struct mu_balance *balance, const struct mu_balance_obstacle *delay,
+                struct mu_arena *arena)
+{
+    json_t *nodes = json_array();
+    json_t *moves = json_array();
+    json_t *obstacles = json_array();
+
+    for (uint32_t i = 0; i < balance->nodes_count; i++) {
+        (void)json_array_append_new(nodes, node_build(&balance->nodes[i]));
+    }
+    for (uint32_t i = 0; i < balance->moves_count; i++) {
+        (void)json_array_append_new(moves, move_build(balance, &balance->moves[i], arena));
+    }
+    for (uint32_t i = 0; i < balance->obstacles_count; i++) {
+        (void)json_array_append_new(obstacles, obstacle_build(&balance->obstacles[i]));
+    }
+    return json_pack("{s:s, s:i, s:I, s:o, s:o, s:o, s:o?}", "mode",
+                     mu_balance_mode_name(balance->policy.mode), "threshold",
+                     balance->policy.threshold, "hold_ms", (json_int_t)balance->policy.hold_ms,
+                     "nodes", nodes, "moves", moves, "obstacles", obstacles, "auto_delay",
+                     delay ? obstacle_build(delay) : NULL);
+}

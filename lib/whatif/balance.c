@@ -1,0 +1,696 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/balance.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "base/vec.h"
+#include "whatif/balance_trial.h"
+
+enum {
+    SETTLE_MIN_MS = 10000, /* Smoothed figures need this long to show a move. */
+    GAIN_LIVE_MIN = 5,     /* Percentage points; smaller changes are not even reported. */
+    GAIN_STOP_MIN = 10,    /* Downtime must be worth more. */
+    TARGET_SHARE = 80,     /* The target ends at this per cent of the source's load, or less. */
+    LIMIT_SHARE = 94,      /* It also ends at this per cent of the overload limit, or less. */
+    HIDDEN_DEMAND = 25,    /* Per cent more CPU is expected of what leaves a saturated node. */
+    TRIALS_MAX = 256,      /* In one decision; an audit counts as AUDIT_COST. */
+    AUDIT_COST = 8,
+};
+static const size_t scratch_size_max = (size_t)1 << 32;
+
+/* A node, after the moves found so far. */
+struct host {
+    const struct mu_load *load;
+    int64_t used[MU_BALANCE_METRICS_COUNT];
+    int64_t capacity[MU_BALANCE_METRICS_COUNT];
+    const char *unfit; /* Why it is no target, or null. */
+    bool is_settling;
+    bool is_done; /* As a source. */
+};
+
+/* Resources that leave one node together. */
+struct unit {
+    uint32_t lead;
+    uint32_t from;
+    enum mu_balance_metric metric;
+    int64_t use[MU_BALANCE_METRICS_COUNT];
+    const char *members;
+    const char *unmeasured; /* A primitive whose usage is unknown, or null. */
+    bool is_live;
+};
+
+struct option {
+    struct unit unit;
+    uint32_t to;
+    int32_t rank; /* The lowest is tried first. */
+};
+
+struct search {
+    struct mu_balance_scene scene;
+    struct mu_arena scratch;
+    struct host *hosts;
+    struct mu_balance_node *nodes;
+    MU_VEC(struct mu_balance_move) moves;
+    MU_VEC(struct mu_balance_obstacle) obstacles;
+    MU_VEC(struct option) options;         /* Of the source under examination. */
+    struct mu_balance_obstacle **refusals; /* Likewise; by lead. */
+    uint32_t effort;
+};
+
+struct mu_balance_policy
+mu_balance_policy(const struct mu_config *config, int64_t now_ms)
+{
+    struct mu_config_options options;
+    struct mu_instant next = MU_INSTANT_NEVER;
+    struct mu_balance_policy policy = {.mode = MU_BALANCE_SUGGEST};
+    const char *paused = mu_config_option(config, MU_BALANCE_PAUSE_PROPERTY);
+
+    mu_config_options_at(config, now_ms, &options, &next);
+    for (enum mu_balance_mode mode = MU_BALANCE_OFF; mode <= MU_BALANCE_AUTO; mode++) {
+        if (mu_text_casecmp(options.balance, mu_balance_mode_name(mode)) == 0) {
+            policy.mode = mode;
+        }
+    }
+    policy.threshold = options.balance_threshold;
+    policy.hold_ms = options.balance_hold_ms;
+    policy.settle_ms = policy.hold_ms > SETTLE_MIN_MS ? policy.hold_ms : SETTLE_MIN_MS;
+    policy.is_in_maintenance = options.maintenance_mode;
+    if (paused && *paused && mu_time_parse(paused, &policy.paused_until_ms) < 0) {
+        policy.paused_until_ms = INT64_MAX; /* A mistyped time must not permit moves. */
+    }
+    if (policy.paused_until_ms <= now_ms) {
+        policy.paused_until_ms = 0;
+    }
+    return policy;
+}
+
+const char *
+mu_balance_mode_name(enum mu_balance_mode mode)
+{
+    static const char *const names[] = {
+        [MU_BALANCE_OFF] = "off", [MU_BALANCE_SUGGEST] = "suggest", [MU_BALANCE_AUTO] = "auto"};
+
+    return names[mode];
+}
+
+const char *
+mu_balance_condition_name(enum mu_balance_condition condition)
+{
+    static const char *const names[] = {[MU_BALANCE_DISABLED] = "off",
+                                        [MU_BALANCE_QUORUM] = "quorum",
+                                        [MU_BALANCE_MAINTENANCE] = "maintenance",
+                                        [MU_BALANCE_BUSY] = "busy",
+                                        [MU_BALANCE_FAILURE] = "failure",
+                                        [MU_BALANCE_HOLD] = "hold",
+                                        [MU_BALANCE_SETTLING] = "settling",
+                                        [MU_BALANCE_NO_RESOURCE] = "no-resource",
+                                        [MU_BALANCE_NO_TARGET] = "no-target",
+                                        [MU_BALANCE_UNKNOWN_LOAD] = "unknown-load",
+                                        [MU_BALANCE_NOT_MOVABLE] = "not-movable",
+                                        [MU_BALANCE_NOT_ALLOWED] = "not-allowed",
+                                        [MU_BALANCE_RESTING] = "resting",
+                                        [MU_BALANCE_GAIN] = "gain",
+                                        [MU_BALANCE_CAPACITY] = "capacity",
+                                        [MU_BALANCE_CONSTRAINT] = "constraint",
+                                        [MU_BALANCE_SIDE_EFFECT] = "side-effect",
+                                        [MU_BALANCE_STICKINESS] = "stickiness",
+                                        [MU_BALANCE_TOLERANCE] = "tolerance",
+                                        [MU_BALANCE_PAUSED] = "paused",
+                                        [MU_BALANCE_RATE] = "rate",
+                                        [MU_BALANCE_EFFORT] = "effort"};
+
+    return names[condition];
+}
+
+/* ---- Nodes ------------------------------------------------------------------------------ */
+
+int32_t
+mu_balance_percent(const struct mu_load *load, enum mu_balance_metric metric)
+{
+    if (!load) {
+        return MU_LOAD_UNKNOWN;
+    }
+    return metric == MU_BALANCE_CPU
+               ? mu_load_percent(mu_load_other_cpu_milli(load), load->cpu_capacity_milli)
+               : mu_load_percent(mu_load_other_memory_mib(load), load->memory_total_mib);
+}
+
+/* Returns the load of 'host' with 'more' on it, in per cent, which can exceed 100. */
+static int32_t
+percent_with(const struct host *host, enum mu_balance_metric metric, int64_t more)
+{
+    const int64_t used = host->used[metric] + more > 0 ? host->used[metric] + more : 0;
+    const int64_t percent = (used * 100 + host->capacity[metric] / 2) / host->capacity[metric];
+
+    return percent < INT16_MAX ? (int32_t)percent : INT16_MAX;
+}
+
+static int32_t
+limit_of(const struct search *search, enum mu_balance_metric metric)
+{
+    return metric == MU_BALANCE_CPU ? search->scene.policy.threshold
+                                    : 100 - MU_LOAD_MEMORY_RESERVE;
+}
+
+static int64_t
+short_ms_of(const struct mu_load *load, enum mu_balance_metric metric)
+{
+    return !load ? 0 : metric == MU_BALANCE_CPU ? load->cpu_short_ms : load->memory_short_ms;
+}
+
+static bool
+is_settling(const struct mu_balance_scene *scene, const char *node)
+{
+    const struct mu_balance_history *history = &scene->input->history;
+    const int64_t since_ms = scene->snapshot->now_ms - scene->policy.settle_ms;
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_balance_record *one = &history->items[i];
+
+        if (one->wall_ms + MU_BALANCE_MOVE_LIMIT_MS > since_ms &&
+            (strcmp(one->move.from.node, node) == 0 || strcmp(one->move.to.node, node) == 0) &&
+            mu_balance_arrived_ms(scene->snapshot, one) > since_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *
+unfit_find(const struct search *search, uint32_t index)
+{
+    const struct mu_plan_node *state = &search->scene.plan->nodes_before[index];
+    const struct mu_balance_node *node = &search->nodes[index];
+    const struct host *host = &search->hosts[index];
+
+    if (!state->is_online || state->is_shutting_down) {
+        return "is offline";
+    }
+    if (state->is_standby || state->is_standby_on_fail || state->is_in_maintenance) {
+        return state->is_in_maintenance ? "is in maintenance" : "is in standby";
+    }
+    if (node->percent[MU_BALANCE_CPU] < 0 || node->percent[MU_BALANCE_MEMORY] < 0) {
+        return "has an unknown load";
+    }
+    if (node->overloaded_ms > 0) {
+        return "is overloaded";
+    }
+    if (host->load->calm_ms < search->scene.policy.hold_ms) {
+        return "has not been below the limits for balance-hold yet";
+    }
+    return host->is_settling ? "took part in a move recently" : NULL;
+}
+
+static void
+node_read(struct search *search, uint32_t index)
+{
+    const char *name = search->scene.snapshot->status->nodes[index].name;
+    const bool is_online = search->scene.plan->nodes_before[index].is_online;
+    const struct mu_load *load = is_online ? mu_loads_find(&search->scene.input->loads, name) : NULL;
+    struct mu_balance_node *node = &search->nodes[index];
+    struct host *host = &search->hosts[index];
+
+    *node = (struct mu_balance_node){.name = name, .is_online = is_online};
+    *host = (struct host){.load = load, .capacity = {1, 1}};
+    for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
+        node->percent[metric] = mu_balance_percent(load, metric);
+        if (node->percent[metric] < 0) {
+            continue;
+        }
+        host->used[metric] = metric == MU_BALANCE_CPU ? mu_load_other_cpu_milli(load)
+                                                      : mu_load_other_memory_mib(load);
+        host->capacity[metric] =
+            metric == MU_BALANCE_CPU ? load->cpu_capacity_milli : load->memory_total_mib;
+        if (short_ms_of(load, metric) > node->overloaded_ms) {
+            node->overloaded_ms = short_ms_of(load, metric);
+            node->metric = metric;
+        }
+    }
+    host->is_settling = is_settling(&search->scene, name);
+    host->unfit = unfit_find(search, index);
+    host->is_done = node->overloaded_ms == 0;
+}
+
+/* ---- Estimates -------------------------------------------------------------------------- */
+
+static void
+member_add(const struct search *search, struct unit *unit, uint32_t top)
+{
+    const struct mu_balance_scene *scene = &search->scene;
+
+    if (top != unit->lead) {
+        unit->members = mu_text_make(scene->arena, "%s,%s", unit->members,
+                                     scene->snapshot->config->resources[top].id);
+    }
+    unit->is_live = unit->is_live && mu_balance_is_live(scene, top);
+    for (uint32_t i = 0; i < scene->plan->before_count; i++) {
+        const struct mu_plan_placement *one = &scene->plan->before[i];
+        const struct mu_load_resource *usage;
+
+        if (!mu_balance_is_active_in(scene, one, top)) {
+            continue;
+        }
+        usage = mu_load_find_resource(search->hosts[unit->from].load, one->resource);
+        if (!usage || usage->cpu_milli < 0 || usage->memory_mib < 0) {
+            unit->unmeasured = one->resource;
+            continue;
+        }
+        unit->use[MU_BALANCE_CPU] += usage->cpu_milli;
+        unit->use[MU_BALANCE_MEMORY] += usage->memory_mib;
+    }
+}
+
+/* Without 'is_member', the members are those that must run with 'lead'. */
+static struct unit
+unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric metric,
+          const bool *is_member)
+{
+    const struct mu_config *config = search->scene.snapshot->config;
+    struct unit unit = {.lead = lead,
+                        .from = search->scene.node[lead],
+                        .metric = metric,
+                        .members = config->resources[lead].id,
+                        .is_live = true};
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (is_member ? is_member[i] : search->scene.lead[i] == lead) {
+            member_add(search, &unit, i);
+        }
+    }
+    return unit;
+}
+
+/* What a resource gets on a saturated node is less than what it asks for. */
+static int64_t
+demand_of(const struct search *search, const struct unit *unit, enum mu_balance_metric metric)
+{
+    const bool is_hidden =
+        metric == MU_BALANCE_CPU && search->nodes[unit->from].percent[metric] >= MU_BALANCE_SATURATED;
+
+    return unit->use[metric] * (100 + (is_hidden ? HIDDEN_DEMAND : 0)) / 100;
+}
+
+static struct mu_balance_move
+move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
+{
+    const enum mu_balance_metric metric = unit->metric;
+    const struct host *source = &search->hosts[unit->from];
+    const struct host *target = &search->hosts[to];
+
+    return (struct mu_balance_move){
+        .resource = search->scene.snapshot->config->resources[unit->lead].id,
+        .members = unit->members,
+        .metric = metric,
+        .from = {.node = search->nodes[unit->from].name,
+                 .before = percent_with(source, metric, 0),
+                 .after = percent_with(source, metric, -unit->use[metric])},
+        .to = {.node = search->nodes[to].name,
+               .before = percent_with(target, metric, 0),
+               .after = percent_with(target, metric, demand_of(search, unit, metric))},
+        .is_live = unit->is_live};
+}
+
+static struct mu_balance_obstacle *
+unmeasured_refuse(const struct search *search, const struct unit *unit)
+{
+    return mu_balance_obstacle(search->scene.arena, MU_BALANCE_UNKNOWN_LOAD,
+                               "wait a minute; see MEASUREMENT in muster-balance(8)",
+                               "the usage of %s is unknown", unit->unmeasured);
+}
+
+/* The margins keep the target clear of becoming the next source. */
+static struct mu_balance_obstacle *
+estimate_check(const struct search *search, const struct unit *unit, uint32_t to)
+{
+    const struct mu_balance_move move = move_estimate(search, unit, to);
+    const int32_t gain_min = unit->is_live ? GAIN_LIVE_MIN : GAIN_STOP_MIN;
+
+    if (unit->unmeasured) {
+        return unmeasured_refuse(search, unit);
+    }
+    for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
+        const int32_t after = percent_with(&search->hosts[to], metric, demand_of(search, unit, metric));
+        int32_t allowed = limit_of(search, metric) * LIMIT_SHARE / 100;
+
+        if (metric == unit->metric && move.from.before * TARGET_SHARE / 100 < allowed) {
+            allowed = move.from.before * TARGET_SHARE / 100;
+        }
+        if (after > allowed) {
+            return mu_balance_obstacle(
+                search->scene.arena, MU_BALANCE_CAPACITY, "add capacity, or reduce the load",
+                "the best target, %s, would reach %d%% of its %s; at most %d%% is allowed",
+                move.to.node, after, mu_balance_metric_name(metric), allowed);
+        }
+    }
+    if (mu_balance_gain(&move) < gain_min) {
+        return mu_balance_obstacle(
+            search->scene.arena, MU_BALANCE_GAIN,
+            mu_text_make(search->scene.arena, "to move it anyway, run: muster resource move %s %s",
+                         move.resource, move.to.node),
+            "a move to %s would gain %d percentage points; a %s needs %d", move.to.node,
+            mu_balance_gain(&move), unit->is_live ? "live migration" : "restart", gain_min);
+    }
+    return NULL;
+}
+
+/* ---- One source ------------------------------------------------------------------------- */
+
+static void
+obstacle_add(struct search *search, const char *node, struct mu_balance_obstacle *obstacle)
+{
+    obstacle->node = node;
+    *mu_vec_add(search->scene.arena, &search->obstacles) = *obstacle;
+}
+
+/* Lists the targets for 'unit'. Returns false if it is too small to be worth a mention. */
+static bool
+options_add(struct search *search, const struct unit *unit)
+{
+    const struct mu_balance_scene *scene = &search->scene;
+    const struct host *source = &search->hosts[unit->from];
+    struct mu_balance_obstacle **refusal = &search->refusals[unit->lead];
+
+    if (unit->unmeasured) {
+        *refusal = unmeasured_refuse(search, unit);
+        return true;
+    }
+    if (unit->use[unit->metric] * 100 < source->capacity[unit->metric] * GAIN_LIVE_MIN) {
+        return false;
+    }
+    for (uint32_t i = 0; i < scene->snapshot->config->resources_count && !*refusal; i++) {
+        *refusal = scene->lead[i] == unit->lead ? mu_balance_check_resource(scene, i) : NULL;
+    }
+    for (uint32_t to = 0; to < scene->plan->nodes_count && !*refusal; to++) {
+        if (!search->hosts[to].unfit) {
+            const struct mu_balance_move move = move_estimate(search, unit, to);
+            const int32_t benefit = mu_balance_gain(&move) - (unit->is_live ? 0 : GAIN_STOP_MIN);
+
+            *mu_vec_add(scene->arena, &search->options) =
+                (struct option){.unit = *unit, .to = to, .rank = move.to.after - benefit * 1000};
+        }
+    }
+    return true;
+}
+
+static int
+option_cmp(const void *a, const void *b)
+{
+    const struct option *left = a;
+    const struct option *right = b;
+
+    if (left->rank != right->rank) {
+        return left->rank < right->rank ? -1 : 1;
+    }
+    if (left->unit.lead != right->unit.lead) {
+        return left->unit.lead < right->unit.lead ? -1 : 1;
+    }
+    return (left->to > right->to) - (left->to < right->to);
+}
+
+static void
+move_accept(struct search *search, const struct unit *unit, uint32_t to)
+{
+    struct mu_balance_scene *scene = &search->scene;
+    struct mu_balance_trial trial = {.lead = unit->lead, .to = to};
+
+    *mu_vec_add(scene->arena, &search->moves) = move_estimate(search, unit, to);
+    for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
+        search->hosts[to].used[metric] += demand_of(search, unit, metric);
+        search->hosts[unit->from].used[metric] -= unit->use[metric];
+    }
+    /* Once more, because the result must outlive the scratch arena. */
+    (void)mu_balance_check_plan(scene, scene->arena, &trial);
+    mu_balance_scene_set(scene, trial.after);
+}
+
+/* Accepts the option, or returns why not. The cheap checks come first. */
+static struct mu_balance_obstacle *
+option_try(struct search *search, const struct option *option)
+{
+    struct mu_balance_trial trial = {.lead = option->unit.lead, .to = option->to};
+    struct mu_balance_obstacle *obstacle = estimate_check(search, &option->unit, option->to);
+    struct unit unit;
+
+    if (obstacle) {
+        return obstacle;
+    }
+    if (search->effort++ >= TRIALS_MAX) {
+        return mu_balance_obstacle(search->scene.arena, MU_BALANCE_EFFORT,
+                                   "remove the other obstacles first",
+                                   "not examined, because too many moves were tried before");
+    }
+    mu_arena_reset(&search->scratch);
+    obstacle = mu_balance_check_plan(&search->scene, &search->scratch, &trial);
+    if (obstacle) {
+        return obstacle;
+    }
+    unit = unit_make(search, trial.lead, option->unit.metric, trial.is_member);
+    unit.is_live = trial.is_live;
+    obstacle = estimate_check(search, &unit, option->to);
+    if (obstacle) {
+        return obstacle;
+    }
+    search->effort += AUDIT_COST;
+    obstacle = mu_balance_check_tolerance(&search->scene, &search->scratch, &trial);
+    if (!obstacle) {
+        move_accept(search, &unit, option->to);
+    }
+    return obstacle;
+}
+
+/* Finds one move away from 'from', or adds the obstacles. */
+static bool
+source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metric)
+{
+    const struct mu_balance_scene *scene = &search->scene;
+    const struct mu_config *config = scene->snapshot->config;
+    const char *name = search->nodes[from].name;
+    bool has_candidate = false;
+
+    search->options.count = 0;
+    search->refusals =
+        mu_arena_new(scene->arena, struct mu_balance_obstacle *, config->resources_count + 1);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (scene->node[i] == from && scene->lead[i] == i) {
+            const struct unit unit = unit_make(search, i, metric, NULL);
+
+            has_candidate = options_add(search, &unit) || has_candidate;
+        }
+    }
+    if (search->options.count > 1) {
+        qsort(search->options.items, search->options.count, sizeof(struct option), option_cmp);
+    }
+    for (size_t i = 0; i < search->options.count; i++) {
+        const struct option *option = &search->options.items[i];
+        struct mu_balance_obstacle *obstacle = option_try(search, option);
+
+        if (!obstacle) {
+            return true;
+        }
+        if (!search->refusals[option->unit.lead]) {
+            search->refusals[option->unit.lead] = obstacle;
+        }
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (search->refusals[i]) {
+            search->refusals[i]->resource = config->resources[i].id;
+            obstacle_add(search, name, search->refusals[i]);
+        }
+    }
+    if (!has_candidate) {
+        obstacle_add(search, name,
+                     mu_balance_obstacle(scene->arena, MU_BALANCE_NO_RESOURCE,
+                                         "look for the cause with top(1) on the node",
+                                         "no resource that could move uses %d%% or more of the "
+                                         "node's %s; clone instances do not move",
+                                         GAIN_LIVE_MIN, mu_balance_metric_name(metric)));
+    }
+    return false;
+}
+
+static struct mu_balance_obstacle *
+targets_check(const struct search *search, uint32_t from)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, search->scene.arena);
+    for (uint32_t i = 0; i < search->scene.plan->nodes_count; i++) {
+        if (!search->hosts[i].unfit) {
+            return NULL;
+        }
+        if (i != from) {
+            mu_text_buffer_add(&text, "%s%s %s", text.length ? "; " : "", search->nodes[i].name,
+                               search->hosts[i].unfit);
+        }
+    }
+    return mu_balance_obstacle(search->scene.arena, MU_BALANCE_NO_TARGET,
+                               "wait, or make another node available",
+                               "no node can take work: %s",
+                               text.length ? text.data : "the cluster has only one node");
+}
+
+static struct mu_balance_obstacle *
+source_check(const struct search *search, uint32_t from)
+{
+    struct mu_arena *arena = search->scene.arena;
+    const struct mu_balance_policy *policy = &search->scene.policy;
+    const int64_t left_ms = policy->hold_ms - search->nodes[from].overloaded_ms;
+
+    if (search->hosts[from].is_settling) {
+        return mu_balance_obstacle(
+            arena, MU_BALANCE_SETTLING,
+            mu_text_make(arena, "wait up to %s", mu_balance_span(arena, policy->settle_ms)),
+            "the node took part in a move recently, and its load is not settled yet");
+    }
+    if (left_ms > 0) {
+        return mu_balance_obstacle(
+            arena, MU_BALANCE_HOLD,
+            mu_text_make(arena, "wait %s, or lower the property balance-hold",
+                         mu_balance_span(arena, left_ms)),
+            "the overload has not lasted for %s yet", mu_balance_span(arena, policy->hold_ms));
+    }
+    return targets_check(search, from);
+}
+
+/* Memory comes first: a shortage of it kills processes. Returns whether a move was found. */
+static bool
+source_examine(struct search *search, uint32_t from)
+{
+    static const enum mu_balance_metric order[] = {MU_BALANCE_MEMORY, MU_BALANCE_CPU};
+    const struct host *host = &search->hosts[from];
+    struct mu_balance_obstacle *obstacle = source_check(search, from);
+    const size_t known = search->obstacles.count;
+
+    if (obstacle) {
+        obstacle_add(search, search->nodes[from].name, obstacle);
+        return false;
+    }
+    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
+        const int64_t short_ms = short_ms_of(host->load, order[i]);
+
+        if (short_ms > 0 && short_ms >= search->scene.policy.hold_ms &&
+            percent_with(host, order[i], 0) >= limit_of(search, order[i]) &&
+            source_relieve(search, from, order[i])) {
+            search->obstacles.count = known;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the node that is furthest above a limit and not done with, or MU_PLAN_NONE. */
+static uint32_t
+worst_find(const struct search *search)
+{
+    uint32_t worst = MU_PLAN_NONE;
+    int32_t worst_excess = INT32_MIN;
+
+    for (uint32_t i = 0; i < search->scene.plan->nodes_count; i++) {
+        for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
+            int32_t excess = percent_with(&search->hosts[i], metric, 0) - limit_of(search, metric);
+
+            if (!search->hosts[i].is_done && excess > worst_excess) {
+                worst = i;
+                worst_excess = excess;
+            }
+        }
+    }
+    return worst;
+}
+
+static void
+search_init(struct search *search, struct mu_arena *arena, const struct mu_balance_input *input)
+{
+    const struct mu_snapshot *snapshot = input->snapshot;
+
+    *search = (struct search){
+        .scene = {.arena = arena,
+                  .input = input,
+                  .policy = mu_balance_policy(snapshot->config, snapshot->now_ms)}};
+    mu_balance_scene_set(&search->scene, snapshot);
+}
+
+const struct mu_balance *
+mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
+{
+    const uint32_t count = input->snapshot->status->nodes_count;
+    struct mu_balance *balance = mu_arena_new(arena, struct mu_balance, 1);
+    struct mu_balance_obstacle *obstacle;
+    struct search search;
+
+    search_init(&search, arena, input);
+    search.hosts = mu_arena_new(arena, struct host, count + 1);
+    search.nodes = mu_arena_new(arena, struct mu_balance_node, count + 1);
+    for (uint32_t i = 0; i < count; i++) {
+        node_read(&search, i);
+    }
+    obstacle = mu_balance_check_cluster(&search.scene);
+    if (obstacle) {
+        obstacle_add(&search, NULL, obstacle);
+    }
+    mu_arena_init(&search.scratch, scratch_size_max);
+    while (!obstacle && (input->moves_max == 0 || search.moves.count < input->moves_max)) {
+        const uint32_t from = worst_find(&search);
+
+        if (from == MU_PLAN_NONE) {
+            break;
+        }
+        search.hosts[from].is_done = !source_examine(&search, from);
+    }
+    mu_arena_done(&search.scratch);
+    *balance = (struct mu_balance){.policy = search.scene.policy,
+                                   .nodes = search.nodes,
+                                   .nodes_count = count,
+                                   .moves = search.moves.items,
+                                   .moves_count = (uint32_t)search.moves.count,
+                                   .obstacles = search.obstacles.items,
+                                   .obstacles_count = (uint32_t)search.obstacles.count};
+    return balance;
+}
+
+static uint32_t
+node_find(const struct mu_status *status, const char *name)
+{
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (strcmp(status->nodes[i].name, name) == 0) {
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
+const struct mu_balance_obstacle *
+mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
+                   const struct mu_balance_move *move)
+{
+    const struct mu_config *config = input->snapshot->config;
+    struct mu_balance_trial trial = {.lead = mu_config_find_resource(config, move->resource),
+                                     .to = node_find(input->snapshot->status, move->to.node)};
+    const struct mu_balance_obstacle *obstacle;
+    struct search search;
+    bool is_same;
+
+    search_init(&search, arena, input);
+    obstacle = mu_balance_check_cluster(&search.scene);
+    if (obstacle) {
+        return obstacle;
+    }
+    is_same = trial.lead != MU_CONFIG_NONE && trial.to != MU_PLAN_NONE &&
+              search.scene.node[trial.lead] != MU_PLAN_NONE &&
+              search.scene.node[trial.lead] == node_find(input->snapshot->status, move->from.node);
+    obstacle = is_same ? mu_balance_check_plan(&search.scene, arena, &trial) : NULL;
+    if (obstacle) {
+        return obstacle;
+    }
+    for (uint32_t i = 0; i < config->resources_count && is_same; i++) {
+        is_same = trial.is_member[i] == mu_balance_has_member(move, config->resources[i].id);
+    }
+    if (!is_same || trial.is_live != move->is_live) {
+        return mu_balance_obstacle(arena, MU_BALANCE_BUSY, "muster balance",
+                                   "the cluster has changed since the move was chosen");
+    }
+    return mu_balance_check_tolerance(&search.scene, arena, &trial);
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/balance_auto.h"
+
+#include "base/text.h"
+#include "base/time.h"
+#include "whatif/balance_trial.h"
+
+enum {
+    DAY_MOVES_MAX = 24, /* Automatic moves within MU_BALANCE_DAY_HOLDS. */
+    REVIEW_HOLDS = 3,   /* Later, the load says nothing about a move any more. */
+};
+
+const char *
+mu_balance_time_text(struct mu_arena *arena, int64_t wall_ms)
+{
+    char text[MU_TIME_SIZE];
+
+    mu_time_format(wall_ms, text);
+    return mu_text_make(arena, "%.19sZ", text);
+}
+
+static bool
+awaits_review(const struct mu_balance_history *history, int64_t reviewed_ms)
+{
+    return history->count > 0 && history->items[0].is_automatic &&
+           history->items[0].wall_ms > reviewed_ms &&
+           history->items[0].wall_ms > history->paused_ms;
+}
+
+bool
+mu_balance_is_due(const struct mu_balance_policy *policy, const struct mu_loads *loads,
+                  const struct mu_balance_history *history, int64_t reviewed_ms)
+{
+    if (policy->mode == MU_BALANCE_OFF) {
+        return false;
+    }
+    for (uint32_t i = 0; i < loads->count; i++) {
+        const struct mu_load *load = &loads->items[i];
+
+        if (mu_load_is_overloaded(load) &&
+            (load->cpu_short_ms >= policy->hold_ms || load->memory_short_ms >= policy->hold_ms)) {
+            return true;
+        }
+    }
+    return policy->mode == MU_BALANCE_AUTO &&
+           (policy->paused_until_ms != 0 || awaits_review(history, reviewed_ms));
+}
+
+/* Returns when the spacing and the rate limit permit the next automatic move. */
+static int64_t
+next_move_ms(const struct mu_balance_input *input, const struct mu_balance_policy *policy)
+{
+    const struct mu_balance_history *history = &input->history;
+    int64_t next_ms = (history->count > 0
+                           ? mu_balance_arrived_ms(input->snapshot, &history->items[0])
+                           : history->known_since_ms) +
+                      policy->settle_ms;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const int64_t free_ms = history->items[i].wall_ms + policy->settle_ms * MU_BALANCE_DAY_HOLDS;
+
+        if (history->items[i].is_automatic && ++count == DAY_MOVES_MAX && free_ms > next_ms) {
+            next_ms = free_ms;
+        }
+    }
+    return next_ms;
+}
+
+const struct mu_balance_obstacle *
+mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *input)
+{
+    const struct mu_snapshot *snapshot = input->snapshot;
+    const struct mu_balance_policy policy = mu_balance_policy(snapshot->config, snapshot->now_ms);
+    const int64_t left_ms = next_move_ms(input, &policy) - snapshot->now_ms;
+    const char *coordinator = snapshot->coordinator == MU_CONFIG_NONE
+                                  ? NULL
+                                  : snapshot->status->nodes[snapshot->coordinator].name;
+
+    if (policy.paused_until_ms != 0) {
+        return mu_balance_obstacle(
+            arena, MU_BALANCE_PAUSED,
+            "for the cause, run: muster revisions; to end the pause, run: muster balance resume",
+            "automatic load balancing is paused until %s",
+            policy.paused_until_ms == INT64_MAX
+                ? "it is resumed, because " MU_BALANCE_PAUSE_PROPERTY " is not a valid time"
+                : mu_config_option(snapshot->config, MU_BALANCE_PAUSE_PROPERTY));
+    }
+    if (coordinator && !mu_loads_find(&input->loads, coordinator)) {
+        return mu_balance_obstacle(arena, MU_BALANCE_UNKNOWN_LOAD,
+                                   "if it runs release 0.2, upgrade it; or run: muster balance "
+                                   "--apply",
+                                   "automatic moves need the coordinator, %s, which reports no load",
+                                   coordinator);
+    }
+    if (left_ms > 0) {
+        return mu_balance_obstacle(arena, MU_BALANCE_RATE,
+                                   mu_text_make(arena, "wait %s, or run: muster balance --apply",
+                                                mu_balance_span(arena, left_ms)),
+                                   "the rate limit delays the next automatic move");
+    }
+    return NULL;
+}
+
+/* Returns the gain that 'move' has brought, or INT32_MAX if that is unknown. */
+static int32_t
+gain_measure(const struct mu_loads *loads, const struct mu_balance_move *move)
+{
+    const struct mu_load *source = mu_loads_find(loads, move->from.node);
+    const struct mu_load *target = mu_loads_find(loads, move->to.node);
+    const int32_t from = mu_balance_percent(source, move->metric);
+    const int32_t to = mu_balance_percent(target, move->metric);
+    const int32_t gain = move->from.before - (from > to ? from : to);
+    int64_t more_work;
+
+    if (from < 0 || to < 0) {
+        return INT32_MAX;
+    }
+    if (move->metric != MU_BALANCE_CPU || move->from.before < MU_BALANCE_SATURATED) {
+        return gain;
+    }
+    /* Work that was waiting for a saturated node takes up what the move has freed. The
+     * gain then shows as more work done by the two nodes together. */
+    more_work = from - move->from.before + (int64_t)(to - move->to.before) *
+                                               target->cpu_capacity_milli /
+                                               source->cpu_capacity_milli;
+    return more_work > gain ? (int32_t)(more_work < 100 ? more_work : 100) : gain;
+}
+
+static void
+review(struct mu_arena *arena, const struct mu_balance_input *input,
+       const struct mu_balance_policy *policy, struct mu_balance_step *step)
+{
+    const struct mu_balance_record *record = &input->history.items[0];
+    const struct mu_balance_move *move = &record->move;
+    const int64_t now_ms = input->snapshot->now_ms;
+    const int64_t age_ms = now_ms - mu_balance_arrived_ms(input->snapshot, record);
+    const int32_t gain = gain_measure(&input->loads, move);
+
+    if (age_ms < policy->settle_ms) {
+        return;
+    }
+    if (age_ms >= policy->settle_ms * REVIEW_HOLDS || (int64_t)gain * 2 >= mu_balance_gain(move)) {
+        step->reviewed_ms = record->wall_ms;
+        return;
+    }
+    step->action = MU_BALANCE_PAUSE;
+    step->until_ms = now_ms + policy->settle_ms * MU_BALANCE_DAY_HOLDS;
+    step->message = mu_balance_record_pause(
+        arena, mu_text_make(arena,
+                            "the move of %s to %s in revision %s gained %d percentage points of "
+                            "%s, less than half of the expected %d",
+                            move->resource, move->to.node, record->revision, gain > 0 ? gain : 0,
+                            mu_balance_metric_name(move->metric), mu_balance_gain(move)));
+}
+
+static void
+notice_overload(struct mu_arena *arena, const struct mu_balance *balance,
+                struct mu_balance_step *step)
+{
+    if (balance->moves_count > 0) {
+        const struct mu_balance_move *move = &balance->moves[0];
+
+        step->node = move->from.node;
+        step->text = mu_text_make(arena, "%s is short of %s; moving %s to %s would help",
+                                  step->node, mu_balance_metric_name(move->metric),
+                                  move->resource, move->to.node);
+        step->next = "for details, run: muster balance; to move, run: muster balance --apply";
+        return;
+    }
+    for (uint32_t i = 0; i < balance->obstacles_count && !step->text; i++) {
+        const struct mu_balance_obstacle *one = &balance->obstacles[i];
+
+        if (one->node && one->condition != MU_BALANCE_HOLD &&
+            one->condition != MU_BALANCE_SETTLING) {
+            step->node = one->node;
+            step->text = mu_text_make(arena, "%s is overloaded, and no resource can move away",
+                                      one->node);
+            step->next = "for the reasons, run: muster balance";
+        }
+    }
+}
+
+struct mu_balance_step
+mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, int64_t reviewed_ms)
+{
+    struct mu_balance_input first = *input;
+    struct mu_balance_step step = {.action = MU_BALANCE_WAIT, .reviewed_ms = reviewed_ms};
+    const struct mu_balance_obstacle *delay;
+    const struct mu_balance *balance;
+
+    first.moves_max = 1;
+    balance = mu_balance_decide(arena, &first);
+    notice_overload(arena, balance, &step);
+    if (balance->policy.mode != MU_BALANCE_AUTO) {
+        return step;
+    }
+    delay = mu_balance_check_auto(arena, input);
+    if (delay && delay->condition != MU_BALANCE_RATE &&
+        (delay->condition == MU_BALANCE_PAUSED || balance->moves_count > 0)) {
+        step.node = NULL;
+        step.text = delay->text;
+        step.next = delay->remedy;
+        return step;
+    }
+    if (balance->obstacles_count > 0 && !balance->obstacles[0].node) {
+        return step; /* The cluster permits no change now. */
+    }
+    if (awaits_review(&input->history, reviewed_ms)) {
+        review(arena, input, &balance->policy, &step);
+    }
+    if (step.action == MU_BALANCE_WAIT && !delay && balance->moves_count > 0) {
+        step.action = MU_BALANCE_MOVE;
+        step.move = &balance->moves[0];
+        step.until_ms = input->snapshot->now_ms + MU_BALANCE_MOVE_LIMIT_MS;
+        step.message = mu_balance_record_move(arena, step.move);
+        step.node = step.text = step.next = NULL;
+    }
+    return step;
+}

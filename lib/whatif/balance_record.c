@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "whatif/balance_record.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+
+#define MOVE_PREFIX "load balancing: move "
+#define PAUSE_PREFIX "load balancing: pause: "
+
+/* Leaves room in a revision's message for the rest, and for the user's own message. */
+enum { MEMBERS_SIZE_MAX = MU_CHANGE_TEXT_SIZE_MAX / 4 };
+
+const char *
+mu_balance_metric_name(enum mu_balance_metric metric)
+{
+    return metric == MU_BALANCE_CPU ? "CPU" : "memory";
+}
+
+int32_t
+mu_balance_gain(const struct mu_balance_move *move)
+{
+    return move->from.before -
+           (move->from.after > move->to.after ? move->from.after : move->to.after);
+}
+
+bool
+mu_balance_has_member(const struct mu_balance_move *move, const char *id)
+{
+    for (const char *at = move->members; *at; at += *at == ',') {
+        size_t length = strcspn(at, ",");
+
+        if (length == strlen(id) && strncmp(at, id, length) == 0) {
+            return true;
+        }
+        at += length;
+    }
+    return false;
+}
+
+const char *
+mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *move)
+{
+    const char *metric = mu_balance_metric_name(move->metric);
+
+    return mu_text_make(arena,
+                        MOVE_PREFIX "%s from %s (%s %d%%, expected %d%%) to %s (%s %d%%, "
+                                    "expected %d%%) by %s",
+                        strlen(move->members) > MEMBERS_SIZE_MAX ? move->resource : move->members,
+                        move->from.node, metric, move->from.before, move->from.after,
+                        move->to.node, metric, move->to.before, move->to.after,
+                        move->is_live ? "live migration" : "stop and start");
+}
+
+const char *
+mu_balance_record_pause(struct mu_arena *arena, const char *reason)
+{
+    return mu_text_make(arena, PAUSE_PREFIX "%s", reason);
+}
+
+struct reader {
+    struct mu_arena *arena;
+    const char *at; /* Null after a mismatch. */
+};
+
+/* Returns the text up to 'end', and skips both. */
+static const char *
+text_read(struct reader *reader, const char *end)
+{
+    const char *start = reader->at;
+    const char *found = start ? strstr(start, end) : NULL;
+
+    reader->at = found ? found + strlen(end) : NULL;
+    return found ? mu_arena_strndup(reader->arena, start, (size_t)(found - start)) : "";
+}
+
+static int32_t
+percent_read(struct reader *reader, const char *end)
+{
+    int64_t value = 0;
+
+    if (mu_text_parse_int64(text_read(reader, end), &value) < 0 || value < 0 || value > 1000) {
+        reader->at = NULL;
+        return 0;
+    }
+    return (int32_t)value;
+}
+
+static void
+end_read(struct reader *reader, struct mu_balance_end *end, enum mu_balance_metric *ret_metric)
+{
+    end->node = text_read(reader, " (");
+    *ret_metric = strcmp(text_read(reader, " "), mu_balance_metric_name(MU_BALANCE_CPU)) == 0
+                      ? MU_BALANCE_CPU
+                      : MU_BALANCE_MEMORY;
+    end->before = percent_read(reader, "%, expected ");
+    end->after = percent_read(reader, "%) ");
+}
+
+static bool
+has_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool
+move_read(struct mu_arena *arena, const char *message, struct mu_balance_move *move)
+{
+    struct reader reader = {.arena = arena};
+
+    if (!has_prefix(message, MOVE_PREFIX)) {
+        return false;
+    }
+    reader.at = message + strlen(MOVE_PREFIX);
+    move->members = text_read(&reader, " from ");
+    move->resource = mu_arena_strndup(arena, move->members, strcspn(move->members, ","));
+    end_read(&reader, &move->from, &move->metric);
+    (void)text_read(&reader, "to ");
+    end_read(&reader, &move->to, &move->metric);
+    move->is_live = reader.at && has_prefix(reader.at, "by live");
+    return reader.at != NULL;
+}
+
+void
+mu_balance_record_add(struct mu_arena *arena, struct mu_balance_history *history,
+                      const struct mu_balance_revision *revision)
+{
+    struct mu_balance_record record = {.wall_ms = revision->wall_ms,
+                                       .is_automatic = strcmp(revision->user, "musterd") == 0};
+
+    if (history->revisions_count == MU_REVISIONS_COUNT_MAX) {
+        return;
+    }
+    if (++history->revisions_count == MU_REVISIONS_COUNT_MAX) {
+        history->known_since_ms = revision->wall_ms;
+    }
+    if (history->paused_ms == 0 && has_prefix(revision->message, PAUSE_PREFIX)) {
+        history->paused_ms = revision->wall_ms;
+    }
+    if (!move_read(arena, revision->message, &record.move)) {
+        return;
+    }
+    if (!history->items) {
+        history->items = mu_arena_new(arena, struct mu_balance_record, MU_REVISIONS_COUNT_MAX);
+    }
+    record.revision = mu_arena_strdup(arena, revision->name);
+    history->items[history->count++] = record;
+}
