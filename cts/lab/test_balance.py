@@ -50,7 +50,8 @@ class Balance(LabTest):
         self.ask("configure", "property", "balance=auto")
         self.wait(lambda: overload.places(self.lab) == RELIEVED, "search moves to node3")
         time.sleep(overload.SETTLE_S + 2)  # A further move, or a pause, would be due by now.
-        self.wait(lambda: not any(one["overloaded_ms"] for one in self.document("balance")["nodes"]),
+        self.wait(lambda: not any(one["overloaded_ms"]
+                                  for one in self.document("balance")["nodes"]),
                   "no node is overloaded")
         self.assertEqual(overload.places(self.lab), RELIEVED)
         (user, message), = self.records()

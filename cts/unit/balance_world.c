@@ -126,7 +126,8 @@ world_edit(struct world *world, const char *text)
     struct mu_report report;
 
     mu_report_init(&report, &world->arena);
-    ck_assert_msg(mu_crm_apply(world->cib, span_of(text), &(struct mu_crm_options){0}, &report) == 0,
+    ck_assert_msg(mu_crm_apply(world->cib, span_of(text), &(struct mu_crm_options){0}, &report) ==
+                      0,
                   "%s", report.items[0].text);
     config_read(world);
 }
@@ -227,7 +228,8 @@ measure(struct world *world, uint32_t node)
     load.cpu_capacity_milli = capacity.cpu_milli;
     load.cpu_used_milli = smaller(total.cpu_milli, capacity.cpu_milli);
     load.memory_total_mib = capacity.memory_mib;
-    load.memory_available_mib = capacity.memory_mib - smaller(total.memory_mib, capacity.memory_mib);
+    load.memory_available_mib =
+        capacity.memory_mib - smaller(total.memory_mib, capacity.memory_mib);
     load.cpu_jobs_milli = load.memory_jobs_mib = 0;
     shortage = mu_load_judge(&load, world->snapshot.config->options.balance_threshold);
     load.cpu_short_ms = shortage.is_cpu_short ? world->steady_ms : 0;
@@ -286,9 +288,10 @@ world_move(struct world *world, const struct mu_balance_move *move, const char *
         const struct mu_plan_placement *one = &plan->before[i];
         const char *top = config->resources[mu_config_outermost(config, one->primitive)].id;
 
-        if (one->role >= MU_ROLE_STARTED && mu_balance_has_member(move, top)) {
-            ck_assert_str_eq(world->snapshot.status->nodes[one->node].name, move->to.node);
+        if (one->role < MU_ROLE_STARTED || !mu_balance_has_member(move, top)) {
+            continue;
         }
+        ck_assert_str_eq(world->snapshot.status->nodes[one->node].name, move->to.node);
     }
     world_record(world, user, mu_balance_record_move(&world->arena, move));
 }

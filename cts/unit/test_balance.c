@@ -124,6 +124,20 @@ START_TEST(the_stickiness_remedy_works)
 }
 END_TEST
 
+START_TEST(a_default_configuration_gets_a_remedy)
+{
+    teardown();
+    world_init(&world, 2);
+    world_configure(&world, "property stonith-enabled=false\nrsc_defaults balance=true\n"
+                            "primitive a" DUMMY "\nprimitive b" DUMMY "\nprimitive c" DUMMY);
+    world_demand(&world, "a", 1600, 100);
+    world_demand(&world, "c", 1800, 100);
+    world_configure(&world, assert_obstacle(MU_BALANCE_STICKINESS)->remedy +
+                                strlen("muster configure "));
+    world_move(&world, assert_move("a", "n2"), "root");
+}
+END_TEST
+
 START_TEST(nothing_moves_in_a_troubled_cluster)
 {
     const struct mu_snapshot healthy = world.snapshot;
@@ -282,7 +296,7 @@ START_TEST(a_disappointing_move_pauses)
     world.foreign[0].cpu_milli = 1000;
     step = step_after(0);
     ck_assert_int_eq(step.action, MU_BALANCE_PAUSE);
-    ck_assert_int_eq(step.until_ms - world.snapshot.now_ms, 24 * 3600 * 1000);
+    ck_assert_int_eq(step.until_ms - world.snapshot.now_ms, (int64_t)24 * 3600 * 1000);
     world_record(&world, "musterd", step.message);
     ck_assert_int_eq(step_after(0).action, MU_BALANCE_WAIT); /* As after "resume". */
 }
@@ -332,6 +346,7 @@ main(void)
     tcase_add_loop_test(all, missing_conditions, 0, sizeof(refusals) / sizeof(refusals[0]));
     tcase_add_test(all, one_move_to_the_idlest_node);
     tcase_add_test(all, the_stickiness_remedy_works);
+    tcase_add_test(all, a_default_configuration_gets_a_remedy);
     tcase_add_test(all, nothing_moves_in_a_troubled_cluster);
     tcase_add_test(all, unknown_load_is_no_target);
     tcase_add_test(all, colocated_resources_move_together);

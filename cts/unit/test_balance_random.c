@@ -185,7 +185,8 @@ move_check(unsigned seed, const struct mu_balance_input *input, const struct mu_
     world_move(&world, move, "root");
     after = tolerance_find();
     ck_assert_msg(after.verdict->tolerates >= before.verdict->tolerates &&
-                      after.lost_nodes <= before.lost_nodes && after.lost_pairs <= before.lost_pairs,
+                      after.lost_nodes <= before.lost_nodes &&
+                      after.lost_pairs <= before.lost_pairs,
                   "seed %u: the tolerance drops", seed);
     ck_assert_msg(worst_find() <= worst, "seed %u: the worst node goes from %lld to %lld", seed,
                   (long long)worst, (long long)worst_find());
@@ -232,7 +233,8 @@ START_TEST(generated_clusters)
            clusters_count, tally.overloaded, tally.relieved, tally.moves, tally.saturated);
     for (enum mu_balance_condition i = 0; i <= MU_BALANCE_EFFORT; i++) {
         if (tally.obstacles[i] > 0) {
-            printf("  remaining obstacle %s: %u\n", mu_balance_condition_name(i), tally.obstacles[i]);
+            printf("  remaining obstacle %s: %u\n", mu_balance_condition_name(i),
+                   tally.obstacles[i]);
         }
     }
     (void)fflush(stdout);

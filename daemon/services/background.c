@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#define _GNU_SOURCE /* pipe2 */
 #include "daemon/services/background.h"
 
 #include <errno.h>
@@ -77,8 +76,9 @@ mu_background_start(struct mu_background *background)
     background->pid = pid > 0 ? pid : 0;
     background->fd = pipe_fds[0];
     background->is_awaited = true;
-    error = pid < 0 ? pid
-                    : mu_loop_fd_add(background->loop, background->fd, POLLIN, on_answer, background);
+    error = pid < 0
+                ? pid
+                : mu_loop_fd_add(background->loop, background->fd, POLLIN, on_answer, background);
     if (error) {
         mu_background_stop(background);
     }

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#define _GNU_SOURCE /* SCHED_IDLE */
 #include "daemon/services/resilience.h"
 
 #include <sched.h>

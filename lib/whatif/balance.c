@@ -209,7 +209,8 @@ node_read(struct search *search, uint32_t index)
 {
     const char *name = search->scene.snapshot->status->nodes[index].name;
     const bool is_online = search->scene.plan->nodes_before[index].is_online;
-    const struct mu_load *load = is_online ? mu_loads_find(&search->scene.input->loads, name) : NULL;
+    const struct mu_load *load =
+        is_online ? mu_loads_find(&search->scene.input->loads, name) : NULL;
     struct mu_balance_node *node = &search->nodes[index];
     struct host *host = &search->hosts[index];
 
@@ -287,8 +288,8 @@ unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric met
 static int64_t
 demand_of(const struct search *search, const struct unit *unit, enum mu_balance_metric metric)
 {
-    const bool is_hidden =
-        metric == MU_BALANCE_CPU && search->nodes[unit->from].percent[metric] >= MU_BALANCE_SATURATED;
+    const bool is_hidden = metric == MU_BALANCE_CPU &&
+                           search->nodes[unit->from].percent[metric] >= MU_BALANCE_SATURATED;
 
     return unit->use[metric] * (100 + (is_hidden ? HIDDEN_DEMAND : 0)) / 100;
 }
@@ -332,7 +333,8 @@ estimate_check(const struct search *search, const struct unit *unit, uint32_t to
         return unmeasured_refuse(search, unit);
     }
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
-        const int32_t after = percent_with(&search->hosts[to], metric, demand_of(search, unit, metric));
+        const int32_t after =
+            percent_with(&search->hosts[to], metric, demand_of(search, unit, metric));
         int32_t allowed = limit_of(search, metric) * LIMIT_SHARE / 100;
 
         if (metric == unit->metric && move.from.before * TARGET_SHARE / 100 < allowed) {

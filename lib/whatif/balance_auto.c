@@ -58,7 +58,8 @@ next_move_ms(const struct mu_balance_input *input, const struct mu_balance_polic
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < history->count; i++) {
-        const int64_t free_ms = history->items[i].wall_ms + policy->settle_ms * MU_BALANCE_DAY_HOLDS;
+        const int64_t free_ms =
+            history->items[i].wall_ms + policy->settle_ms * MU_BALANCE_DAY_HOLDS;
 
         if (history->items[i].is_automatic && ++count == DAY_MOVES_MAX && free_ms > next_ms) {
             next_ms = free_ms;
@@ -87,11 +88,11 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
                 : mu_config_option(snapshot->config, MU_BALANCE_PAUSE_PROPERTY));
     }
     if (coordinator && !mu_loads_find(&input->loads, coordinator)) {
-        return mu_balance_obstacle(arena, MU_BALANCE_UNKNOWN_LOAD,
-                                   "if it runs release 0.2, upgrade it; or run: muster balance "
-                                   "--apply",
-                                   "automatic moves need the coordinator, %s, which reports no load",
-                                   coordinator);
+        return mu_balance_obstacle(
+            arena, MU_BALANCE_UNKNOWN_LOAD,
+            "if it runs release 0.2, upgrade it; or run: muster balance "
+            "--apply",
+            "automatic moves need the coordinator, %s, which reports no load", coordinator);
     }
     if (left_ms > 0) {
         return mu_balance_obstacle(arena, MU_BALANCE_RATE,

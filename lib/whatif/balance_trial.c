@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "model/params.h"
 #include "sched/inject_plan.h"
 #include "sched/sched.h"
 
@@ -100,6 +101,27 @@ arrival_check(const struct run *run, uint32_t top)
     return NULL;
 }
 
+/* rsc_defaults does not help a resource that has a stickiness of its own. */
+static const char *
+stickiness_remedy(const struct run *run, const struct mu_shifts *shifts)
+{
+    static const char name[] = "resource-stickiness";
+    const struct mu_snapshot *snapshot = run->why.snapshot;
+    const struct mu_params_context context = {
+        .config = snapshot->config,
+        .resource = mu_config_find_resource(snapshot->config, shifts->items[0].instance),
+        .now_ms = snapshot->now_ms};
+    const struct mu_rule_input input = {.now_ms = snapshot->now_ms};
+
+    if (context.resource == MU_CONFIG_NONE ||
+        mu_params_meta(&context, name, NULL) ==
+            mu_config_lookup(&snapshot->config->resource_defaults, name, &input, NULL)) {
+        return mu_rebalance_remedy(run->why.arena, shifts->stickiness);
+    }
+    return mu_text_make(run->why.arena, "muster resource meta %s set %s %d",
+                        shifts->items[0].instance, name, shifts->stickiness);
+}
+
 /* The plan does something unwanted. 'when' is the start of a sentence. */
 static struct mu_balance_obstacle *
 disturbance_explain(const struct run *run, const char *when, const struct mu_action *action)
@@ -109,7 +131,7 @@ disturbance_explain(const struct run *run, const char *when, const struct mu_act
 
     if (shifts.count > 0) {
         return mu_balance_obstacle(run->scene->arena, MU_BALANCE_STICKINESS,
-                                   mu_rebalance_remedy(scratch, shifts.stickiness),
+                                   stickiness_remedy(run, &shifts),
                                    "%s, the scheduler would move %s from %s to %s, because "
                                    "resource-stickiness is too low",
                                    when, shifts.items[0].service,

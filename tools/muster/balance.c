@@ -59,12 +59,12 @@ mu_muster_balance_explain(struct mu_tool *tool, const struct mu_balance_history 
         if (strcmp(one->move.to.node, node) != 0) {
             return NULL;
         }
-        return mu_text_make(&tool->arena,
-                            "load balancing moved %s to %s %s ago (revision %s), because %s used "
-                            "%d%% of its %s",
-                            id, node, mu_balance_span(&tool->arena, mu_tool_now_ms() - one->wall_ms),
-                            one->revision, one->move.from.node, one->move.from.before,
-                            mu_balance_metric_name(one->move.metric));
+        return mu_text_make(
+            &tool->arena,
+            "load balancing moved %s to %s %s ago (revision %s), because %s used "
+            "%d%% of its %s",
+            id, node, mu_balance_span(&tool->arena, mu_tool_now_ms() - one->wall_ms), one->revision,
+            one->move.from.node, one->move.from.before, mu_balance_metric_name(one->move.metric));
     }
     return NULL;
 }
@@ -130,9 +130,9 @@ static void
 obstacle_write(struct mu_tool *tool, const struct mu_balance_obstacle *obstacle,
                struct mu_text_buffer *text)
 {
-    const char *line = obstacle->resource
-                           ? mu_text_make(&tool->arena, "%s: %s", obstacle->resource, obstacle->text)
-                           : obstacle->text;
+    const char *line = obstacle->resource ? mu_text_make(&tool->arena, "%s: %s", obstacle->resource,
+                                                         obstacle->text)
+                                          : obstacle->text;
 
     mu_text_buffer_add(text, "%*s", INDENT, "");
     mu_table_wrap(line, INDENT, 3 * INDENT, tool->width, text);
@@ -148,9 +148,9 @@ obstacles_write(struct mu_tool *tool, const struct mu_balance *balance, struct m
         const struct mu_balance_obstacle *one = &balance->obstacles[i];
 
         if (i == 0 || !mu_text_equal_or_null(one->node, one[-1].node)) {
-            mu_text_buffer_add(text, "\nNo %smove%s%s\n", balance->moves_count > 0 ? "further " : "",
-                               one->node ? " away from " : " is possible now",
-                               one->node ? one->node : "");
+            mu_text_buffer_add(
+                text, "\nNo %smove%s%s\n", balance->moves_count > 0 ? "further " : "",
+                one->node ? " away from " : " is possible now", one->node ? one->node : "");
             shown = 0;
         }
         if (shown++ < OBSTACLES_SHOWN_MAX || tool->is_full) {

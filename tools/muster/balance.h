@@ -24,7 +24,8 @@ MU_NODISCARD int mu_muster_balance_apply(struct mu_tool *tool, const struct mu_b
                                          const struct mu_balance *balance, json_t *answer);
 
 /* Returns a sentence if balancing moved the outermost resource 'id' to 'node' last, or null. */
-const char *mu_muster_balance_explain(struct mu_tool *tool, const struct mu_balance_history *history,
-                                      const char *id, const char *node);
+const char *mu_muster_balance_explain(struct mu_tool *tool,
+                                      const struct mu_balance_history *history, const char *id,
+                                      const char *node);
 
 #endif /* MU_TOOLS_MUSTER_BALANCE_H */

@@ -92,7 +92,8 @@ move_make(struct mu_tool *tool, struct change *change)
     const struct mu_tool_voice voice = mu_tool_hush(tool);
     int code;
 
-    tool->message = own_message ? mu_text_make(&tool->arena, "%s; %s", record, own_message) : record;
+    tool->message =
+        own_message ? mu_text_make(&tool->arena, "%s; %s", record, own_message) : record;
     code = mu_cib_edit_run(tool, move_add, change);
     tool->message = own_message;
     mu_tool_speak(tool, voice);

@@ -41,11 +41,12 @@ value_propose(struct proposal *proposal, const struct mu_balance_need *need,
         .name = name,
         .value = mu_text_make(&proposal->tool->arena, "%d", need->proposed[metric])};
 
-    (void)json_object_set_new(row, name,
-                              json_pack("{s:s?, s:o, s:o}", "declared", declared,
-                                        metric == MU_BALANCE_CPU ? "measured_milli" : "measured_mib",
-                                        mu_show_balance_figure(need->measured[metric]), "proposed",
-                                        mu_show_balance_figure(need->proposed[metric])));
+    (void)json_object_set_new(
+        row, name,
+        json_pack("{s:s?, s:o, s:o}", "declared", declared,
+                  metric == MU_BALANCE_CPU ? "measured_milli" : "measured_mib",
+                  mu_show_balance_figure(need->measured[metric]), "proposed",
+                  mu_show_balance_figure(need->proposed[metric])));
     if (need->proposed[metric] < 0 || mu_text_equal(declared ? declared : "0", value.value)) {
         return 0;
     }
@@ -103,7 +104,8 @@ summary_print(const struct proposal *proposal, const struct mu_snapshot *snapsho
                            mu_balance_span(&tool->arena, proposal->shortest_ms));
     }
     if (mu_text_casecmp(snapshot->config->options.placement_strategy, "default") == 0) {
-        mu_text_buffer_add(&text, "With placement-strategy=default, the values affect only jobs.\n");
+        mu_text_buffer_add(&text,
+                           "With placement-strategy=default, the values affect only jobs.\n");
     }
     mu_text_buffer_add(&text,
                        "Save the configuration from standard output in FILE, then run:\n"
@@ -152,10 +154,12 @@ proposal_print(struct proposal *proposal, const struct mu_snapshot *snapshot,
 int
 mu_muster_balance_needs(struct mu_tool *tool)
 {
-    struct proposal proposal = {
-        .tool = tool,
-        .table = {.arena = &tool->arena, .columns_count = 5, .dispensable = 5, .width = tool->width},
-        .shortest_ms = INT64_MAX};
+    struct proposal proposal = {.tool = tool,
+                                .table = {.arena = &tool->arena,
+                                          .columns_count = 5,
+                                          .dispensable = 5,
+                                          .width = tool->width},
+                                .shortest_ms = INT64_MAX};
     const struct mu_snapshot *snapshot;
     struct mu_cib_edit edit;
     struct mu_loads loads;
