@@ -25,6 +25,7 @@
 #include "daemon/exec/exec.h"
 #include "daemon/job/job_link.h"
 #include "daemon/job/job_transfer.h"
+#include "daemon/load/sampler.h"
 #include "daemon/services/alerts.h"
 #include "daemon/services/balancer.h"
 #include "daemon/services/fence_check.h"
@@ -89,6 +90,7 @@ struct mu_driver {
     struct mu_fence_checks *fence_checks;
     struct mu_fence_watch *fence_watch;
     struct mu_readings_keeper *readings;
+    struct mu_load_sampler *sampler;
     uint64_t next_request;       /* Number of the next request of a client. */
     struct mu_instant now;       /* Of the newest event. */
     struct mu_zone zone;         /* Of this machine, */
@@ -865,6 +867,21 @@ open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
 }
 
 static int
+open_sampler(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    driver->sampler = mu_load_sampler_new(&(struct mu_load_sampler_config){
+        driver->config.loop, driver->core, driver->config.settings->state_folder, service_step,
+        driver});
+    if (!driver->sampler) {
+        int error = -errno;
+
+        mu_errbuf_set(err, "cannot start measuring the load: %s", strerror(-error));
+        return error;
+    }
+    return 0;
+}
+
+static int
 open_guard(struct mu_driver *driver, struct mu_errbuf *err)
 {
     return mu_guard_link_new(
@@ -991,6 +1008,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
     driver_step(driver, &event);
     free(moved);
     mu_guard_link_start(driver->guard);
+    mu_load_sampler_start(driver->sampler);
 }
 
 static void
@@ -1322,6 +1340,9 @@ mu_driver_new(const struct mu_driver_config *config,
         error = open_transfers(driver, err);
     }
     if (!error) {
+        error = open_sampler(driver, err);
+    }
+    if (!error) {
         error = open_ring(driver, err);
     }
     if (error) {
@@ -1375,6 +1396,7 @@ mu_driver_free(struct mu_driver *driver)
     }
     driver->is_booted = false; /* A client that is closed below must not step the core. */
     mu_ring_free(driver->ring);
+    mu_load_sampler_free(driver->sampler);
     mu_guard_link_free(driver->guard);
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);

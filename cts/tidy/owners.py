@@ -22,6 +22,7 @@ OWNERS: dict[str, set[str]] = {
     "jobs": {"jobs"},
     "lease": set(),
     "lease_report": {"lease_report"},
+    "load_attributes": {"load_attributes"},
     "loads": {"loads"},
     "membership": {"view", "gather"},
     "outbox": {"outbox", "client"},

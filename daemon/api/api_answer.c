@@ -12,6 +12,7 @@
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
 #include "replica/state_dump.h"
+#include "show/loads.h"
 
 enum { HISTORY_LIMIT = 100 };
 
@@ -53,6 +54,13 @@ answer_nodes(struct mu_api *api, const struct mu_api_call *call)
 {
     mu_api_respond(api, call->client,
                    mu_show_nodes(mu_api_sight_facts(api), &api->scratch));
+}
+
+static void
+answer_load(struct mu_api *api, const struct mu_api_call *call)
+{
+    mu_api_respond(api, call->client,
+                   json_pack("{s:o}", "nodes", mu_show_loads(&mu_api_sight_facts(api)->loads)));
 }
 
 static void
@@ -248,6 +256,7 @@ static const struct {
     {"version", answer_version},
     {"status", answer_status},
     {"nodes", answer_nodes},
+    {"load", answer_load},
     {"plan", answer_plan},
     {"wait", answer_wait},
     {"events", answer_events},

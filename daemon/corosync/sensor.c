@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -18,12 +17,12 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/corosync/ring_map.h"
+#include "sys/thread.h"
 
 enum {
     INTERVAL_MS = 1000,
     FREE_BYTES_MIN = 64 << 10, /* With less, a disk counts as full. */
     LINKS_COUNT_MAX = 8,
-    STACK_SIZE = 1 << 20,
 };
 
 /* The thread releases it after mu_sensor_free(). */
@@ -263,27 +262,6 @@ on_ready(void *user, int fd, int events)
     }
 }
 
-/* Signals are for the loop. Returns 0 or a positive errno. */
-static int
-thread_start(struct mu_sensor *sensor)
-{
-    pthread_attr_t attributes;
-    pthread_t thread;
-    sigset_t all;
-    sigset_t before;
-    int error;
-
-    (void)pthread_attr_init(&attributes);
-    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
-    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    error = pthread_create(&thread, &attributes, thread_run, sensor);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    (void)pthread_attr_destroy(&attributes);
-    return error;
-}
-
 struct mu_sensor *
 mu_sensor_new(struct mu_loop *loop, const char *directory,
               mu_sensor_function *function, void *user)
@@ -305,7 +283,7 @@ mu_sensor_new(struct mu_loop *loop, const char *directory,
             ? errno
             : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_ready, sensor);
     if (!error) {
-        error = thread_start(sensor);
+        error = -mu_thread_start(thread_run, sensor);
         if (!error) {
             return sensor;
         }

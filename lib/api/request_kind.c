@@ -18,6 +18,7 @@ static const struct mu_request_kind kinds[] = {
     {.name = "version", .is_open = true},
     {.name = "status"},
     {.name = "nodes"},
+    {.name = "load"},
     {.name = "plan"},
     {.name = "wait", .is_open = true},
     {.name = "events"},

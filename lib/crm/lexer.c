@@ -88,7 +88,8 @@ is_comment(const char *text, const char *end)
         "is_dc",          "cluster-name", "site-name",
         "role",           "health",       "ra-version",
         "node-unfenced",  "digests-all",  "digests-secure",
-        "attrd-protocol", "default"};
+        "attrd-protocol", "default",      "load-cpu",
+        "load-memory",    "load-io"};
     size_t length = 0;
 
     if (text == end || *text != '#') {

@@ -107,6 +107,30 @@ mu_load_decode(struct mu_span bytes, struct mu_arena *arena, struct mu_load *ret
     return !reader.has_failed;
 }
 
+const struct mu_load_resource *
+mu_load_copy_resources(const struct mu_load_resource *resources, uint32_t count,
+                       struct mu_arena *arena)
+{
+    struct mu_load_resource *copies = mu_arena_copy(arena, resources, count * sizeof(*copies));
+
+    for (uint32_t i = 0; i < count; i++) {
+        copies[i].id = mu_arena_strdup(arena, resources[i].id);
+    }
+    return copies;
+}
+
+struct mu_load
+mu_load_copy(const struct mu_load *load, struct mu_arena *arena)
+{
+    struct mu_load copy = *load;
+
+    copy.node = mu_arena_strdup(arena, load->node);
+    copy.containment = mu_arena_strdup(arena, load->containment);
+    copy.resources = mu_load_copy_resources(load->resources, load->resources_count, arena);
+    copy.jobs = mu_arena_copy(arena, load->jobs, load->jobs_count * sizeof(*load->jobs));
+    return copy;
+}
+
 struct mu_load
 mu_load_age(const struct mu_load *load, int64_t age_ms)
 {

@@ -23,6 +23,11 @@ struct mu_span mu_load_encode(const struct mu_load *load, struct mu_arena *arena
 MU_NODISCARD bool mu_load_decode(struct mu_span bytes, struct mu_arena *arena,
                                  struct mu_load *ret_load);
 
+/* Each returns a copy that borrows nothing. */
+struct mu_load mu_load_copy(const struct mu_load *load, struct mu_arena *arena);
+const struct mu_load_resource *mu_load_copy_resources(const struct mu_load_resource *resources,
+                                                      uint32_t count, struct mu_arena *arena);
+
 /* Returns 'load' as it reads 'age_ms' later, if nothing has changed. */
 struct mu_load mu_load_age(const struct mu_load *load, int64_t age_ms);
 

@@ -214,6 +214,7 @@ consider(struct mu_core *core)
     mu_arming_consider(core);
     mu_lease_report_consider(core);
     mu_loads_consider(core);
+    mu_load_attributes_consider(core);
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&
         mu_instant_is_due(core->shutdown_deadline, core->now)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
@@ -272,6 +273,7 @@ mu_core_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, mu_arming_deadline(core));
     deadline = mu_instant_min(deadline, mu_revocation_deadline(core));
     deadline = mu_instant_min(deadline, mu_lease_report_deadline(core));
+    deadline = mu_instant_min(deadline, mu_load_attributes_deadline(core));
     return mu_instant_min(deadline, mu_coordination_deadline(core));
 }
 

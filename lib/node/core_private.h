@@ -17,6 +17,7 @@
 #include "node/jobs.h"
 #include "node/lease.h"
 #include "node/lease_report.h"
+#include "node/load_attributes.h"
 #include "node/loads.h"
 #include "node/membership.h"
 #include "node/outbox.h"
@@ -73,6 +74,7 @@ struct mu_core {
     struct mu_core_revocations revocations;
     struct mu_core_lease_report lease_report;
     struct mu_core_loads loads;
+    struct mu_core_load_attributes load_attributes;
 };
 
 /* core.c: effects and the story. */

@@ -179,21 +179,6 @@ changes_list(struct mu_core *core, const struct mu_state_node *self,
     return count;
 }
 
-static void
-attribute_send(struct mu_core *core, const char *node, const struct mu_pair *change)
-{
-    const struct mu_request request = {.type = MU_REQUEST_ATTRIBUTE,
-                                       .request = mu_outbox_next_request(core),
-                                       .user = "musterd",
-                                       .node = node,
-                                       .name = change->name,
-                                       .value = change->value};
-    struct mu_body_request body = mu_body_request_make(&request, core->wall_ms);
-
-    (void)mu_outbox_send(core, MU_MSG_REQUEST, MU_LANE_RESULT,
-                         mu_body_encode(&core->scratch, mu_body_request, &body));
-}
-
 static int64_t
 settle_ms(enum mu_lease_state published, const struct mu_lease_status *status)
 {
@@ -223,7 +208,7 @@ publish(struct mu_core *core, const struct mu_state_node *self,
         return;
     }
     for (uint32_t i = 0; i < count; i++) {
-        attribute_send(core, self->name, &changes[i]);
+        mu_outbox_send_attribute(core, self->name, &changes[i]);
     }
     own->sent = core->now;
     (void)has_lasted(core, &own->sent, RESEND_MS);
@@ -278,8 +263,8 @@ mu_lease_report_leave(struct mu_core *core)
         const struct mu_pair problem = {MU_LEASE_ATTRIBUTE_PROBLEM, mu_arming_find_exemption(core)};
         const struct mu_pair state = {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, &status)};
 
-        attribute_send(core, self->name, &problem);
-        attribute_send(core, self->name, &state);
+        mu_outbox_send_attribute(core, self->name, &problem);
+        mu_outbox_send_attribute(core, self->name, &state);
     }
 }
 

@@ -402,6 +402,21 @@ mu_outbox_deadline(const struct mu_core *core)
     return deadline;
 }
 
+void
+mu_outbox_send_attribute(struct mu_core *core, const char *node, const struct mu_pair *change)
+{
+    const struct mu_request request = {.type = MU_REQUEST_ATTRIBUTE,
+                                       .request = mu_outbox_next_request(core),
+                                       .user = "musterd",
+                                       .node = node,
+                                       .name = change->name,
+                                       .value = change->value};
+    struct mu_body_request body = mu_body_request_make(&request, core->wall_ms);
+
+    (void)mu_outbox_send(core, MU_MSG_REQUEST, MU_LANE_RESULT,
+                         mu_body_encode(&core->scratch, mu_body_request, &body));
+}
+
 uint64_t
 mu_outbox_next_request(struct mu_core *core)
 {

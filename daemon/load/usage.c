@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/load/usage.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "daemon/load/census.h"
+#include "daemon/load/history_file.h"
+#include "load/meter.h"
+#include "sys/clock.h"
+#include "sys/thread.h"
+
+enum { STORE_MS = 60 * 60 * 1000 };
+
+static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
+
+/* One measurement. The arrays are in the order of the targets. */
+struct round {
+    struct mu_arena arena;
+    struct mu_load_targets targets;
+    uint64_t targets_sum;
+    struct mu_load_resource *resources;
+    int64_t *averaged_ms; /* The time that the smoothed figures stand for. */
+    struct mu_instant at;
+};
+
+struct mu_load_usage {
+    struct mu_load_usage_config config;
+    int ready_fd; /* From the thread to the loop. */
+    bool is_busy;
+    atomic_int references; /* The loop's, and that of a thread. */
+
+    /* These belong to the thread while it runs. */
+    struct mu_load_census census;
+    struct mu_load_history_file file;
+    struct mu_instant store_due;
+    struct round last, next;
+    int64_t smooth_ms;
+    bool is_incomplete;
+};
+
+static void
+usage_release(struct mu_load_usage *usage)
+{
+    if (atomic_fetch_sub(&usage->references, 1) == 1) {
+        (void)close(usage->ready_fd);
+        mu_load_history_file_close(&usage->file);
+        mu_load_census_done(&usage->census);
+        mu_arena_done(&usage->last.arena);
+        mu_arena_done(&usage->next.arena);
+        free(usage);
+    }
+}
+
+/* ---- In the thread ------------------------------------------------------------------- */
+
+static void
+resource_measure(struct mu_load_usage *usage, uint32_t index, const struct mu_load_tally *tally)
+{
+    const struct mu_load_target *target = &usage->next.targets.items[index];
+    struct mu_load_resource *resource = &usage->next.resources[index];
+    uint32_t before = mu_load_targets_find(&usage->last.targets, target->id);
+    int64_t elapsed_ms = usage->next.at.ms - usage->last.at.ms;
+    bool is_known = tally && (tally->processes_count > 0 || target->is_processless);
+
+    *resource = (struct mu_load_resource){
+        .id = target->id,
+        .cpu_milli = is_known && before != UINT32_MAX ? mu_load_rate(0, tally->cpu_us, elapsed_ms)
+                                                      : MU_LOAD_UNKNOWN,
+        .memory_mib = is_known ? mu_load_mib(tally->memory_bytes) : MU_LOAD_UNKNOWN};
+    usage->is_incomplete |= before == UINT32_MAX;
+    mu_load_history_add(mu_load_history_file_get(&usage->file), resource, elapsed_ms,
+                        mu_clock_wall_ms());
+    if (resource->cpu_milli >= 0) {
+        int64_t past_ms = usage->last.averaged_ms[before];
+
+        past_ms = past_ms < usage->smooth_ms ? past_ms : usage->smooth_ms;
+        resource->cpu_milli = mu_load_smooth(usage->last.resources[before].cpu_milli, past_ms,
+                                             resource->cpu_milli, elapsed_ms);
+        usage->next.averaged_ms[index] = past_ms + elapsed_ms;
+    }
+}
+
+static void *
+thread_run(void *user)
+{
+    struct mu_load_usage *usage = user;
+    struct round *next = &usage->next;
+    uint32_t count = next->targets.count;
+    struct mu_load_tally *tallies = mu_arena_new(&next->arena, struct mu_load_tally, count + 1);
+    bool is_counted = mu_load_census_count(&usage->census, &next->targets,
+                                           next->targets_sum != usage->last.targets_sum, tallies);
+
+    next->at = mu_clock_now();
+    next->resources = mu_arena_new(&next->arena, struct mu_load_resource, count + 1);
+    next->averaged_ms = mu_arena_new(&next->arena, int64_t, count + 1);
+    usage->is_incomplete = false;
+    for (uint32_t i = 0; i < count; i++) {
+        resource_measure(usage, i, is_counted ? &tallies[i] : NULL);
+    }
+    if (!is_counted) {
+        next->targets.count = 0; /* The next count has nothing to compare with. */
+    }
+    if (mu_instant_is_due(usage->store_due, next->at)) {
+        mu_load_history_file_store(&usage->file);
+        usage->store_due = mu_instant_after(next->at, STORE_MS);
+    }
+    mu_arena_done(&usage->last.arena);
+    usage->last = *next;
+    mu_arena_init(&next->arena, ARENA_SIZE_MAX);
+    (void)eventfd_write(usage->ready_fd, 1);
+    usage_release(usage);
+    return NULL;
+}
+
+/* ---- In the loop --------------------------------------------------------------------- */
+
+static void
+on_ready(void *user, int fd, int events)
+{
+    struct mu_load_usage *usage = user;
+    eventfd_t count;
+
+    (void)events;
+    if (eventfd_read(fd, &count) == 0) {
+        usage->is_busy = false;
+        usage->config.done(usage->config.user,
+                           &(struct mu_load_usage_result){
+                               .resources = usage->last.resources,
+                               .resources_count = usage->last.targets.count,
+                               .processes_count = usage->census.processes.count,
+                               .is_incomplete = usage->is_incomplete});
+    }
+}
+
+bool
+mu_load_usage_start(struct mu_load_usage *usage, const struct mu_state *state, uint32_t node_id,
+                    int64_t smooth_ms)
+{
+    if (usage->is_busy) {
+        return false;
+    }
+    mu_arena_done(&usage->next.arena);
+    usage->next.targets = mu_load_targets_list(state, node_id, &usage->next.arena);
+    usage->next.targets_sum = mu_load_targets_sum(state, node_id);
+    usage->smooth_ms = smooth_ms;
+    (void)atomic_fetch_add(&usage->references, 1);
+    usage->is_busy = mu_thread_start(thread_run, usage) == 0;
+    if (!usage->is_busy) {
+        (void)atomic_fetch_sub(&usage->references, 1);
+    }
+    return usage->is_busy;
+}
+
+struct mu_load_usage *
+mu_load_usage_new(const struct mu_load_usage_config *config)
+{
+    struct mu_load_usage *usage = calloc(1, sizeof(*usage));
+    int error;
+
+    mu_assert(usage);
+    usage->config = *config;
+    atomic_init(&usage->references, 1);
+    mu_load_census_init(&usage->census, "/proc");
+    mu_load_history_file_open(&usage->file, config->state_directory);
+    mu_arena_init(&usage->last.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&usage->next.arena, ARENA_SIZE_MAX);
+    usage->store_due = mu_instant_after(mu_clock_now(), STORE_MS);
+    usage->ready_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    error = usage->ready_fd < 0
+                ? errno
+                : -mu_loop_fd_add(config->loop, usage->ready_fd, POLLIN, on_ready, usage);
+    if (error) {
+        usage_release(usage);
+        errno = error;
+        return NULL;
+    }
+    return usage;
+}
+
+void
+mu_load_usage_free(struct mu_load_usage *usage)
+{
+    if (usage) {
+        mu_loop_fd_remove(usage->config.loop, usage->ready_fd);
+        if (atomic_load(&usage->references) == 1) {
+            mu_load_history_file_store(&usage->file);
+        }
+        usage_release(usage);
+    }
+}

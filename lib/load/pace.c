@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "load/pace.h"
+
+enum {
+    CALM_MS = 60000,
+    OVERLOADED_MS = 30000,
+    CHANGING_MS = 4000,
+    /* Reading takes about 15 us per process and 50 us per job. */
+    PROCESS_MS = 30,
+    JOB_MS = 250,
+};
+
+static int64_t
+smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+int64_t
+mu_load_pace_resources_ms(const struct mu_load_pace *pace)
+{
+    int64_t wanted_ms = pace->is_changing     ? CHANGING_MS
+                        : pace->is_overloaded ? OVERLOADED_MS
+                                              : CALM_MS;
+    int64_t affordable_ms = (int64_t)pace->processes_count * PROCESS_MS;
+
+    return smaller(wanted_ms > affordable_ms ? wanted_ms : affordable_ms, pace->hold_ms / 4);
+}
+
+int64_t
+mu_load_pace_jobs_ms(uint32_t jobs_count)
+{
+    return (int64_t)jobs_count * JOB_MS;
+}
+
+int64_t
+mu_load_pace_smooth_ms(const struct mu_load_pace *pace)
+{
+    return smaller(CALM_MS, pace->hold_ms / 10);
+}

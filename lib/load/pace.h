@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_LOAD_PACE_H
+#define MU_LOAD_PACE_H
+
+/* Pace: how often each thing is measured.
+ *
+ * The intervals keep the cost below 0.1 % of a core. Only a short balance-hold, which needs
+ * fresher figures, can raise it. */
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum { MU_LOAD_SAMPLE_MS = 2000 };
+
+struct mu_load_pace {
+    int64_t hold_ms; /* balance-hold */
+    size_t processes_count;
+    bool is_overloaded;
+    bool is_changing; /* A resource has just started or stopped. */
+};
+
+/* The least time between two samples of the resources, and of the jobs. */
+int64_t mu_load_pace_resources_ms(const struct mu_load_pace *pace);
+int64_t mu_load_pace_jobs_ms(uint32_t jobs_count);
+
+/* The time over which the CPU usage of a resource is averaged. */
+int64_t mu_load_pace_smooth_ms(const struct mu_load_pace *pace);
+
+#endif /* MU_LOAD_PACE_H */

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_LOAD_ATTRIBUTES_H
+#define MU_NODE_LOAD_ATTRIBUTES_H
+
+/* Load attributes: publishes this node's load levels as transient node attributes.
+ *
+ * Invariant: an attribute is published only while the configuration mentions its name, so
+ * that load causes no new plans in a cluster that has no rule about it. */
+
+#include "load/level.h"
+#include "node/core.h"
+
+struct mu_core_load_attributes {
+    struct mu_load_level levels[MU_LOAD_LEVELS_COUNT];
+    bool is_mentioned[MU_LOAD_LEVELS_COUNT];
+    struct mu_digest config_digest; /* For which that was found. */
+    struct mu_instant resend; /* Until then, what was sent is on its way; or 0. */
+};
+
+/* Called after every event. */
+void mu_load_attributes_consider(struct mu_core *core);
+struct mu_instant mu_load_attributes_deadline(const struct mu_core *core);
+
+#endif /* MU_NODE_LOAD_ATTRIBUTES_H */
