@@ -124,6 +124,7 @@ START_TEST(the_stickiness_remedy_works)
 }
 END_TEST
 
+/* Without stickiness, c can move, but a move of a would push b away. */
 START_TEST(a_default_configuration_gets_a_remedy)
 {
     teardown();
@@ -132,6 +133,8 @@ START_TEST(a_default_configuration_gets_a_remedy)
                             "primitive a" DUMMY "\nprimitive b" DUMMY "\nprimitive c" DUMMY);
     world_demand(&world, "a", 1600, 100);
     world_demand(&world, "c", 1800, 100);
+    (void)assert_move("c", "n2");
+    world_configure(&world, "location l c -inf: n2");
     world_configure(&world, assert_obstacle(MU_BALANCE_STICKINESS)->remedy +
                                 strlen("muster configure "));
     world_move(&world, assert_move("a", "n2"), "root");

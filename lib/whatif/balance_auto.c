@@ -90,8 +90,7 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
     if (coordinator && !mu_loads_find(&input->loads, coordinator)) {
         return mu_balance_obstacle(
             arena, MU_BALANCE_UNKNOWN_LOAD,
-            "if it runs release 0.2, upgrade it; or run: muster balance "
-            "--apply",
+            "if it runs release 0.2, upgrade it; or run: muster balance --apply",
             "automatic moves need the coordinator, %s, which reports no load", coordinator);
     }
     if (left_ms > 0) {
