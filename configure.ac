@@ -118,23 +118,25 @@ dnl The shell of the operator's command.
 PKG_CHECK_MODULES([EDIT], [libedit >= 3.0])
 PKG_CHECK_MODULES([CHECK], [check >= 0.15])
 
+AC_CHECK_HEADER([security/pam_appl.h], [],
+  [AC_MSG_ERROR([jobs need PAM: install libpam0g-dev])])
+
 dnl The page: built where its libraries are, unless somebody wants none.
 AC_ARG_ENABLE([web],
   [AS_HELP_STRING([--enable-web],
-    [build muster-web (default: where libmicrohttpd and PAM are found)])],
+    [build muster-web (default: where libmicrohttpd is found)])],
   [], [enable_web=auto])
 AS_IF([test "x$enable_web" != xno], [
   PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71], [mu_web=yes], [mu_web=no])
-  AC_CHECK_HEADER([security/pam_appl.h], [], [mu_web=no])
   AS_IF([test "x$enable_web$mu_web" = xyesno],
-    [AC_MSG_ERROR([muster-web needs libmicrohttpd and PAM: install libmicrohttpd-dev dnl
-and libpam0g-dev, or say --disable-web])])
+    [AC_MSG_ERROR([muster-web needs libmicrohttpd: install libmicrohttpd-dev, dnl
+or say --disable-web])])
   enable_web=$mu_web])
 AM_CONDITIONAL([WEB], [test "x$enable_web" = xyes])
 AC_SUBST([PAM_LIBS], [-lpam])
 AC_ARG_WITH([pam-stack],
   [AS_HELP_STRING([--with-pam-stack=NAME],
-    [PAM stack that muster-web includes: common (Debian, SUSE), password-auth (RHEL) or
+    [PAM stack to include: common (Debian, SUSE), password-auth (RHEL) or
      another file in pam.d (default: that of this system)])],
   [],
   [AS_IF([test -f /etc/pam.d/password-auth], [with_pam_stack=password-auth],

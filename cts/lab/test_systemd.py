@@ -396,6 +396,7 @@ class Systemd(unittest.TestCase):
 
         main = run("systemctl show -p MainPID --value test-good")
         other = run("pgrep -fx '/bin/sleep 54321'")
+        job = self.start_job_in_scope()
         daemon = run("systemctl show -p MainPID --value musterd")
         run(f"kill -KILL {daemon}")
         wait("systemctl is-active musterd && test "
@@ -411,6 +412,7 @@ class Systemd(unittest.TestCase):
         self.assertEqual(run("systemctl show -p MainPID --value test-good"),
                          main)
         self.assertEqual(run("pgrep -fx '/bin/sleep 54321'"), other)
+        self.check_job_has_survived(job)
 
         run("systemctl stop corosync", timeout=300)
         self.assertEqual(run("systemctl is-active test-good", check=False),
@@ -418,6 +420,24 @@ class Systemd(unittest.TestCase):
         self.assertEqual(run("pgrep -fx '/bin/sleep 54321'", check=False), "")
         self.assertEqual(run("systemctl is-failed musterd", check=False),
                          "inactive")
+
+    def start_job_in_scope(self):
+        run, wait = self.machine.run, self.machine.wait
+        job = run("muster job submit -- sh -c 'cat /proc/self/cgroup >>/run/job.cgroup; "
+                  "until [ -e /run/job.go ]; do sleep 0.1; done; exit 7'")
+        scope = wait(f"grep -om1 'musterjobs.slice/muster-job-{job}-.*scope' /run/job.cgroup",
+                     "the job runs in a scope").split("/")[1]
+        self.assertEqual(run(f"systemctl is-active {scope}"), "active")
+        self.assertEqual(run("systemctl show -p CPUWeight --value musterjobs.slice"), "10")
+        return job
+
+    def check_job_has_survived(self, job):
+        run, wait = self.machine.run, self.machine.wait
+        run("touch /run/job.go")
+        self.assertEqual(run(f"muster job wait {job} >/dev/null 2>&1; echo $?"), "7")
+        self.assertEqual(run("grep -c name=systemd: /run/job.cgroup || grep -c ^0: /run/job.cgroup"
+                             ).split()[-1], "1", "it has started once")
+        wait("! systemctl list-units --all 'muster-job-*' | grep scope", "the scope is gone")
 
     def test_shutdown_of_the_machine_stops_services_first(self):
         """The cluster stops what it runs while Corosync and the network are

@@ -13,7 +13,11 @@
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
+#include "daemon/job/job_directory.h"
 #include "daemon/job/job_run.h"
+#include "daemon/job/job_tidy.h"
+#include "daemon/job/job_usage.h"
+#include "sys/spawn.h"
 
 static struct mu_stage stage;
 static struct mu_job_runner *runner;
@@ -81,7 +85,8 @@ order_make(uint64_t number, const char *script)
     return (struct mu_job_order){
         .number = number,
         .job = 4711,
-        .part = 17,
+        .part = 18,
+        .index = 17,
         .parts = 20,
         .tries = 1,
         .patience_ms = 300,
@@ -278,31 +283,236 @@ START_TEST(ends_when_it_is_asked_to)
 }
 END_TEST
 
-START_TEST(notices_that_its_parent_was_killed)
+static const char *
+record_of(uint64_t number)
 {
-    struct mu_job_order order =
-        order_make(11, "setsid sh -c 'while :; do echo x >>alive; sleep 0.01; done' & "
-                       "while :; do sleep 0.01; done");
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    char path[256];
+    static char path[MU_JOB_RUN_PATH_SIZE];
+
+    mu_job_run_output_path(runner, number, path);
+    return path;
+}
+
+/* Without a cgroup, only a process that keeps its environment can be found. */
+START_TEST(leaves_nothing_when_its_supervisor_is_killed)
+{
+    struct mu_job_order order = order_make(
+        11, strcmp(mu_job_containment(), "none") != 0
+                ? "env -i setsid sh -c '(while :; do echo x >>alive; sleep 0.01; done) &'; sleep 99"
+                : "setsid sh -c 'while :; do echo x >>alive; sleep 0.01; done' & sleep 99");
+    struct mu_job_record_header header;
+    pid_t supervisor;
     int count;
-    int fd;
 
     mu_job_run_begin(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("alive", 1);
-    snprintf(path, sizeof(path), "%s/11/order", folder);
-    fd = open(path, O_RDWR);
-    ck_assert_int_eq(fcntl(fd, F_GETLK, &lock), 0);
-    close(fd);
-    ck_assert_int_eq(lock.l_type, F_WRLCK);
-    ck_assert_int_eq(kill(lock.l_pid, SIGKILL), 0);
+    supervisor = mu_job_record_holder(record_of(11));
+    ck_assert_int_gt(supervisor, 0);
+    ck_assert_int_eq(kill(supervisor, SIGKILL), 0);
+    if (_i == 1) { /* The next daemon finds it so. */
+        mu_job_runner_free(runner);
+        runner_make();
+        mu_job_run_begin(runner, &order);
+    }
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_SIGNALLED);
     ck_assert_int_eq(end.rc, SIGKILL);
     count = lines("alive");
     usleep(200000);
     ck_assert_int_eq(lines("alive"), count);
+    ck_assert_int_eq(mu_job_record_read(record_of(11), &header), 0);
+    if (!strstr(header.cgroup, ".scope")) {
+        ck_assert_int_lt(access(header.cgroup, F_OK), 0);
+    }
+}
+END_TEST
+
+START_TEST(reuses_a_supervisor_within_a_job_only)
+{
+    struct mu_job_order order = order_make(3, "echo $PPID");
+    char first[32];
+
+    run(1, "echo $PPID");
+    snprintf(first, sizeof(first), "%s", printed(1));
+    run(2, "echo $PPID");
+    ck_assert_str_eq(printed(2), first);
+    order.job++;
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    ck_assert_str_ne(printed(3), first);
+    /* The death of an idle supervisor costs no run. */
+    ck_assert_int_eq(kill((pid_t)strtol(first, NULL, 10), SIGKILL), 0);
+    run(4, "exit 5");
+    ck_assert_int_eq(end.how, MU_JOB_EXITED);
+    ck_assert_int_eq(end.rc, 5);
+}
+END_TEST
+
+START_TEST(a_late_stop_does_not_hit_the_next_run)
+{
+    struct mu_job_order order = order_make(1, "true");
+    struct mu_job_record_header header = {0};
+    unsigned count = end.count;
+
+    order.spec.words = (const char *[]){"sh", "-c", "until [ -e go ]; do sleep 0.01; done", NULL};
+    mu_job_run_begin(runner, &order);
+    mu_stage_run(&stage, 50);
+    mu_stage_write(&stage, "go", "", 0600);
+    for (int i = 0; i < 10000 && !header.has_result; i++) {
+        usleep(10000);
+        (void)mu_job_record_read(record_of(1), &header);
+    }
+    ck_assert_uint_eq(end.count, count);
+    mu_job_run_stop(runner, 1);
+    wait_for_end();
+    ck_assert_int_eq(end.how, MU_JOB_EXITED);
+    run(2, "sleep 0.1; exit 6");
+    ck_assert_int_eq(end.how, MU_JOB_EXITED);
+    ck_assert_int_eq(end.rc, 6);
+}
+END_TEST
+
+START_TEST(runs_a_script_with_its_arguments)
+{
+    static const char *const scripts[][2] = {
+        {"exec 3>&1; echo $# $1\n", "2 a b\n"},
+        {"#! /bin/sh  -e \necho $2; false; echo late\n", "c\n"},
+        {"#!/nowhere\n", "/nowhere: command not found on node1\n"},
+    };
+    struct mu_job_order order = order_make(1, "");
+
+    order.spec.words = (const char *[]){"name", "a b", "c", NULL};
+    order.spec.script = scripts[_i][0];
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    ck_assert_str_eq(printed(1), scripts[_i][1]);
+}
+END_TEST
+
+START_TEST(expands_the_name_of_the_output_file)
+{
+    struct mu_job_order order = order_make(1, "echo one; echo two >&2");
+
+    order.spec.output = "%x-%j.%a";
+    order.spec.is_output_pattern = true;
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    ck_assert_int_eq(lines("night-4711.17"), 2);
+    ck_assert_str_eq(printed(1), "");
+}
+END_TEST
+
+/* Either the limit is enforced, or the result says that it is not. */
+START_TEST(enforces_declared_memory)
+{
+    struct mu_job_order order = order_make(1, "exec dd if=/dev/zero of=/dev/null bs=64M count=1");
+
+    order.memory_mib = 10;
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    if (strstr(end.text, "memory was not enforced")) {
+        ck_assert_int_eq(end.how, MU_JOB_EXITED);
+        return;
+    }
+    ck_assert_int_eq(end.how, MU_JOB_SIGNALLED);
+    ck_assert_ptr_nonnull(strstr(end.text, "out of memory: the job declares 10 MiB"));
+    /* The next task is not blamed, and its kept output does not count. */
+    order = order_make(2, "head -c 15000000 /dev/zero");
+    order.memory_mib = 10;
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    ck_assert_int_eq(end.how, MU_JOB_EXITED);
+    ck_assert_int_eq(end.rc, 0);
+    ck_assert_str_eq(end.text, "");
+}
+END_TEST
+
+/* Writes the directory of a run as release 0.2 does. */
+static const char *
+old_order_write(struct mu_job_order order)
+{
+    static char path[MU_JOB_DIRECTORY_PATH_SIZE];
+    struct mu_arena arena;
+    struct mu_writer writer;
+    struct mu_archive archive = {.writer = &writer};
+    FILE *file;
+
+    ck_assert_int_eq(mkdir(mu_job_directory_path(folder, order.number, "", path), 0700), 0);
+    mu_arena_init(&arena, 1 << 20);
+    mu_writer_init(&writer, &arena);
+    mu_job_order_visit(&archive, &order);
+    file = fopen(mu_job_directory_path(folder, order.number, "order", path), "w");
+    ck_assert_uint_eq(fwrite(writer.data, writer.size, 1, file), 1);
+    fclose(file);
+    mu_arena_done(&arena);
+    *strrchr(path, '/') = '\0';
+    return path;
+}
+
+START_TEST(serves_and_succeeds_a_daemon_of_the_previous_release)
+{
+    struct mu_job_order order = order_make(1, "echo x >>began; echo old; exit 3");
+    char path[MU_JOB_DIRECTORY_PATH_SIZE];
+    const char *argv[] = {JOB_PROGRAM, old_order_write(order), NULL};
+
+    ck_assert_int_eq(mu_spawn_run(&(struct mu_spawn){.argv = argv}, MU_STAGE_WAIT_MS), 0);
+    /* Leave only what 0.2 leaves. */
+    ck_assert_int_eq(unlink(mu_job_directory_record(folder, 1, path)), 0);
+    ck_assert_int_ne(mu_spawn_run(&(struct mu_spawn){.argv = argv}, MU_STAGE_WAIT_MS), 0);
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    ck_assert_int_eq(end.how, MU_JOB_EXITED);
+    ck_assert_int_eq(end.rc, 3);
+    ck_assert_str_eq(printed(1), "old\n");
+    /* Started, but without a result. */
+    ck_assert_int_eq(unlink(mu_job_directory_path(folder, 1, "result", path)), 0);
+    mu_job_run_begin(runner, &order);
+    wait_for_end();
+    ck_assert_int_eq(end.how, MU_JOB_SIGNALLED);
+    ck_assert_int_eq(lines("began"), 1);
+}
+END_TEST
+
+static void
+record_write(uint64_t number, uint32_t uid, uint64_t job, int32_t rc, bool is_taken)
+{
+    struct mu_job_record record = {.header = {.uid = uid, .job = job, .has_result = true, .rc = rc}};
+
+    ck_assert_int_eq(mu_job_record_claim(&record, record_of(number)), 0);
+    close(record.fd);
+    if (is_taken) {
+        mu_job_run_taken(runner, number);
+    }
+}
+
+static bool
+is_kept(uint64_t number)
+{
+    return mu_job_record_output_size(record_of(number)) >= 0;
+}
+
+START_TEST(a_bulk_array_evicts_only_its_own_output)
+{
+    const struct timespec long_ago[2] = {{.tv_sec = 1}, {.tv_sec = 1}};
+    struct stat status;
+    int64_t size;
+
+    record_write(1, 1, 1, 0, true);
+    record_write(2, 2, 2, 0, true);
+    record_write(3, 2, 3, 1, true);
+    record_write(4, 2, 3, 0, false);
+    for (uint64_t number = 5; number <= 50; number++) {
+        record_write(number, 2, 3, 0, true);
+    }
+    record_write(51, 3, 4, 0, true);
+    ck_assert_int_eq(utimensat(AT_FDCWD, record_of(51), long_ago, 0), 0);
+    ck_assert_int_eq(stat(record_of(1), &status), 0);
+    size = status.st_blocks * 512 > 4096 ? status.st_blocks * 512 : 4096;
+    ck_assert_int_eq(mu_job_tidy(folder, 10 * size), 0);
+    for (uint64_t number = 1; number <= 51; number++) {
+        ck_assert_msg(is_kept(number) == (number <= 4 || (number >= 44 && number <= 50)), "run %d",
+                      (int)number);
+    }
 }
 END_TEST
 
@@ -342,17 +552,54 @@ START_TEST(keeps_the_start_and_the_end_of_output_without_end)
 {
     static char text[256];
     struct stat kept;
-    char path[256];
+    uint64_t offset = MU_JOB_RECORD_HEAD_SIZE;
+    uint64_t total = 6 + 20000000 + 5;
+    uint64_t omitted;
+    char notice[64];
 
     run(16, "echo first; yes | head -c 20000000; echo last");
-    snprintf(path, sizeof(path), "%s/16/output", folder);
-    ck_assert_int_eq(stat(path, &kept), 0);
-    ck_assert_int_lt(kept.st_size, 9 << 20);
+    ck_assert_int_eq(stat(record_of(16), &kept), 0);
+    ck_assert_int_lt(kept.st_size, 17 << 20);
+    ck_assert_int_eq(mu_job_record_output_size(record_of(16)), (int64_t)total);
     ck_assert_int_eq(strncmp(printed(16), "first\ny\n", 8), 0);
-    ck_assert_int_eq(mu_job_run_output(runner, 16, (uint64_t)kept.st_size - 7, text, 7), 7);
+    ck_assert_int_eq(mu_job_record_output(record_of(16), &offset, text, 7), 7);
+    omitted = offset - MU_JOB_RECORD_HEAD_SIZE;
+    ck_assert_uint_gt(omitted, 0);
+    snprintf(notice, sizeof(notice), "\n[muster: %d bytes omitted]\n", (int)omitted);
+    ck_assert_int_eq(mu_job_run_output(runner, 16, 8 << 20, text, 99), (int64_t)strlen(notice));
+    ck_assert_str_eq(text, notice);
+    memset(text, 0, sizeof(text));
+    offset = total - omitted + strlen(notice) - 7;
+    ck_assert_int_eq(mu_job_run_output(runner, 16, offset, text, 99), 7);
     ck_assert_str_eq(text, "y\nlast\n");
-    ck_assert_int_eq(mu_job_run_output(runner, 16, 8 << 20, text, 40), 40);
-    ck_assert_ptr_nonnull(strstr(text, "[muster: 11545"));
+}
+END_TEST
+
+START_TEST(output_can_be_followed_around_the_ring_buffer)
+{
+    static uint64_t written[6000];
+    static uint64_t seen[6000];
+    struct mu_job_record record = {0};
+    char path[MU_JOB_DIRECTORY_PATH_SIZE];
+    uint64_t offset = 0;
+
+    ck_assert_int_eq(mu_job_record_claim(&record, mu_job_directory_record(folder, 1, path)), 0);
+    while (offset < 26 << 20) {
+        uint64_t from = offset;
+        int64_t size;
+
+        for (size_t i = 0; i < 6000; i++) {
+            written[i] = offset + i;
+        }
+        mu_job_record_append(&record, (const char *)written, sizeof(written));
+        while ((size = mu_job_record_output(path, &offset, (char *)seen + (offset - from),
+                                            sizeof(seen) - (offset - from))) > 0) {
+            offset += (uint64_t)size;
+        }
+        ck_assert_uint_eq(offset, from + sizeof(written));
+        ck_assert_int_eq(memcmp(seen, written, sizeof(written)), 0);
+    }
+    close(record.fd);
 }
 END_TEST
 
@@ -372,7 +619,15 @@ main(void)
     tcase_add_test(tcase, ends_all_of_it_at_its_limit);
     tcase_add_test(tcase, leaves_nothing_behind_a_command_that_ended);
     tcase_add_test(tcase, ends_when_it_is_asked_to);
-    tcase_add_test(tcase, notices_that_its_parent_was_killed);
+    tcase_add_loop_test(tcase, leaves_nothing_when_its_supervisor_is_killed, 0, 2);
+    tcase_add_loop_test(tcase, runs_a_script_with_its_arguments, 0, 3);
+    tcase_add_test(tcase, reuses_a_supervisor_within_a_job_only);
+    tcase_add_test(tcase, a_late_stop_does_not_hit_the_next_run);
+    tcase_add_test(tcase, expands_the_name_of_the_output_file);
+    tcase_add_test(tcase, enforces_declared_memory);
+    tcase_add_test(tcase, serves_and_succeeds_a_daemon_of_the_previous_release);
+    tcase_add_test(tcase, a_bulk_array_evicts_only_its_own_output);
+    tcase_add_test(tcase, output_can_be_followed_around_the_ring_buffer);
     tcase_add_test(tcase, refuses_what_cannot_be_run_as_it_was_meant);
     tcase_add_test(tcase, keeps_the_start_and_the_end_of_output_without_end);
     suite_add_tcase(suite, tcase);

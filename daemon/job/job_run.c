@@ -2,9 +2,7 @@
 #include "daemon/job/job_run.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,29 +10,38 @@
 
 #include "base/arena.h"
 #include "daemon/exec/exec_process.h"
-#include "sys/atomic_file.h"
+#include "daemon/job/job_cgroup.h"
+#include "daemon/job/job_directory.h"
+#include "daemon/job/job_pool.h"
+#include "daemon/job/job_tidy.h"
 #include "sys/clock.h"
-#include "sys/log.h"
 
 enum {
     PATH_SIZE = MU_JOB_RUN_PATH_SIZE,
     ARENA_SIZE_MAX = 1 << 20,
-    RESULT_SIZE_MAX = 2048,
     STARTS_COUNT_MAX = 3,
     KILL_PAUSE_MS = 100,
     TIDY_MS = 10 * 60 * 1000,
-    TIDY_TAKEN_COUNT = 500, /* After so many ends it is time, too. */
+    RECORD_SIZE_MIN = 4096,
 };
+
+/* A cleanup reads all records, so it also waits until they have grown by this much. */
+#define TIDY_GROWTH_SIZE (MU_JOB_TIDY_SIZE_MAX / 8)
 
 struct run {
     struct run *next;
     struct mu_job_runner *runner;
     uint64_t number;
-    struct mu_loop_timer timer; /* To look at it. */
-    struct mu_exec_process parent; /* muster-job, started or adopted. */
+    uint64_t job;
+    unsigned char *order; /* Owned and encoded; null until it is known. */
+    size_t order_size;
+    struct mu_loop_timer timer;           /* To inspect it. */
+    struct mu_job_supervisor *supervisor; /* If this daemon has started it. */
+    struct mu_exec_process adopted;       /* The supervisor, if a previous daemon has. */
     int starts_count;
+    int start_error; /* Why the last supervisor could not write the record. */
     bool is_stopping;
-    bool is_told; /* Its end was said. */
+    bool is_told; /* Its end was reported. */
 };
 
 struct mu_job_runner {
@@ -42,80 +49,12 @@ struct mu_job_runner {
     char *folder;                    /* Owned. */
     char *program;                   /* Owned. */
     struct run *runs;
+    struct mu_job_pool pool;
+    struct mu_arena scratch;
     struct mu_loop_timer tidy_timer;
     struct mu_exec_process tidy; /* muster-job --tidy */
-    unsigned taken_count;
+    uint64_t growth_size;        /* Of the records since the last cleanup. */
 };
-
-/* ---- Its folder ---------------------------------------------------------------------- */
-
-static const char *
-path_of(const struct mu_job_runner *runner, uint64_t number, const char *file,
-        char path[PATH_SIZE])
-{
-    (void)mu_text_format(path, PATH_SIZE, "%s/%" PRIu64 "/%s", runner->config.folder,
-                         number, file);
-    return path;
-}
-
-static bool
-has_file(const struct run *run, const char *file)
-{
-    char path[PATH_SIZE];
-
-    return access(path_of(run->runner, run->number, file, path), F_OK) == 0;
-}
-
-/* Returns the process that holds the lock on the order, or 0. */
-static pid_t
-parent_find(const struct run *run)
-{
-    char path[PATH_SIZE];
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int fd = open(path_of(run->runner, run->number, MU_JOB_RUN_ORDER, path),
-                  O_RDWR | O_CLOEXEC);
-    bool is_locked =
-        fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return is_locked ? lock.l_pid : 0;
-}
-
-/* Writes the order unless it is there: its file must not change while it may be
- * locked. 0 or negative errno. */
-static int
-order_write(const struct mu_job_runner *runner, const struct mu_job_order *order)
-{
-    char draft[PATH_SIZE];
-    char path[PATH_SIZE];
-    struct mu_arena arena;
-    struct mu_writer writer;
-    struct mu_archive archive = {.writer = &writer};
-    struct mu_job_order copy = *order;
-    int rc;
-
-    if (mkdir(path_of(runner, order->number, "", path), 0700) < 0 && errno != EEXIST) {
-        return -errno;
-    }
-    if (access(path_of(runner, order->number, MU_JOB_RUN_ORDER, path), F_OK) == 0 ||
-        access(path_of(runner, order->number, MU_JOB_RUN_RESULT, draft), F_OK) == 0) {
-        return 0;
-    }
-    mu_arena_init(&arena, ARENA_SIZE_MAX);
-    mu_writer_init(&writer, &arena);
-    mu_job_order_visit(&archive, &copy);
-    rc = mu_atomic_file_replace(
-        &(struct mu_atomic_file){
-            .directory_fd = AT_FDCWD,
-            .name = path,
-            .temporary_name = path_of(runner, order->number, "draft", draft),
-            .mode = 0600},
-        (struct mu_span){writer.data, writer.size});
-    mu_arena_done(&arena);
-    return rc;
-}
 
 /* ---- What became of it --------------------------------------------------------------- */
 
@@ -125,6 +64,7 @@ look_in(struct run *run, int64_t delay_ms)
     mu_loop_timer_arm(&run->timer, mu_instant_after(mu_clock_now(), delay_ms));
 }
 
+/* 'run' may be freed on return. */
 static void
 tell(struct run *run, const struct mu_job_result *result)
 {
@@ -132,135 +72,130 @@ tell(struct run *run, const struct mu_job_result *result)
     run->runner->config.function(run->runner->config.user, run->number, result);
 }
 
-/* Says what the result says. False when there is none. */
-static bool
-tell_result(struct run *run)
+/* Ends a run that has no supervisor. The record keeps any supervisor from starting it later. */
+static void
+conclude(struct run *run, enum mu_job_how how, int32_t rc, const char *text)
 {
     char path[PATH_SIZE];
-    unsigned char bytes[RESULT_SIZE_MAX];
-    struct mu_arena arena;
-    struct mu_reader reader;
-    struct mu_archive archive = {.reader = &reader, .arena = &arena};
-    struct mu_job_result result = {0};
-    int fd = open(path_of(run->runner, run->number, MU_JOB_RUN_RESULT, path),
-                  O_RDONLY | O_CLOEXEC);
-    ssize_t size;
 
-    if (fd < 0) {
-        return false;
+    if (mu_job_record_conclude(mu_job_directory_record(run->runner->folder, run->number, path),
+                               (int32_t)how, rc, text) == -EALREADY) {
+        look_in(run, KILL_PAUSE_MS);
+    } else {
+        tell(run, &(struct mu_job_result){.how = how, .rc = rc, .text = text});
     }
-    size = read(fd, bytes, sizeof(bytes));
-    (void)close(fd);
-    mu_arena_init(&arena, ARENA_SIZE_MAX);
-    mu_reader_init(&reader, (struct mu_span){bytes, size > 0 ? (size_t)size : 0});
-    mu_job_result_visit(&archive, &result);
-    if (!mu_reader_is_done(&reader)) {
-        result = (struct mu_job_result){.how = MU_JOB_SIGNALLED,
-                                        .rc = SIGKILL,
-                                        .text = "its result cannot be read"};
-    }
-    tell(run, &result);
-    mu_arena_done(&arena);
-    return true;
 }
 
 static bool
-is_supervised(const struct run *run)
+is_adopted(const struct run *run)
 {
-    return run->parent.state != MU_EXEC_PROCESS_IDLE;
+    return run->adopted.state != MU_EXEC_PROCESS_IDLE;
 }
 
-/* Supervises a parent that a previous daemon has started. */
 static void
-parent_adopt(struct run *run, pid_t pid)
+supervisor_adopt(struct run *run, pid_t pid)
 {
-    if (mu_exec_process_adopt(&run->parent, &(struct mu_exec_tree){.leader = pid}) < 0) {
+    if (mu_exec_process_adopt(&run->adopted, &(struct mu_exec_tree){.leader = pid}) < 0) {
         look_in(run, KILL_PAUSE_MS);
     } else if (run->is_stopping) {
-        mu_exec_process_signal(&run->parent, SIGTERM);
+        mu_exec_process_signal(&run->adopted, SIGTERM);
     }
 }
 
-/* Starts its parent. 0 or negative errno. */
-static int
-parent_start(struct run *run)
-{
-    char folder[PATH_SIZE];
-
-    (void)path_of(run->runner, run->number, "", folder);
-    folder[strlen(folder) - 1] = '\0';
-    run->starts_count++;
-    return mu_exec_process_spawn(
-        &run->parent,
-        &(struct mu_spawn){.path = run->runner->config.program,
-                           .argv = (const char *[]){"muster-job", folder, NULL},
-                           .options = {.resets_signals = true, MU_SPAWN_DETACHED}});
-}
-
-/* It was never begun: begins it, or says why not. */
+/* Starts a run that has never started, or reports why not. */
 static void
 run_start(struct run *run)
 {
+    struct mu_job_runner *runner = run->runner;
     char text[MU_ERRBUF_SIZE];
-    int rc = -EIO;
+    int rc = run->order ? -EIO : -ENOMEM;
 
     if (run->is_stopping) {
-        tell(run, &(struct mu_job_result){.how = MU_JOB_STOPPED, .text = ""});
+        conclude(run, MU_JOB_STOPPED, 0, "");
         return;
     }
-    if (run->starts_count < STARTS_COUNT_MAX) {
-        rc = parent_start(run);
+    if (run->order && run->starts_count++ < STARTS_COUNT_MAX) {
+        rc = mu_job_pool_start(&runner->pool, run->job, (struct mu_span){run->order, run->order_size},
+                               run, &run->supervisor);
     }
-    if (rc < 0) {
-        (void)mu_text_format(text, sizeof(text), "%s cannot be run: %s",
-                             run->runner->config.program, strerror(-rc));
-        tell(run, &(struct mu_job_result){.how = MU_JOB_REFUSED, .text = text});
+    if (rc == 0) {
+        return;
     }
+    if (run->start_error == -EBADMSG) {
+        (void)mu_text_format(text, sizeof(text), "cannot decode the job; upgrade Muster on this node");
+    } else if (run->start_error) {
+        (void)mu_text_format(text, sizeof(text), "cannot write to \"%s\": %s", runner->folder,
+                             strerror(-run->start_error));
+    } else {
+        (void)mu_text_format(text, sizeof(text), "%s cannot be run: %s", runner->program,
+                             strerror(-rc));
+    }
+    conclude(run, MU_JOB_REFUSED, 0, text);
 }
 
-/* Finds out how it stands, and goes on from there. The lock is looked at first: a
- * result is written before it goes. */
+/* The run has lost its supervisor. It ends only when none of its processes is left. */
+static void
+orphans_kill(struct run *run, const char *cgroup)
+{
+    char marker[MU_JOB_RUN_MARKER_SIZE];
+
+    mu_job_run_marker(run->number, marker);
+    if (mu_job_cgroup_kill(cgroup) > 0 ||
+        mu_exec_tree_kill(
+            &(struct mu_exec_tree){.leader = -1, .marker = marker, .is_leader_gone = true}) > 0) {
+        look_in(run, KILL_PAUSE_MS);
+        return;
+    }
+    mu_job_cgroup_remove_everywhere(cgroup);
+    conclude(run, MU_JOB_SIGNALLED, SIGKILL, "the process that watches it was killed");
+}
+
 static void
 on_look(void *user)
 {
     struct run *run = user;
-    char marker[MU_JOB_RUN_MARKER_SIZE];
-    pid_t parent;
+    struct mu_job_record_header header;
+    pid_t holder;
 
-    if (is_supervised(run)) {
+    if (run->supervisor || is_adopted(run)) {
         return;
     }
-    parent = parent_find(run);
-    if (parent > 0) {
-        parent_adopt(run, parent);
-        return;
-    }
-    if (tell_result(run)) {
-        return;
-    }
-    if (!has_file(run, MU_JOB_RUN_OUTPUT)) {
+    holder = mu_job_directory_read(run->runner->folder, run->number, &header);
+    if (holder > 0) {
+        supervisor_adopt(run, holder);
+    } else if (holder == -EMFILE || holder == -ENFILE || holder == -ENOMEM) {
+        look_in(run, KILL_PAUSE_MS); /* It may well be running. */
+    } else if (holder < 0) {
         run_start(run);
-        return;
+    } else if (header.has_result && header.how >= 0 && header.how < MU_JOB_LOST) {
+        run->runner->growth_size += RECORD_SIZE_MIN + header.output_size;
+        tell(run, &(struct mu_job_result){
+                      .how = (enum mu_job_how)header.how, .rc = header.rc, .text = header.text});
+    } else if (header.has_result) {
+        tell(run, &(struct mu_job_result){
+                      .how = MU_JOB_SIGNALLED, .rc = SIGKILL, .text = "its result cannot be read"});
+    } else {
+        orphans_kill(run, header.cgroup);
     }
-    mu_job_run_marker(run->number, marker);
-    if (mu_exec_tree_kill(&(struct mu_exec_tree){
-            .leader = -1, .marker = marker, .is_leader_gone = true}) > 0) {
-        look_in(run, KILL_PAUSE_MS);
-        return;
-    }
-    tell(run, &(struct mu_job_result){.how = MU_JOB_SIGNALLED,
-                                      .rc = SIGKILL,
-                                      .text = "the process that watches it was killed"});
 }
 
-/* The result is in the run's directory, where the next daemon would find it, too. */
 static void
-on_parent_exit(void *user, const struct mu_exec_exit *exit)
+on_supervisor_done(void *user, int error)
+{
+    struct run *run = user;
+
+    run->supervisor = NULL;
+    run->start_error = error == -EALREADY ? 0 : error;
+    on_look(run);
+}
+
+static void
+on_adopted_exit(void *user, const struct mu_exec_exit *exit)
 {
     struct run *run = user;
 
     (void)exit;
-    mu_exec_process_done(&run->parent);
+    mu_exec_process_done(&run->adopted);
     on_look(run);
 }
 
@@ -284,7 +219,7 @@ run_add(struct mu_job_runner *runner, uint64_t number)
 
     if (run) {
         *run = (struct run){.next = runner->runs, .runner = runner, .number = number};
-        mu_exec_process_init(&run->parent, runner->config.loop, on_parent_exit, run);
+        mu_exec_process_init(&run->adopted, runner->config.loop, on_adopted_exit, run);
         mu_loop_timer_init(&run->timer, runner->config.loop, on_look, run);
         runner->runs = run;
     }
@@ -294,29 +229,44 @@ run_add(struct mu_job_runner *runner, uint64_t number)
 static void
 run_free(struct run *run)
 {
-    mu_exec_process_done(&run->parent);
+    if (run->supervisor) {
+        mu_job_pool_abandon(run->supervisor);
+    }
+    mu_exec_process_done(&run->adopted);
     mu_loop_timer_disarm(&run->timer);
+    free(run->order);
     free(run);
+}
+
+static void
+order_keep(struct run *run, const struct mu_job_order *order)
+{
+    struct mu_writer writer;
+    struct mu_archive archive = {.writer = &writer};
+    struct mu_job_order copy = *order;
+
+    mu_writer_init(&writer, &run->runner->scratch);
+    mu_job_order_visit(&archive, &copy);
+    run->job = order->job;
+    run->order = malloc(writer.size);
+    if (run->order) {
+        memcpy(run->order, writer.data, writer.size);
+        run->order_size = writer.size;
+    }
+    mu_arena_reset(&run->runner->scratch);
 }
 
 void
 mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order)
 {
     struct run *run = run_find(runner, order->number);
-    int rc;
 
     if (run && !run->is_told) {
         return;
     }
-    if (!run) {
-        run = run_add(runner, order->number);
-        rc = order_write(runner, order);
-        if (rc < 0) {
-            mu_log(MU_TRACE_ERROR,
-                   "cannot start job %" PRIu64 ": cannot write "
-                   "\"%s\": %s",
-                   order->job, runner->config.folder, strerror(-rc));
-        }
+    run = run ? run : run_add(runner, order->number);
+    if (run && !run->order) {
+        order_keep(run, order);
     }
     if (run) {
         look_in(run, 0);
@@ -331,8 +281,10 @@ mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
     run = run ? run : run_add(runner, number);
     if (run && !run->is_stopping) {
         run->is_stopping = true;
-        if (is_supervised(run)) {
-            mu_exec_process_signal(&run->parent, SIGTERM);
+        if (run->supervisor) {
+            mu_job_pool_stop(run->supervisor);
+        } else if (is_adopted(run)) {
+            mu_exec_process_signal(&run->adopted, SIGTERM);
         } else {
             look_in(run, 0);
         }
@@ -363,7 +315,7 @@ on_tidy(void *user)
         .path = runner->config.program,
         .argv = (const char *[]){"muster-job", "--tidy", runner->config.folder, NULL}};
 
-    runner->taken_count = 0;
+    runner->growth_size = 0;
     if (mu_exec_process_spawn(&runner->tidy, &spawn) < 0) {
         tidy_schedule(runner);
     }
@@ -374,7 +326,8 @@ mu_job_run_taken(struct mu_job_runner *runner, uint64_t number)
 {
     char path[PATH_SIZE];
 
-    (void)unlink(path_of(runner, number, MU_JOB_RUN_ORDER, path));
+    mu_job_record_mark_taken(mu_job_directory_record(runner->folder, number, path));
+    (void)unlink(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_ORDER, path));
     for (struct run **at = &runner->runs; *at; at = &(*at)->next) {
         struct run *run = *at;
 
@@ -384,8 +337,7 @@ mu_job_run_taken(struct mu_job_runner *runner, uint64_t number)
             break;
         }
     }
-    if (++runner->taken_count == TIDY_TAKEN_COUNT &&
-        runner->tidy.state == MU_EXEC_PROCESS_IDLE) {
+    if (runner->growth_size >= TIDY_GROWTH_SIZE && runner->tidy.state == MU_EXEC_PROCESS_IDLE) {
         mu_loop_timer_arm(&runner->tidy_timer, mu_clock_now());
     }
 }
@@ -394,7 +346,10 @@ void
 mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
                        char path[MU_JOB_RUN_PATH_SIZE])
 {
-    (void)path_of(runner, number, MU_JOB_RUN_OUTPUT, path);
+    /* Only a run of 0.2 has this file. */
+    if (access(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_OUTPUT, path), F_OK) < 0) {
+        (void)mu_job_directory_record(runner->folder, number, path);
+    }
 }
 
 int64_t
@@ -402,16 +357,20 @@ mu_job_run_output(const struct mu_job_runner *runner, uint64_t number, uint64_t 
                   void *buffer, size_t size)
 {
     char path[PATH_SIZE];
-    int fd = open(path_of(runner, number, MU_JOB_RUN_OUTPUT, path), O_RDONLY | O_CLOEXEC);
-    ssize_t got;
 
-    if (fd < 0) {
-        return -errno;
-    }
-    got = pread(fd, buffer, size, (off_t)offset);
-    got = got < 0 ? -errno : got;
-    (void)close(fd);
-    return got;
+    mu_job_run_output_path(runner, number, path);
+    return mu_job_record_output_abridged(path, offset, buffer, size);
+}
+
+static int
+directories_create(const char *folder)
+{
+    char path[PATH_SIZE];
+
+    (void)mu_text_format(path, sizeof(path), "%s/" MU_JOB_RUN_RECORDS, folder);
+    return (mkdir(folder, 0700) < 0 && errno != EEXIST) || (mkdir(path, 0700) < 0 && errno != EEXIST)
+               ? -errno
+               : 0;
 }
 
 int
@@ -419,6 +378,7 @@ mu_job_runner_new(const struct mu_job_run_config *config, struct mu_job_runner *
                   struct mu_errbuf *err)
 {
     struct mu_job_runner *runner = calloc(1, sizeof(*runner));
+    int rc;
 
     if (!runner) {
         return -ENOMEM;
@@ -430,13 +390,17 @@ mu_job_runner_new(const struct mu_job_run_config *config, struct mu_job_runner *
     runner->program = strdup(config->program ? config->program : MU_JOB_PROGRAM);
     runner->config.folder = runner->folder;
     runner->config.program = runner->program;
+    runner->pool = (struct mu_job_pool){.loop = config->loop,
+                                        .program = runner->program,
+                                        .directory = runner->folder,
+                                        .function = on_supervisor_done};
+    mu_arena_init(&runner->scratch, ARENA_SIZE_MAX);
     if (!runner->folder || !runner->program) {
         mu_job_runner_free(runner);
         return -ENOMEM;
     }
-    if (mkdir(config->folder, 0700) < 0 && errno != EEXIST) {
-        int rc = -errno;
-
+    rc = directories_create(config->folder);
+    if (rc < 0) {
         mu_errbuf_set(err, "cannot create job directory \"%s\": %s",
                       config->folder, strerror(-rc));
         mu_job_runner_free(runner);
@@ -459,6 +423,9 @@ mu_job_runner_free(struct mu_job_runner *runner)
         next = run->next;
         run_free(run);
     }
+    mu_job_pool_done(&runner->pool);
+    mu_job_cgroup_remove_parents();
+    mu_arena_done(&runner->scratch);
     mu_loop_timer_disarm(&runner->tidy_timer);
     mu_exec_process_done(&runner->tidy);
     free(runner->folder);

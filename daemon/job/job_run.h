@@ -2,19 +2,14 @@
 #ifndef MU_DAEMON_JOB_JOB_RUN_H
 #define MU_DAEMON_JOB_JOB_RUN_H
 
-/* Job run: how did this node's runs of jobs end?
+/* Job run: starts this node's runs of jobs, and reports how they end.
  *
- * Each run has a folder that is named by its number: the order, what the command prints,
- * and the result. A small parent (job_parent.c) does the work there; it outlives this
- * daemon and whatever befalls it. Nothing is remembered here that is not in the folder,
- * so a new daemon that is asked to begin the same runs finds them as they are:
+ * A supervisor (job_parent.c) executes each run and keeps its record (job_record.h). It outlives
+ * this daemon. All that matters is in the record, so a new daemon that is asked to begin the same
+ * runs finds them as they are, also those of release 0.2 (job_directory.h).
  *
- *     the order is locked      its parent lives: wait for it
- *     there is a result        it has ended
- *     there is an output       its parent died: whatever is left is killed
- *     none of these            it was never begun
- *
- * Invariant: a number is begun at most once; its end is said until it is taken. */
+ * Invariants: a number is begun at most once; its end is reported until it is taken; when its
+ * end is reported, none of its processes is left, even if its supervisor was killed. */
 
 #include <stdint.h>
 
@@ -56,11 +51,11 @@ void mu_job_run_stop(struct mu_job_runner *runner, uint64_t number);
  * all of it takes more than 1 GiB; see job_tidy.h. */
 void mu_job_run_taken(struct mu_job_runner *runner, uint64_t number);
 
-/* Writes the path of the file that holds the output of a run. */
+/* Writes the path of the file that holds the output of a run; read it with job_record.h. */
 void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
                             char path[MU_JOB_RUN_PATH_SIZE]);
 
-/* Reads what a run has printed from 'offset' on into 'buffer'. Returns how many bytes,
+/* Reads the abridged output of a run from 'offset' on into 'buffer'. Returns how many bytes,
  * 0 at the end, or negative errno: -ENOENT when nothing is kept here. */
 int64_t mu_job_run_output(const struct mu_job_runner *runner, uint64_t number,
                           uint64_t offset, void *buffer, size_t size);

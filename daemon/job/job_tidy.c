@@ -3,33 +3,38 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/job/job_directory.h"
+#include "job/job.h"
 #include "job/run_files.h"
 #include "sys/clock.h"
 
 enum {
+    PATH_SIZE = MU_JOB_DIRECTORY_PATH_SIZE,
     AGE_MAX_S = 7 * 86400,
     LOWEST_PRIORITY = 19,
-    FILES_COUNT = 3,
+    FILES_COUNT = 4,
+    ENTRY_SIZE_MIN = 4096, /* Also where small files take no block: this bounds their number. */
 };
-#define SIZE_MAX_BYTES ((int64_t)1 << 30)
 
+/* A run that may be removed. The runs of 0.2 count as one job of one user. */
 struct old {
-    char name[24];
-    int64_t changed_s;
+    uint64_t number;
+    uint64_t job;
+    uint32_t uid;
+    bool is_directory;
+    bool is_success;
     int64_t size;
 };
 
 struct olds {
+    const char *jobs;
+    int64_t expired_s; /* Runs that have not changed since are removed. */
     struct old *items; /* On the heap. */
     size_t count;
     size_t capacity;
@@ -37,115 +42,243 @@ struct olds {
 };
 
 static const char *const files[FILES_COUNT] = {MU_JOB_RUN_ORDER, MU_JOB_RUN_OUTPUT,
-                                               MU_JOB_RUN_RESULT};
+                                               MU_JOB_RUN_RESULT, "draft"};
 
-/* Looks at a folder; false when it must stay. */
-static bool
-old_read(int folder, const char *name, int64_t now_s, struct old *old)
+static void
+old_remove(const char *jobs, const struct old *old)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int run = openat(folder, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool has_order;
-    bool is_locked;
-    int order;
+    char path[PATH_SIZE];
 
-    if (run < 0 || strlen(name) >= sizeof(old->name)) {
-        return false;
-    }
-    *old = (struct old){.changed_s = 0};
-    memcpy(old->name, name, strlen(name));
-    order = openat(run, MU_JOB_RUN_ORDER, O_RDWR | O_CLOEXEC);
-    has_order = order >= 0;
-    is_locked = has_order &&
-                (fcntl(order, F_GETLK, &lock) < 0 || lock.l_type != F_UNLCK);
-    if (has_order) {
-        (void)close(order);
+    if (!old->is_directory) {
+        (void)unlink(mu_job_directory_record(jobs, old->number, path));
+        return;
     }
     for (int i = 0; i < FILES_COUNT; i++) {
-        struct stat entry;
+        (void)unlink(mu_job_directory_path(jobs, old->number, files[i], path));
+    }
+    (void)rmdir(mu_job_directory_path(jobs, old->number, "", path));
+}
 
-        if (fstatat(run, files[i], &entry, AT_SYMLINK_NOFOLLOW) == 0) {
-            old->size += (int64_t)entry.st_blocks * 512;
-            old->changed_s =
-                entry.st_mtime > old->changed_s ? entry.st_mtime : old->changed_s;
+/* ---- By age -------------------------------------------------------------------------- */
+
+static void
+olds_add(struct olds *olds, struct old old)
+{
+    if (olds->count == olds->capacity) {
+        size_t capacity = olds->capacity ? olds->capacity * 2 : 256;
+        struct old *items = reallocarray(olds->items, capacity, sizeof(*items));
+
+        if (!items) {
+            return;
+        }
+        olds->items = items;
+        olds->capacity = capacity;
+    }
+    old.size = old.size > ENTRY_SIZE_MIN ? old.size : ENTRY_SIZE_MIN;
+    olds->items[olds->count++] = old;
+    olds->size += old.size;
+}
+
+static void
+record_visit(struct olds *olds, uint64_t number)
+{
+    struct old old = {.number = number};
+    char path[PATH_SIZE];
+    struct stat status;
+
+    if (lstat(mu_job_directory_record(olds->jobs, number, path), &status) < 0) {
+        return;
+    }
+    old.size = (int64_t)status.st_blocks * 512;
+    if (status.st_mtime < olds->expired_s && mu_job_record_holder(path) == 0) {
+        old_remove(olds->jobs, &old);
+    } else if (mu_job_record_is_taken(&status)) {
+        olds_add(olds, old);
+    }
+}
+
+/* The order is removed when the cluster has stored the result. */
+static void
+directory_visit(struct olds *olds, uint64_t number)
+{
+    struct old old = {.number = number, .uid = UINT32_MAX, .is_directory = true};
+    char path[PATH_SIZE];
+    int64_t changed_s = 0;
+    struct stat status;
+
+    for (int i = 0; i < FILES_COUNT; i++) {
+        if (lstat(mu_job_directory_path(olds->jobs, number, files[i], path), &status) == 0) {
+            old.size += (int64_t)status.st_blocks * 512;
+            changed_s = status.st_mtime > changed_s ? status.st_mtime : changed_s;
         }
     }
-    (void)close(run);
-    return !is_locked && (!has_order || old->changed_s < now_s - AGE_MAX_S);
+    /* A supervisor may be about to write into a directory that is empty. */
+    if (changed_s == 0 && lstat(mu_job_directory_path(olds->jobs, number, "", path), &status) == 0) {
+        changed_s = status.st_mtime;
+    }
+    (void)mu_job_directory_path(olds->jobs, number, MU_JOB_RUN_ORDER, path);
+    if (changed_s < olds->expired_s && mu_job_record_holder(path) == 0) {
+        old_remove(olds->jobs, &old);
+    } else if (old.size > 0 && access(path, F_OK) < 0) {
+        olds_add(olds, old);
+    }
 }
 
 static bool
-olds_read(int folder, struct olds *olds)
+numbers_visit(struct olds *olds, const char *path, void (*visit)(struct olds *, uint64_t))
 {
-    int64_t now_s = mu_clock_wall_ms() / 1000;
-    DIR *entries = fdopendir(dup(folder));
-    struct dirent *entry;
+    DIR *entries = opendir(path);
+    const struct dirent *entry;
+    int64_t number;
 
-    while (entries && (entry = readdir(entries))) {
-        if (olds->count == olds->capacity) {
-            size_t capacity = olds->capacity ? olds->capacity * 2 : 256;
-            struct old *items = realloc(olds->items, capacity * sizeof(*items));
-
-            if (!items) {
-                break;
-            }
-            olds->items = items;
-            olds->capacity = capacity;
-        }
-        if (entry->d_name[0] >= '0' && entry->d_name[0] <= '9' &&
-            old_read(folder, entry->d_name, now_s, &olds->items[olds->count])) {
-            olds->size += olds->items[olds->count++].size;
+    if (!entries) {
+        return false;
+    }
+    while ((entry = readdir(entries))) {
+        if (mu_text_parse_int64(entry->d_name, &number) == 0) {
+            visit(olds, (uint64_t)number);
         }
     }
-    if (entries) {
-        (void)closedir(entries);
-    }
-    return olds->count > 0;
+    (void)closedir(entries);
+    return true;
 }
 
+/* ---- By size ------------------------------------------------------------------------- */
+
+enum level { LEVEL_USER, LEVEL_JOB };
+
+/* Sorts by user and job, and within a job in the order of removal. */
 static int
 old_compare(const void *a, const void *b)
 {
     const struct old *left = a;
     const struct old *right = b;
 
-    return (left->changed_s > right->changed_s) - (left->changed_s < right->changed_s);
+    if (left->uid != right->uid) {
+        return left->uid < right->uid ? -1 : 1;
+    }
+    if (left->job != right->job) {
+        return left->job < right->job ? -1 : 1;
+    }
+    if (left->is_success != right->is_success) {
+        return left->is_success ? -1 : 1;
+    }
+    return (left->number > right->number) - (left->number < right->number);
+}
+
+/* Returns the end of the user's or job's runs that start at 'first', and their size. */
+static const struct old *
+group_end(const struct old *first, const struct old *end, enum level level, int64_t *ret_size)
+{
+    const struct old *at = first;
+
+    for (*ret_size = 0;
+         at < end && at->uid == first->uid && (level == LEVEL_USER || at->job == first->job); at++) {
+        *ret_size += at->size;
+    }
+    return at;
+}
+
+/* Returns the size of the groups if none keeps more than 'share'. */
+static int64_t
+capped_size(const struct old *first, const struct old *end, enum level level, int64_t share)
+{
+    int64_t sum = 0;
+    int64_t size;
+
+    while (first < end) {
+        first = group_end(first, end, level, &size);
+        sum += size < share ? size : share;
+    }
+    return sum;
+}
+
+/* Max-min fairness: returns the least share with which the groups use up 'budget'. */
+static int64_t
+share_find(const struct old *first, const struct old *end, enum level level, int64_t budget)
+{
+    int64_t low = 0;
+    int64_t high = budget;
+
+    while (low < high) {
+        int64_t middle = low + (high - low) / 2;
+
+        if (capped_size(first, end, level, middle) < budget) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* Trims the oldest jobs first, and stops as soon as the rest fits: runs are removed whole, so
+ * many jobs with one run each would otherwise all lose it. */
+static void
+user_trim(const char *jobs, const struct old *first, const struct old *end, int64_t budget)
+{
+    int64_t share = share_find(first, end, LEVEL_JOB, budget);
+    int64_t total;
+
+    (void)group_end(first, end, LEVEL_USER, &total);
+    while (first < end && total > budget) {
+        int64_t size;
+        const struct old *next = group_end(first, end, LEVEL_JOB, &size);
+
+        for (; size >= share && size > 0 && total > budget; first++) {
+            old_remove(jobs, first);
+            size -= first->size;
+            total -= first->size;
+        }
+        first = next;
+    }
 }
 
 static void
-old_remove(int folder, const struct old *old)
+olds_trim(struct olds *olds, int64_t size_max)
 {
-    int run = openat(folder, old->name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const struct old *end = olds->items + olds->count;
+    int64_t share;
 
-    for (int i = 0; i < FILES_COUNT; i++) {
-        (void)unlinkat(run, files[i], 0);
+    for (size_t i = 0; i < olds->count; i++) {
+        struct old *old = &olds->items[i];
+        struct mu_job_record_header header;
+        char path[PATH_SIZE];
+
+        if (!old->is_directory &&
+            mu_job_record_read(mu_job_directory_record(olds->jobs, old->number, path), &header) == 0) {
+            old->job = header.job;
+            old->uid = header.uid;
+            old->is_success = header.how == MU_JOB_EXITED && header.rc == 0;
+        }
     }
-    (void)close(run);
-    (void)unlinkat(folder, old->name, AT_REMOVEDIR);
+    qsort(olds->items, olds->count, sizeof(olds->items[0]), old_compare);
+    share = share_find(olds->items, end, LEVEL_USER, size_max);
+    for (const struct old *first = olds->items; first < end;) {
+        int64_t size;
+        const struct old *next = group_end(first, end, LEVEL_USER, &size);
+
+        user_trim(olds->jobs, first, next, share);
+        first = next;
+    }
 }
 
 int
-mu_job_tidy(const char *path)
+mu_job_tidy(const char *path, int64_t size_max)
 {
-    struct olds olds = {0};
-    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int64_t now_s = mu_clock_wall_ms() / 1000;
+    struct olds olds = {.jobs = path, .expired_s = mu_clock_wall_ms() / 1000 - AGE_MAX_S};
+    char records[PATH_SIZE];
 
-    if (folder < 0) {
+    (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
+    if (!numbers_visit(&olds, path, directory_visit)) {
         (void)fprintf(stderr, "muster-job: %s: %s\n", path, strerror(errno));
         return EXIT_FAILURE;
     }
-    (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
-    if (olds_read(folder, &olds)) {
-        qsort(olds.items, olds.count, sizeof(olds.items[0]), old_compare);
-        for (size_t i = 0; i < olds.count && (olds.size > SIZE_MAX_BYTES ||
-                                              olds.items[i].changed_s < now_s - AGE_MAX_S);
-             i++) {
-            old_remove(folder, &olds.items[i]);
-            olds.size -= olds.items[i].size;
-        }
+    (void)mu_text_format(records, sizeof(records), "%s/" MU_JOB_RUN_RECORDS, path);
+    (void)numbers_visit(&olds, records, record_visit);
+    if (olds.count > 0 && olds.size > size_max) {
+        olds_trim(&olds, size_max);
     }
     free(olds.items);
-    (void)close(folder);
     return EXIT_SUCCESS;
 }

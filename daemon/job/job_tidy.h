@@ -2,13 +2,18 @@
 #ifndef MU_DAEMON_JOB_JOB_TIDY_H
 #define MU_DAEMON_JOB_JOB_TIDY_H
 
-/* Job tidy: which runs of jobs are old enough to be forgotten by their node?
+/* Job tidy: removes the output of old runs.
  *
- * Removes folders of runs (see job_run.h) that are seven days old, and the oldest ones as
- * long as all that have ended take more than 1 GiB. What runs is never touched, nor, in
- * the seven days, what not everybody knows the end of. */
+ * A run is removed seven days after it has finished. If the finished runs exceed the size limit,
+ * the users that hold most lose runs first; among a user's jobs, the largest; within a job,
+ * successful runs before others, and then the oldest. A run that is alive is never removed, nor,
+ * within the seven days, one whose result the cluster has not stored. */
 
-/* Tidies the folder at 'path'. Returns an exit code. */
-int mu_job_tidy(const char *path);
+#include <stdint.h>
+
+#define MU_JOB_TIDY_SIZE_MAX ((int64_t)1 << 30)
+
+/* Tidies the directory of all runs at 'path'. Returns an exit status. */
+int mu_job_tidy(const char *path, int64_t size_max);
 
 #endif /* MU_DAEMON_JOB_JOB_TIDY_H */

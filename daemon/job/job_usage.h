@@ -8,9 +8,9 @@
 
 #include <stdint.h>
 
-struct mu_job_usage {
+struct mu_job_counters {
     uint64_t job;         /* 0 in the total. */
-    int64_t cpu_us;       /* A counter that can restart from 0; negative if unknown. */
+    int64_t cpu_us;       /* A counter that can also decrease; negative if unknown. */
     int64_t memory_bytes; /* Without page cache; negative if unknown. */
 };
 
@@ -18,10 +18,10 @@ struct mu_job_usage {
 const char *mu_job_containment(void);
 
 /* Returns the usage of all runs together, finished runs included. Reads two files. */
-struct mu_job_usage mu_job_usage_total(void);
+struct mu_job_counters mu_job_usage_total(void);
 
 /* Writes the usage of at most 'capacity' jobs that have runs here, or had some a moment ago.
- * Returns their number. Reads two files per job. */
-uint32_t mu_job_usage_list(struct mu_job_usage *items, uint32_t capacity);
+ * Returns their number. Reads two files per running task. */
+uint32_t mu_job_usage_list(struct mu_job_counters *items, uint32_t capacity);
 
 #endif /* MU_DAEMON_JOB_JOB_USAGE_H */

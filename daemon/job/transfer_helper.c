@@ -28,6 +28,7 @@
 
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
+#include "daemon/job/job_record.h"
 #include "sys/clock.h"
 #include "sys/tls.h"
 
@@ -97,16 +98,7 @@ client_accept(int listener, const struct mu_tls_key *key)
 static ssize_t
 chunk_read(const char *path, int64_t offset)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t size;
-
-    if (fd < 0) {
-        return -errno;
-    }
-    size = pread(fd, chunk, sizeof(chunk), offset);
-    size = size < 0 ? -errno : size;
-    (void)close(fd);
-    return size;
+    return (ssize_t)mu_job_record_output_abridged(path, (uint64_t)offset, chunk, sizeof(chunk));
 }
 
 static int

@@ -10,8 +10,8 @@
 static int
 job_compare(const void *a, const void *b)
 {
-    uint64_t first = ((const struct mu_job_usage *)a)->job;
-    uint64_t second = ((const struct mu_job_usage *)b)->job;
+    uint64_t first = ((const struct mu_job_counters *)a)->job;
+    uint64_t second = ((const struct mu_job_counters *)b)->job;
 
     return (first > second) - (first < second);
 }
@@ -19,7 +19,7 @@ job_compare(const void *a, const void *b)
 static void
 items_renew(struct mu_load_jobs *jobs, int64_t elapsed_ms)
 {
-    struct mu_job_usage *next = calloc(MU_LOAD_JOBS_COUNT_MAX, sizeof(*next));
+    struct mu_job_counters *next = calloc(MU_LOAD_JOBS_COUNT_MAX, sizeof(*next));
     int32_t rates[MU_LOAD_JOBS_COUNT_MAX];
     uint32_t count;
 
@@ -47,7 +47,7 @@ items_renew(struct mu_load_jobs *jobs, int64_t elapsed_ms)
 void
 mu_load_jobs_sample(struct mu_load_jobs *jobs, struct mu_load_counters *node)
 {
-    struct mu_job_usage total = mu_job_usage_total();
+    struct mu_job_counters total = mu_job_usage_total();
     int64_t elapsed_ms = node->at.ms - jobs->at.ms;
 
     node->jobs_cpu_us = total.cpu_us;

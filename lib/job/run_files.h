@@ -12,13 +12,17 @@
 
 #include "base/text.h"
 
-/* The files in the directory of a run. */
+/* In the directory of all runs: the directory of their records, which are named by number. */
+#define MU_JOB_RUN_RECORDS "runs"
+
+/* The files in the directory of a run; see daemon/job/job_directory.h. */
 #define MU_JOB_RUN_ORDER "order"
 #define MU_JOB_RUN_OUTPUT "output"
 #define MU_JOB_RUN_RESULT "result"
 
-/* Relative to a run: each schedule that is started here locks the file of its name. */
-#define MU_JOB_RUN_SCHEDULES "../../schedules"
+/* Relative to the directory of all runs: each schedule that is started here locks the file of
+ * its name. */
+#define MU_JOB_RUN_SCHEDULES "../schedules"
 
 enum { MU_JOB_RUN_MARKER_SIZE = 40 };
 

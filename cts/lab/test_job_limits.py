@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What confines a job on its node: its cgroup, its declared needs, and PAM."""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import Lab, LabTest, run_tests  # noqa: E402
+
+# Prints the CPU quota of the calling process, in cgroup v1 or v2.
+QUOTA = """cd /sys/fs/cgroup
+cat cpu$(sed -En 's/^[0-9]+:cpu(,cpuacct)?://p' /proc/self/cgroup)/cpu.cfs_quota_us 2>/dev/null ||
+    cut -d' ' -f1 .$(sed -n 's/^0:://p' /proc/self/cgroup)/cpu.max"""
+
+
+class Limits(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1)
+
+    @classmethod
+    def prepare_lab(cls):
+        cls.lab.muster("node1", "configure", "property", "stonith-enabled=false")
+        cls.lab.muster("node1", "node", "utilization", "node1", "set", "memory", "1000")
+        cls.lab.muster("node1", "node", "utilization", "node1", "set", "cpu", "2")
+        cls.lab.shell("node1", "useradd -d /tmp ann; useradd -d /tmp -e 2001-01-01 gone; "
+                      "echo 'ann - nofile 77' >>/etc/security/limits.conf")
+
+    def finish(self, *words):
+        """Runs a job. Returns its exit status, its output and its description."""
+        job = self.good("job", "submit", *words).strip()
+        status = self.tool("job", "wait", job).returncode
+        return status, self.tool("job", "output", job).stdout, self.good("job", "show", job)
+
+    def load(self):
+        return json.loads(self.good("api", "load"))["nodes"][0]
+
+    def require_cgroups(self):
+        if self.lab.wait(self.load, "the load is measured")["containment"] == "none":
+            self.skipTest("this machine gives a lab no cgroups")
+
+    def test_declared_memory_is_a_limit(self):
+        self.require_cgroups()
+        command = ["--", "dd", "if=/dev/zero", "of=/dev/null", "bs=60M", "count=1"]
+        status, _, shown = self.finish("--need", "memory=10", *command)
+        self.assertNotEqual(status, 0)
+        self.assertIn("out of memory: the job declares 10 MiB", shown)
+        self.assertEqual(self.finish("--need", "memory=100", *command)[0], 0)
+
+    def test_only_declared_cpu_is_a_limit(self):
+        self.require_cgroups()
+        self.assertEqual(self.finish("--need", "cpu=2", "--", "sh", "-c", QUOTA)[1], "200000\n")
+        self.assertIn(self.finish("--", "sh", "-c", QUOTA)[1], ("-1\n", "max\n"))
+
+    def test_pam_applies_with_and_without_its_file(self):
+        for _ in ("installed", "built in"):
+            self.assertEqual(self.finish("--user", "ann", "--", "sh", "-c", "ulimit -n; id -un")[1],
+                             "77\nann\n")
+            status, _, shown = self.finish("--user", "gone", "--", "touch", "/tmp/ran")
+            self.assertNotEqual(status, 0)
+            self.assertRegex(shown, 'PAM denies the account of user "gone" on node1: .*expired')
+            self.lab.shell("node1", "test ! -e /tmp/ran && rm -f /etc/pam.d/muster-job")
+
+    def test_no_process_outlives_a_killed_supervisor(self):
+        self.require_cgroups()
+        script = ("exec 9>/tmp/lock; flock -n 9 || exit 3; [ $MUSTER_JOB_TRY = 2 ] && exit; "
+                  "env -i setsid sh -c 'sleep 999 &'; kill -9 $PPID; sleep 999")
+        self.assertEqual(self.finish("--retries", "1", "--", "sh", "-c", script)[0], 0)
+        self.lab.wait(lambda: not self.lab.shell("node1", "find /sys/fs/cgroup -name 'muster-job-*'"),
+                      "no cgroup is left")
+
+
+if __name__ == "__main__":
+    run_tests()

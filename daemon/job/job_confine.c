@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/job/job_confine.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "daemon/job/job_scope.h"
+
+enum {
+    PATH_SIZE = MU_CGROUP_PATH_SIZE,
+    NAME_SIZE = 64,
+    PERIOD_US = 100 * 1000, /* The kernel's default. */
+    WEIGHT_MAX = 10000,
+    /* A nice value counts only within a cgroup. This weight of all jobs together equals nice 10;
+     * musterjobs.slice has the same. */
+    JOBS_WEIGHT = 10,
+    CREATE_TRIES_COUNT = 3,
+};
+
+/* The file "tasks" of v1 moves one thread, which avoids a lock on all thread groups. */
+static const char *
+members_file(int version)
+{
+    return version == 1 ? "tasks" : "cgroup.procs";
+}
+
+static bool
+caller_move(int version, const char *directory)
+{
+    return mu_cgroup_write(directory, members_file(version), "0") == 0;
+}
+
+/* Both or none: with "cpu" alone, a cgroup that has processes would become a threaded domain,
+ * and its children could not hold any. */
+static void
+controllers_enable(int version, const char *directory)
+{
+    if (version == 2) {
+        (void)mu_cgroup_write(directory, "cgroup.subtree_control", "+cpu +memory");
+    }
+}
+
+/* 'weight' is on the scale of v2, where the default is 100. */
+static void
+weight_set(int version, const char *directory, int64_t weight)
+{
+    weight = weight < WEIGHT_MAX ? weight : WEIGHT_MAX;
+    (void)mu_cgroup_write(directory, version == 2 ? "cpu.weight" : "cpu.shares", "%" PRId64,
+                          version == 2 ? weight : weight * 1024 / 100);
+}
+
+static bool
+child_create(const char *parent, const char *name, char ret_directory[PATH_SIZE])
+{
+    return mu_text_format(ret_directory, PATH_SIZE, "%s/%s", parent, name) &&
+           (mkdir(ret_directory, 0755) == 0 || errno == EEXIST);
+}
+
+/* Creates the cgroup 'name' below 'parent', which a musterd that exits may remove meanwhile. */
+static bool
+place_create(struct mu_job_confine_place *place, const char *parent, const char *name)
+{
+    char base[PATH_SIZE];
+
+    (void)mu_text_format(base, sizeof(base), "%s", parent);
+    *strrchr(base, '/') = '\0';
+    if (!mu_job_cgroup_has_systemd()) {
+        controllers_enable(place->version, base);
+    }
+    for (int i = 0; i < CREATE_TRIES_COUNT; i++) {
+        if (mkdir(parent, 0755) == 0) {
+            weight_set(place->version, parent, JOBS_WEIGHT);
+        }
+        controllers_enable(place->version, parent);
+        if (child_create(parent, name, place->directory)) {
+            if (caller_move(place->version, place->directory)) {
+                return true;
+            }
+            (void)rmdir(place->directory);
+        }
+    }
+    return false;
+}
+
+static void
+places_create(struct mu_job_confinement *confinement, const char *name)
+{
+    char parents[MU_JOB_CGROUP_ROLES_COUNT][PATH_SIZE];
+
+    /* All of them first: they depend on where this process is. */
+    for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
+        const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(role);
+        struct mu_job_confine_place *place = &confinement->places[role];
+
+        if (mu_cgroup_directory_of(hierarchy, 0, place->origin) == 0 &&
+            mu_job_cgroup_parent(role, false, parents[role]) == 0) {
+            place->version = hierarchy->version;
+        }
+    }
+    for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
+        struct mu_job_confine_place *place = &confinement->places[role];
+
+        if (place->version != 0 && !place_create(place, parents[role], name)) {
+            *place = (struct mu_job_confine_place){.task_fd = -1};
+        }
+    }
+}
+
+/* Finds the hierarchies in which systemd has created the scope 'name'. */
+static void
+places_find(struct mu_job_confinement *confinement, const char *name)
+{
+    for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
+        const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(role);
+        struct mu_job_confine_place *place = &confinement->places[role];
+
+        if (mu_cgroup_directory_of(hierarchy, 0, place->directory) == 0 &&
+            strcmp(strrchr(place->directory, '/') + 1, name) == 0) {
+            place->version = hierarchy->version;
+        } else {
+            place->directory[0] = '\0';
+        }
+    }
+}
+
+/* Creates the two children of 'place'. */
+static bool
+place_split(const struct mu_job_confine_place *place, char ret_task[PATH_SIZE])
+{
+    if (place->version == 0 || !child_create(place->directory, "supervisor", ret_task) ||
+        !caller_move(place->version, ret_task)) {
+        return false;
+    }
+    controllers_enable(place->version, place->directory);
+    return child_create(place->directory, "task", ret_task);
+}
+
+static bool
+task_open(struct mu_job_confine_place *place, const char *task)
+{
+    char path[PATH_SIZE + 16];
+
+    (void)mu_text_format(path, sizeof(path), "%s/%s", task, members_file(place->version));
+    place->task_fd = open(path, O_WRONLY | O_CLOEXEC);
+    return place->task_fd >= 0;
+}
+
+static bool
+cpu_limit(struct mu_job_confine_place *place, int32_t cpu)
+{
+    char task[PATH_SIZE];
+    int rc;
+
+    if (!place_split(place, task)) {
+        return false;
+    }
+    /* The attributes of a scope's own cgroup are systemd's. */
+    if (place->origin[0]) {
+        weight_set(place->version, place->directory, (int64_t)cpu * 100);
+    }
+    rc = mu_cgroup_write(task, place->version == 2 ? "cpu.max" : "cpu.cfs_quota_us", "%" PRId64,
+                         (int64_t)cpu * PERIOD_US);
+    /* v1 rejects a quota that exceeds that of an ancestor, which then is the limit. */
+    return (rc == 0 || (rc == -EINVAL && place->version == 1)) && task_open(place, task);
+}
+
+/* Swap counts, too: otherwise a job would page out its excess instead of failing. */
+static bool
+memory_limit(struct mu_job_confine_place *place, int32_t memory_mib, char ret_task[PATH_SIZE])
+{
+    int64_t bytes = (int64_t)memory_mib << 20;
+
+    if (!place_split(place, ret_task) ||
+        mu_cgroup_write(ret_task, place->version == 2 ? "memory.max" : "memory.limit_in_bytes",
+                        "%" PRId64, bytes) < 0) {
+        return false;
+    }
+    if (place->version == 2) {
+        (void)mu_cgroup_write(ret_task, "memory.swap.max", "0");
+    } else if (mu_cgroup_write(ret_task, "memory.memsw.limit_in_bytes", "%" PRId64, bytes) < 0) {
+        (void)mu_cgroup_write(ret_task, "memory.swappiness", "0");
+    }
+    return task_open(place, ret_task);
+}
+
+static bool
+scope_enter(struct mu_job_confinement *confinement, const char *name, uint64_t job)
+{
+    char unit[NAME_SIZE];
+    char description[NAME_SIZE];
+
+    (void)mu_text_format(unit, sizeof(unit), "%s.scope", name);
+    (void)mu_text_format(description, sizeof(description), "Muster job %" PRIu64, job);
+    if (mu_job_scope_enter(unit, description, &confinement->scope_error) < 0) {
+        return false;
+    }
+    places_find(confinement, unit);
+    return true;
+}
+
+void
+mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job_order *order)
+{
+    struct mu_job_confine_place *memory = &confinement->places[MU_JOB_CGROUP_MEMORY];
+    uint64_t unique = (uint64_t)getpid();
+    char name[NAME_SIZE];
+
+    memset(confinement, 0, sizeof(*confinement));
+    for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
+        confinement->places[role].task_fd = -1;
+    }
+    (void)!getrandom(&unique, sizeof(unique), GRND_NONBLOCK);
+    (void)mu_text_format(name, sizeof(name), MU_JOB_CGROUP_PREFIX "%" PRIu64 "-%016" PRIx64,
+                         order->job, unique);
+    if (!mu_job_cgroup_has_systemd() || !scope_enter(confinement, name, order->job)) {
+        places_create(confinement, name);
+    }
+    confinement->is_cpu_limited =
+        order->cpu > 0 && cpu_limit(&confinement->places[MU_JOB_CGROUP_CPU], order->cpu);
+    confinement->is_memory_limited =
+        order->memory_mib > 0 &&
+        memory_limit(memory, order->memory_mib, confinement->memory_directory);
+    if (!confinement->is_memory_limited) {
+        memcpy(confinement->memory_directory, memory->directory, PATH_SIZE);
+    }
+}
+
+bool
+mu_job_confine_take_oom(struct mu_job_confinement *confinement)
+{
+    int version = confinement->places[MU_JOB_CGROUP_MEMORY].version;
+    int64_t before = confinement->oom_kills_count;
+
+    return version != 0 &&
+           mu_cgroup_counter(confinement->memory_directory,
+                             version == 2 ? "memory.events" : "memory.oom_control", "oom_kill",
+                             &confinement->oom_kills_count) == 0 &&
+           confinement->oom_kills_count > before;
+}
+
+void
+mu_job_confine_leave(const struct mu_job_confinement *confinement)
+{
+    for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
+        const struct mu_job_confine_place *place = &confinement->places[role];
+
+        if (place->origin[0] && caller_move(place->version, place->origin)) {
+            mu_job_cgroup_remove(place->directory);
+        }
+    }
+}

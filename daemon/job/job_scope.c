@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/job/job_scope.h"
+
+#include <errno.h>
+#include <string.h>
+#include <systemd/sd-bus.h>
+#include <unistd.h>
+
+#include "daemon/job/job_cgroup.h"
+#include "sys/clock.h"
+
+#define SERVICE "org.freedesktop.systemd1"
+#define OBJECT "/org/freedesktop/systemd1"
+#define MANAGER SERVICE ".Manager"
+
+enum { TIMEOUT_MS = 10 * 1000 };
+
+struct start {
+    const char *name;
+    int rc; /* -EINPROGRESS until systemd has finished the start job. */
+};
+
+static int
+on_job_removed(sd_bus_message *message, void *user, sd_bus_error *error)
+{
+    struct start *start = user;
+    const char *unit;
+    const char *result;
+
+    (void)error;
+    if (sd_bus_message_read(message, "uoss", NULL, NULL, &unit, &result) >= 0 &&
+        strcmp(unit, start->name) == 0) {
+        start->rc = strcmp(result, "done") == 0 ? 0 : -EIO;
+    }
+    return 0;
+}
+
+static int
+start_wait(sd_bus *bus, const struct start *start)
+{
+    int64_t deadline_ms = mu_clock_now().ms + TIMEOUT_MS;
+    int rc = 0;
+
+    while (rc >= 0 && start->rc == -EINPROGRESS) {
+        int64_t left_ms = deadline_ms - mu_clock_now().ms;
+
+        rc = sd_bus_process(bus, NULL);
+        if (rc == 0) {
+            rc = left_ms > 0 ? sd_bus_wait(bus, (uint64_t)left_ms * 1000) : -ETIMEDOUT;
+        }
+    }
+    return rc < 0 ? rc : start->rc;
+}
+
+int
+mu_job_scope_enter(const char *name, const char *description, struct mu_errbuf *err)
+{
+    struct start start = {.name = name, .rc = -EINPROGRESS};
+    sd_bus_error error = SD_BUS_ERROR_NULL;
+    sd_bus *bus = NULL;
+    int rc = sd_bus_open_system(&bus);
+
+    if (rc >= 0) {
+        (void)sd_bus_set_method_call_timeout(bus, (uint64_t)TIMEOUT_MS * 1000);
+        /* The client that has requested a job receives its signals without Subscribe(). */
+        rc = sd_bus_match_signal_async(bus, NULL, SERVICE, OBJECT, MANAGER, "JobRemoved",
+                                       on_job_removed, NULL, &start);
+    }
+    if (rc >= 0) {
+        /* With Delegate=, an OOM kill does not stop the scope; see systemd.scope(5). */
+        rc = sd_bus_call_method(bus, SERVICE, OBJECT, MANAGER, "StartTransientUnit", &error, NULL,
+                                "ssa(sv)a(sa(sv))", name, "fail", 7,
+                                "Description", "s", description,
+                                "Slice", "s", MU_JOB_CGROUP_SLICE,
+                                "PIDs", "au", 1, (uint32_t)getpid(),
+                                "Delegate", "b", 1,
+                                "TasksMax", "t", UINT64_MAX,
+                                "CollectMode", "s", "inactive-or-failed",
+                                "Before", "as", 1, "musterd.service",
+                                0);
+    }
+    if (rc >= 0) {
+        rc = start_wait(bus, &start);
+    }
+    if (rc < 0) {
+        mu_errbuf_set(err, "%s", error.message ? error.message : strerror(-rc));
+    }
+    sd_bus_error_free(&error);
+    (void)sd_bus_close_unref(bus);
+    return rc;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_JOB_JOB_WATCH_H
+#define MU_DAEMON_JOB_JOB_WATCH_H
+
+/* Job watch: supervises one run until none of its processes is left.
+ *
+ * Keeps the output, enforces the time limit, and terminates the run on request. The caller is a
+ * subreaper and has no other children, so the run is over exactly when it has no child. */
+
+#include "daemon/exec/exec_tree.h"
+#include "daemon/job/job_record.h"
+#include "job/spec.h"
+
+struct mu_job_watch {
+    const struct mu_job_order *order;
+    struct mu_job_record *record;
+    struct mu_exec_tree tree; /* Its leader is negative if the command could not be started. */
+    int output_fd;            /* A non-blocking pipe. */
+    int signal_fd;            /* For SIGCHLD and SIGTERM. */
+    int daemon_fd;            /* A message asks to stop the run. Negative if there is none. */
+};
+
+/* Sets 'how' and 'rc' of 'result' if the run has a leader. */
+void mu_job_watch_run(const struct mu_job_watch *watch, struct mu_job_result *result);
+
+#endif /* MU_DAEMON_JOB_JOB_WATCH_H */
