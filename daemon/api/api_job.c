@@ -146,8 +146,9 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
         return;
     }
     rc = mu_job_request_read(call->request, call->credentials, &api->scratch, &entry, &err);
-    if (rc == 0 && entry.type == MU_JOB_ENTRY_SUBMIT) {
-        rc = mu_job_request_check_count(&mu_api_state(api)->jobs, call->credentials, &err);
+    if (rc == 0) {
+        rc = mu_job_request_admit(mu_api_state(api), call->credentials, &api->scratch, &entry,
+                                  &err);
     }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);

@@ -6,11 +6,17 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/text.h"
 #include "job/spec.h"
+#include "job/task_list.h"
 
-/* One user may not fill the table for all. */
-enum { OWN_JOBS_MAX = MU_JOBS_COUNT_MAX / 2 };
+/* The end of the year 9999. */
+static const int64_t WALL_MS_MAX = INT64_C(253402300799999);
+static const int64_t RETRY_DELAY_MS_MAX = INT64_C(30) * 24 * 60 * 60 * 1000;
+
+/* A name that is derived from a command is cut to this length, if it is too long. */
+enum { DERIVED_NAME_LENGTH = 64 };
 
 /* A submission while it is read: the first thing that is wrong is told. */
 struct form {
@@ -52,7 +58,91 @@ form_text(struct form *form, const char *name)
                : "";
 }
 
-/* Numbers from 0 on, or from -1 for 'priority'. */
+/* Returns the field, or null if it is absent, null, or not of 'type', which is refused. */
+static json_t *
+form_container(struct form *form, const char *name, json_type type)
+{
+    json_t *value = json_object_get(form->json, name);
+
+    if (value && !json_is_null(value) && json_typeof(value) != type) {
+        form_refuse(form, "invalid value for job field \"%s\": expected an %s", name,
+                    type == JSON_ARRAY ? "array" : "object");
+    }
+    return value && json_typeof(value) == type ? value : NULL;
+}
+
+static bool
+form_has(const struct form *form, const char *name)
+{
+    const json_t *value = json_object_get(form->json, name);
+
+    return value && !json_is_null(value);
+}
+
+static int
+nibble_of(char digit)
+{
+    static const char digits[] = "0123456789abcdef0123456789ABCDEF";
+    const char *found = digit ? strchr(digits, digit) : NULL;
+
+    return found ? (int)(found - digits) % 16 : -1;
+}
+
+/* Decodes what mu_job_request_bytes() makes. Null: 'value' is neither form, or has a NUL. */
+static const char *
+bytes_read(struct mu_arena *arena, const json_t *value)
+{
+    const char *hex = json_string_value(json_object_get(value, "hex"));
+    char *bytes;
+
+    if (json_is_string(value)) {
+        return mu_arena_strdup(arena, json_string_value(value));
+    }
+    if (!hex || json_object_size(value) != 1) {
+        return NULL;
+    }
+    bytes = mu_arena_new(arena, char, strlen(hex) / 2 + 1);
+    for (size_t i = 0; hex[2 * i]; i++) {
+        int high = nibble_of(hex[2 * i]);
+        int low = nibble_of(hex[2 * i + 1]);
+
+        if (high < 0 || low < 0 || high + low == 0) {
+            return NULL;
+        }
+        bytes[i] = (char)(high * 16 + low);
+    }
+    return bytes;
+}
+
+json_t *
+mu_job_request_bytes(const char *bytes, struct mu_arena *scratch)
+{
+    json_t *text = json_string(bytes);
+    struct mu_text_buffer hex;
+
+    if (text) {
+        return text;
+    }
+    mu_text_buffer_init(&hex, scratch);
+    for (const char *at = bytes; *at; at++) {
+        mu_text_buffer_add(&hex, "%02x", (unsigned char)*at);
+    }
+    return json_pack("{s:s}", "hex", hex.data);
+}
+
+/* As form_text(), for what need not be UTF-8. */
+static const char *
+form_bytes(struct form *form, const char *name)
+{
+    const char *bytes =
+        form_has(form, name) ? bytes_read(form->arena, json_object_get(form->json, name)) : "";
+
+    if (!bytes) {
+        form_refuse(form, "invalid value for job field \"%s\": expected a string", name);
+    }
+    return bytes ? bytes : "";
+}
+
 static int64_t
 form_number(struct form *form, const char *name, int64_t min, int64_t max)
 {
@@ -87,29 +177,78 @@ form_flag(struct form *form, const char *name)
 static void
 form_command(struct form *form, struct mu_job_spec *spec)
 {
-    const json_t *words = json_object_get(form->json, "command");
+    const json_t *words = form_container(form, "command", JSON_ARRAY);
     size_t count = json_array_size(words);
 
-    spec->words = mu_arena_new(form->arena, const char *, count + 1);
+    spec->words = mu_arena_new(form->arena, const char *, count + 2);
     for (size_t i = 0; i < count; i++) {
-        const char *word = json_string_value(json_array_get(words, i));
+        const char *word = bytes_read(form->arena, json_array_get(words, i));
 
         if (!word) {
             form_refuse(form, "invalid value for job field \"command\": "
                               "expected an array of strings");
             return;
         }
-        spec->words[spec->words_count++] = mu_arena_strdup(form->arena, word);
+        spec->words[spec->words_count++] = word;
     }
-    if (count == 0 || !spec->words[0][0]) {
-        form_refuse(form, "the job has no command");
+    if (count == 0 && spec->script[0]) {
+        spec->words[spec->words_count++] = "script";
+    } else if (count == 0 || !spec->words[0][0]) {
+        form_refuse(form, "the job has no command; specify a program and its arguments");
+    }
+}
+
+static void
+form_script(struct form *form, struct mu_job_spec *spec)
+{
+    static const char mark[] = "\xef\xbb\xbf";
+    const char *script = form_bytes(form, "script");
+
+    /* The kernel would not see the "#!" behind a byte order mark. */
+    spec->script = strncmp(script, mark, strlen(mark)) == 0 ? script + strlen(mark) : script;
+    if (strlen(spec->script) > MU_JOB_SCRIPT_SIZE_MAX) {
+        form_refuse(form,
+                    "the script is larger than %d KiB; install it on the nodes and submit its "
+                    "path as the command",
+                    MU_JOB_SCRIPT_SIZE_MAX >> 10);
+    } else if (strstr(spec->script, "\r\n") ||
+               (strchr(spec->script, '\r') && !strchr(spec->script, '\n'))) {
+        form_refuse(form, "the script has line endings with a carriage return, which a shell "
+                          "takes for part of the command; convert them with dos2unix");
+    } else if (form_has(form, "script") && !spec->script[strspn(spec->script, " \t\n")]) {
+        form_refuse(form, "the script is empty; check the file, or the command that prints it");
+    }
+}
+
+static void
+form_paths(struct form *form, struct mu_job_spec *spec)
+{
+    const char *unknown = NULL;
+
+    spec->folder = form_bytes(form, "folder");
+    spec->output = form_bytes(form, "output");
+    spec->is_output_pattern = form_flag(form, "output_pattern") &&
+                              mu_job_output_placeholders(spec->output, &unknown) > 0;
+    if (spec->folder[0] && spec->folder[0] != '/') {
+        form_refuse(form, "invalid value for job field \"folder\": expected an absolute path");
+    }
+    if (spec->output[0] && spec->output[strlen(spec->output) - 1] == '/') {
+        form_refuse(form, "the output of a job must be a file, not a directory; append a name "
+                          "such as %%j.%%a.log");
+    }
+    if (unknown) {
+        form_refuse(form,
+                    "unknown placeholder \"%s\" in the name of the output file; expected %%j (job "
+                    "ID), %%a (task), %%x (job name), %%N (node) or %%%%",
+                    mu_text_clean(form->arena, mu_text_make(form->arena, "%.2s", unknown),
+                                  MU_TEXT_LINE));
     }
 }
 
 static void
 form_environment(struct form *form, struct mu_job_spec *spec)
 {
-    json_t *environment = json_object_get(form->json, "environment");
+    json_t *environment = form_container(form, "environment", JSON_OBJECT);
     size_t count = json_object_size(environment);
     const char *name;
     json_t *value;
@@ -117,7 +256,9 @@ form_environment(struct form *form, struct mu_job_spec *spec)
     spec->environment = mu_arena_new(form->arena, struct mu_pair, count + 1);
     json_object_foreach(environment, name, value)
     {
-        if (!json_is_string(value) || !name[0] || strchr(name, '=')) {
+        const char *bytes = bytes_read(form->arena, value);
+
+        if (!bytes || !name[0] || strchr(name, '=')) {
             form_refuse(form,
                         "invalid environment variable \"%.64s\": "
                         "expected a name without \"=\" and a string value",
@@ -125,15 +266,14 @@ form_environment(struct form *form, struct mu_job_spec *spec)
             return;
         }
         spec->environment[spec->environment_count++] =
-            (struct mu_pair){mu_arena_strdup(form->arena, name),
-                             mu_arena_strdup(form->arena, json_string_value(value))};
+            (struct mu_pair){mu_arena_strdup(form->arena, name), bytes};
     }
 }
 
 static void
 form_needs(struct form *form, struct mu_job *job)
 {
-    json_t *needs = json_object_get(form->json, "needs");
+    json_t *needs = form_container(form, "needs", JSON_OBJECT);
     const char *name;
     json_t *value;
 
@@ -148,6 +288,11 @@ form_needs(struct form *form, struct mu_job *job)
                         name);
             return;
         }
+        if (strlen(name) >= MU_NAME_SIZE_MAX) {
+            form_refuse(form, "the name of job requirement \"%.64s\" is too long; the limit is "
+                        "%d characters", name, MU_NAME_SIZE_MAX - 1);
+            return;
+        }
         if (job->needs_count == MU_JOB_NEEDS_MAX) {
             form_refuse(form, "a job can have at most %d capacity requirements",
                         MU_JOB_NEEDS_MAX);
@@ -159,24 +304,36 @@ form_needs(struct form *form, struct mu_job *job)
 }
 
 static void
-form_after(struct form *form, struct mu_job *job)
+form_after(struct form *form, const char *name, enum mu_job_after kind, struct mu_job *job)
 {
-    const json_t *after = json_object_get(form->json, "after");
+    const json_t *after = form_container(form, name, JSON_ARRAY);
 
-    if (json_array_size(after) > MU_JOB_AFTER_MAX) {
-        form_refuse(form, "a job can depend on at most %d other jobs",
+    if (job->after_count + json_array_size(after) > MU_JOB_AFTER_MAX) {
+        form_refuse(form,
+                    "a job can depend on at most %d other jobs; submit them as one job array, "
+                    "or collect them in a job that runs \"true\"",
                     MU_JOB_AFTER_MAX);
         return;
     }
     for (size_t i = 0; i < json_array_size(after); i++) {
-        const json_t *id = json_array_get(after, i);
+        json_int_t id = json_integer_value(json_array_get(after, i));
 
-        if (!json_is_integer(id) || json_integer_value(id) < 1) {
-            form_refuse(form, "invalid value for job field \"after\": expected "
-                              "an array of job IDs");
+        if (id < 1) {
+            form_refuse(form, "invalid value for job field \"%s\": expected an array of job IDs",
+                        name);
             return;
         }
-        job->after[job->after_count++] = (uint64_t)json_integer_value(id);
+        for (uint32_t k = 0; k < job->after_count; k++) {
+            if (job->after[k] == (uint64_t)id && job->after_kinds[k] != kind) {
+                form_refuse(form,
+                            "the job depends on different outcomes of job %" PRId64 "; to run "
+                            "after success or failure, use only --after-any",
+                            (int64_t)id);
+            }
+        }
+        job->after_kinds[job->after_count] = kind;
+        job->after[job->after_count++] = (uint64_t)id;
+        job->has_options |= kind != MU_JOB_AFTER_SUCCESS;
     }
 }
 
@@ -189,7 +346,8 @@ form_check_names(struct form *form)
         "environment", "needs",      "queue",       "node",     "resource", "priority",
         "parts",    "at_once",       "retries",     "limit_ms", "after",   "held",
         "once",     "not_before_ms", "begin_by_ms", "series",   "due_ms",
-        "left_out"};
+        "left_out", "first_index",   "index_step",  "after_failure", "after_any",
+        "retry_delay_ms", "script",  "output_pattern", "next_due_ms", "calendar", "manual"};
     const char *name;
     json_t *value;
 
@@ -219,6 +377,10 @@ form_user(struct form *form, const struct mu_api_credentials *credentials,
 
     job->user = mu_arena_strdup(form->arena, credentials->user);
     spec->uid = credentials->uid;
+    if (!user[0] && form_has(form, "uid") &&
+        form_number(form, "uid", 0, UINT32_MAX) != credentials->uid) {
+        form_refuse(form, "missing job field \"user\": expected the name that belongs to \"uid\"");
+    }
     if (!user[0] || strcmp(user, job->user) == 0) {
         return;
     }
@@ -238,55 +400,170 @@ form_user(struct form *form, const struct mu_api_credentials *credentials,
     }
 }
 
-static int
-submission_read(struct form *form, const struct mu_api_credentials *credentials,
-                struct mu_job *job)
+static void
+form_tasks(struct form *form, struct mu_job *job)
 {
-    struct mu_job_spec spec = {0};
-    struct mu_writer writer;
-    struct mu_archive archive = {.writer = &writer};
+    uint32_t first = (uint32_t)form_number(form, "first_index", 0, MU_JOB_INDEX_MAX);
+    uint32_t step = (uint32_t)form_number(form, "index_step", 1, MU_JOB_INDEX_MAX);
 
-    form_check_names(form);
-    form_user(form, credentials, job, &spec);
-    form_command(form, &spec);
-    form_environment(form, &spec);
-    form_needs(form, job);
-    form_after(form, job);
-    spec.folder = form_text(form, "folder");
-    spec.output = form_text(form, "output");
-    job->name = form_text(form, "name");
-    job->queue = form_text(form, "queue");
-    job->node = form_text(form, "node");
-    job->resource = form_text(form, "resource");
-    job->series = form_text(form, "series");
-    job->priority = (int32_t)form_number(form, "priority", INT32_MIN, INT32_MAX);
     job->parts = (uint32_t)form_number(form, "parts", 1, MU_JOB_PARTS_MAX);
     job->parts = job->parts ? job->parts : 1;
     job->at_once = (uint32_t)form_number(form, "at_once", 0, MU_JOB_PARTS_MAX);
-    job->retries = (uint32_t)form_number(form, "retries", 0, 1000);
+    job->retries = (uint32_t)form_number(form, "retries", 0, MU_JOB_RETRIES_MAX);
+    job->retry_delay_ms = form_number(form, "retry_delay_ms", 0, RETRY_DELAY_MS_MAX);
+    first = form_has(form, "first_index") ? first : 1;
+    if (first != 1 || step > 1) {
+        job->first_index = first;
+        job->index_step = step > 0 ? step : 1;
+    }
+    job->has_options |= job->index_step != 0 || job->retry_delay_ms != 0;
+}
+
+static void
+form_start(struct form *form, const struct mu_api_credentials *credentials, struct mu_job *job)
+{
+    job->queue = form_text(form, "queue");
+    job->node = form_text(form, "node");
+    job->resource = form_text(form, "resource");
+    job->priority =
+        (int32_t)form_number(form, "priority", -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX);
     job->limit_ms = form_number(form, "limit_ms", 0, INT64_MAX);
-    job->not_before_ms = form_number(form, "not_before_ms", 0, INT64_MAX);
-    job->begin_by_ms = form_number(form, "begin_by_ms", 0, INT64_MAX);
-    job->due_ms = form_number(form, "due_ms", 0, INT64_MAX);
-    job->parts = form_flag(form, "left_out") ? 0 : job->parts;
+    job->limit_ms = job->limit_ms < WALL_MS_MAX ? job->limit_ms : 0; /* It is never reached. */
+    job->not_before_ms = form_number(form, "not_before_ms", 0, WALL_MS_MAX);
+    job->begin_by_ms = form_number(form, "begin_by_ms", 0, WALL_MS_MAX);
     job->is_held = form_flag(form, "held");
     job->is_once = form_flag(form, "once");
+    if (job->priority > 0 && credentials->uid != 0) {
+        form_refuse(form,
+                    "permission denied: only root can give a job a priority above 0; to order "
+                    "your own jobs, give the others a priority from -1 to -%d",
+                    MU_JOB_PRIORITY_MAX);
+    }
+    if (job->begin_by_ms != 0 && job->begin_by_ms <= job->not_before_ms) {
+        form_refuse(form, "the job could never start: its deadline (--begin-by) is not after "
+                          "its earliest start (--at); specify both with a date");
+    }
+}
+
+static void
+form_series(struct form *form, const struct mu_api_credentials *credentials,
+            struct mu_job_entry *entry)
+{
+    struct mu_job *job = &entry->job;
+
+    job->series = form_text(form, "series");
+    job->due_ms = form_number(form, "due_ms", 0, INT64_MAX);
+    job->parts = form_flag(form, "left_out") ? 0 : job->parts;
+    job->is_manual = form_flag(form, "manual");
+    job->has_options |= job->is_manual;
+    entry->next_due_ms = form_number(form, "next_due_ms", 0, INT64_MAX);
+    entry->calendar = form_text(form, "calendar");
     if (job->series[0] && credentials->uid != 0) {
         form_refuse(form, "permission denied: only root can submit jobs on "
                           "behalf of a job schedule");
     }
+    if (!job->series[0] &&
+        (job->parts == 0 || job->is_manual || entry->next_due_ms != 0 || entry->calendar[0])) {
+        form_refuse(form, "missing job field \"series\": the fields left_out, manual, "
+                          "next_due_ms and calendar describe a schedule");
+    }
+    if (strlen(entry->calendar) >= MU_JOB_CALENDAR_SIZE_MAX) {
+        form_refuse(form, "invalid value for job field \"calendar\": expected at most %d bytes",
+                    MU_JOB_CALENDAR_SIZE_MAX - 1);
+    }
+}
+
+/* The last component of the command, as UTF-8 of an acceptable length. */
+static const char *
+name_derive(struct mu_arena *arena, const char *command)
+{
+    const char *slash = strrchr(command, '/');
+    const char *name = mu_text_clean(arena, slash && slash[1] ? slash + 1 : command, MU_TEXT_LINE);
+
+    if (strlen(name) < MU_NAME_SIZE_MAX) {
+        return name;
+    }
+    return mu_text_clean(arena, mu_arena_strndup(arena, name, DERIVED_NAME_LENGTH), MU_TEXT_LINE);
+}
+
+static struct mu_span
+spec_encode(struct mu_arena *arena, struct mu_job_spec spec)
+{
+    struct mu_writer writer;
+    struct mu_archive archive = {.writer = &writer};
+
+    mu_writer_init(&writer, arena);
+    mu_job_spec_visit(&archive, &spec);
+    return mu_writer_get(&writer);
+}
+
+/* The limit of the command holds whatever the size of the script. */
+static int
+command_check(struct form *form, const struct mu_job *job, struct mu_job_spec spec)
+{
+    struct mu_job plain = *job;
+
+    spec.script = "";
+    spec.is_output_pattern = false;
+    plain.spec = spec_encode(form->arena, spec);
+    plain.has_options = false;
+    return mu_job_check(&plain, form->err);
+}
+
+static int
+submission_read(struct form *form, const struct mu_api_credentials *credentials,
+                struct mu_job_entry *entry)
+{
+    struct mu_job *job = &entry->job;
+    struct mu_job_spec spec = {0};
+
+    form_check_names(form);
+    form_user(form, credentials, job, &spec);
+    form_script(form, &spec);
+    form_command(form, &spec);
+    form_environment(form, &spec);
+    form_paths(form, &spec);
+    form_needs(form, job);
+    form_after(form, "after", MU_JOB_AFTER_SUCCESS, job);
+    form_after(form, "after_failure", MU_JOB_AFTER_FAILURE, job);
+    form_after(form, "after_any", MU_JOB_AFTER_ANY, job);
+    form_tasks(form, job);
+    form_start(form, credentials, job);
+    form_series(form, credentials, entry);
+    job->name = form_text(form, "name");
     if (form->rc < 0) {
         return form->rc;
     }
-    if (!job->name[0]) {
-        const char *slash = strrchr(spec.words[0], '/');
+    job->name = job->name[0] ? job->name : name_derive(form->arena, spec.words[0]);
+    job->spec = spec_encode(form->arena, spec);
+    job->has_options |= spec.script[0] || spec.is_output_pattern;
+    entry->has_options = job->has_options;
+    return command_check(form, job, spec);
+}
 
-        job->name = slash && slash[1] ? slash + 1 : spec.words[0];
+static int
+tasks_read(const json_t *request, struct mu_arena *arena, struct mu_job_entry *entry,
+           struct mu_errbuf *err)
+{
+    const char *tasks = json_string_value(json_object_get(request, "tasks"));
+
+    if (!tasks) {
+        return 0;
     }
-    mu_writer_init(&writer, form->arena);
-    mu_job_spec_visit(&archive, &spec);
-    job->spec = mu_writer_get(&writer);
-    return mu_job_check(job, form->err);
+    if (entry->word != MU_JOB_CANCEL && entry->word != MU_JOB_RETRY) {
+        mu_errbuf_set(err, "single tasks cannot be held or released; specify the whole job");
+        return -EINVAL;
+    }
+    entry->has_options = true;
+    entry->spans_count = mu_job_task_list_read(tasks, arena, &entry->spans);
+    if (entry->spans_count == 0) {
+        mu_errbuf_set(err,
+                      "invalid value for field \"tasks\": expected up to %d indexes or ranges, "
+                      "such as \"7\" or \"0-99:2,150\"",
+                      MU_JOB_SPANS_MAX);
+        return -EINVAL;
+    }
+    return 0;
 }
 
 static int
@@ -324,28 +601,9 @@ mu_job_request_read(const json_t *request, const struct mu_api_credentials *cred
 
     *ret_entry = (struct mu_job_entry){
         .type = MU_JOB_ENTRY_SUBMIT, .user = "", .text = ""};
-    return form.json ? submission_read(&form, credentials, &ret_entry->job)
-                     : word_read(request, credentials, ret_entry, err);
-}
-
-int
-mu_job_request_check_count(const struct mu_jobs *jobs,
-                           const struct mu_api_credentials *credentials,
-                           struct mu_errbuf *err)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
-        count += jobs->jobs[i].ended_ms == 0 &&
-                 strcmp(jobs->jobs[i].user, credentials->user) == 0;
+    if (form.json) {
+        return submission_read(&form, credentials, ret_entry);
     }
-    if (credentials->uid == 0 || count < OWN_JOBS_MAX) {
-        return 0;
-    }
-    mu_errbuf_set(err,
-                  "user \"%s\" has reached the limit of %d unfinished "
-                  "jobs; wait for some to finish, or submit a job array "
-                  "with \"muster job submit --array 1-N\"",
-                  credentials->user, OWN_JOBS_MAX);
-    return -EDQUOT;
+    form.rc = word_read(request, credentials, ret_entry, err);
+    return form.rc < 0 ? form.rc : tasks_read(request, arena, ret_entry, err);
 }

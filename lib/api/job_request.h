@@ -14,6 +14,8 @@
 #include "base/errbuf.h"
 #include "job/job.h"
 
+struct mu_state;
+
 /* Turns 'request', a submission or a word about a job as in muster-api(7), into an entry
  * on 'arena'. 0 or negative errno with a sentence. */
 MU_NODISCARD int mu_job_request_read(const json_t *request,
@@ -22,9 +24,16 @@ MU_NODISCARD int mu_job_request_read(const json_t *request,
                                      struct mu_job_entry *ret_entry,
                                      struct mu_errbuf *err);
 
-/* One user may not fill the table for all. 0 or -EDQUOT with a sentence. */
-MU_NODISCARD int mu_job_request_check_count(const struct mu_jobs *jobs,
-                                            const struct mu_api_credentials *credentials,
-                                            struct mu_errbuf *err);
+/* Returns a new JSON value for an argument, path, script or value of a variable: a string,
+ * or {"hex": DIGITS} if 'bytes' is not UTF-8. */
+json_t *mu_job_request_bytes(const char *bytes, struct mu_arena *scratch);
+
+/* Checks such an entry against the cluster (job_admit.c): its feature level, its queues and
+ * the limits of the user. Adds the options that the level allows. 0 or negative errno with a
+ * sentence. */
+MU_NODISCARD int mu_job_request_admit(const struct mu_state *state,
+                                      const struct mu_api_credentials *credentials,
+                                      struct mu_arena *scratch, struct mu_job_entry *entry,
+                                      struct mu_errbuf *err);
 
 #endif /* MU_API_JOB_REQUEST_H */

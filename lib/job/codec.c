@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How jobs are written and read back. What is read may be anything: it is taken only
- * when all that job.h promises of a table holds. */
+ * when all that job.h promises of a table holds.
+ *
+ * A record without options has the bytes of release 0.2. One with options says so by a
+ * value that 0.2 never writes, and cannot read. */
 
 #include "base/limits.h"
 #include "base/panic.h"
@@ -40,6 +43,31 @@ visit_ranges(struct mu_archive *archive, struct mu_job_ranges *ranges)
                     visit_range);
 }
 
+static void
+visit_submitted_options(struct mu_archive *archive, struct mu_job *job)
+{
+    for (uint32_t i = 0; i < job->after_count; i++) {
+        job->after_kinds[i] = (enum mu_job_after)mu_archive_enum(archive, job->after_kinds[i],
+                                                                 MU_JOB_AFTER_ANY + 1);
+    }
+    mu_archive_u32(archive, &job->first_index);
+    mu_archive_u32(archive, &job->index_step);
+    mu_archive_i64(archive, &job->retry_delay_ms);
+    mu_archive_bool(archive, &job->is_manual);
+}
+
+/* The lowest bit is the boolean 'is_once' of release 0.2. */
+static void
+visit_flags(struct mu_archive *archive, struct mu_job *job)
+{
+    enum { ONCE = 1, OPTIONS = 2 };
+    unsigned flags = (job->is_once ? ONCE : 0U) | (job->has_options ? OPTIONS : 0U);
+
+    flags = mu_archive_enum(archive, flags, (ONCE | OPTIONS) + 1);
+    job->is_once = (flags & ONCE) != 0;
+    job->has_options = (flags & OPTIONS) != 0;
+}
+
 /* What a submission says. */
 static void
 visit_submission(struct mu_archive *archive, struct mu_job *job)
@@ -71,15 +99,40 @@ visit_submission(struct mu_archive *archive, struct mu_job *job)
         mu_archive_u64(archive, &job->after[i]);
     }
     mu_archive_bool(archive, &job->is_held);
-    mu_archive_bool(archive, &job->is_once);
+    visit_flags(archive, job);
     visit_text(archive, &job->series);
     mu_archive_i64(archive, &job->due_ms);
+    if (job->has_options) {
+        visit_submitted_options(archive, job);
+    }
 }
 
 static void
 visit_node(struct mu_archive *archive, uint32_t *node_id)
 {
     mu_archive_u32(archive, node_id);
+}
+
+static void
+visit_outcome(struct mu_archive *archive, enum mu_job_outcome *outcome)
+{
+    *outcome =
+        (enum mu_job_outcome)mu_archive_enum(archive, *outcome, MU_JOB_OUTCOME_CANCELLED + 1);
+}
+
+static void
+visit_row_options(struct mu_archive *archive, struct mu_job *job)
+{
+    mu_archive_bool(archive, &job->is_cpu_declared);
+    mu_archive_bool(archive, &job->has_expired);
+    mu_archive_u64(archive, &job->unmet);
+    for (uint32_t i = 0; i < job->again.count; i++) {
+        mu_archive_i64(archive, &job->again.items[i].ready_ms);
+        mu_archive_bool(archive, &job->again.items[i].is_fresh);
+    }
+    for (uint32_t i = 0; i < job->failed.count; i++) {
+        visit_outcome(archive, &job->failed.items[i].outcome);
+    }
 }
 
 static void
@@ -99,6 +152,9 @@ visit_job(struct mu_archive *archive, struct mu_job *job)
     mu_archive_u32(archive, &job->counts.cancelled);
     mu_archive_u32(archive, &job->running);
     mu_archive_i64(archive, &job->ended_ms);
+    if (job->has_options) {
+        visit_row_options(archive, job);
+    }
 }
 
 static void
@@ -132,12 +188,31 @@ visit_end(struct mu_archive *archive, struct mu_job_end *end)
     visit_text(archive, &end->text);
 }
 
+/* A series with options has an empty name in front of its own. Release 0.2 cannot read a
+ * table with such a series, because its bytes no longer add up. */
 static void
 visit_series(struct mu_archive *archive, struct mu_job_series *series)
 {
+    const char *first;
+
+    series->calendar = series->calendar ? series->calendar : "";
+    first = series->next_due_ms != 0 || *series->calendar || series->last_job != 0 ? ""
+                                                                                   : series->name;
+    visit_text(archive, &first);
+    if (*first) {
+        series->name = first;
+        mu_archive_i64(archive, &series->newest_due_ms);
+        return;
+    }
     visit_text(archive, &series->name);
     mu_archive_i64(archive, &series->newest_due_ms);
-    series->calendar = series->calendar ? series->calendar : "";
+    mu_archive_i64(archive, &series->next_due_ms);
+    visit_text(archive, &series->calendar);
+    mu_archive_u64(archive, &series->last_job);
+    visit_outcome(archive, &series->last_outcome);
+    mu_archive_i32(archive, &series->last_status);
+    mu_archive_i64(archive, &series->last_ended_ms);
+    mu_archive_i64(archive, &series->last_success_ms);
 }
 
 static bool
@@ -157,6 +232,20 @@ ranges_are_sound(const struct mu_job_ranges *ranges, uint32_t next)
     return true;
 }
 
+/* A retry subtracts the outcomes of ranges from the counts. */
+static bool
+outcomes_are_sound(const struct mu_job *job)
+{
+    uint64_t sums[MU_JOB_OUTCOME_CANCELLED + 1] = {0};
+
+    for (uint32_t i = 0; i < job->failed.count; i++) {
+        sums[job->failed.items[i].outcome] += job->failed.items[i].count;
+    }
+    return sums[MU_JOB_OUTCOME_OK] == 0 && sums[MU_JOB_OUTCOME_FAILED] <= job->counts.failed &&
+           sums[MU_JOB_OUTCOME_LOST] <= job->counts.lost &&
+           sums[MU_JOB_OUTCOME_CANCELLED] <= job->counts.cancelled;
+}
+
 /* Each part is in one place, as far as numbers tell. */
 static bool
 job_is_sound(const struct mu_job *job)
@@ -170,7 +259,8 @@ job_is_sound(const struct mu_job *job)
            mu_job_ranges_size(&job->failed) == ended &&
            (uint64_t)job->next - 1 == ended + counts->ok + job->running +
                                           mu_job_ranges_size(&job->again) &&
-           job->needs_count <= MU_JOB_NEEDS_MAX &&
+           job->needs_count <= MU_JOB_NEEDS_MAX && job->retry_delay_ms >= 0 &&
+           outcomes_are_sound(job) &&
            (job->ended_ms == 0 || (job->running == 0 && mu_job_waiting(job) == 0));
 }
 
@@ -307,6 +397,44 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
     return mu_digest_join(digest, written_take(&writer));
 }
 
+static void
+visit_submit_entry(struct mu_archive *archive, struct mu_job_entry *entry)
+{
+    visit_submission(archive, &entry->job);
+    entry->has_options = entry->job.has_options;
+    if (entry->has_options) {
+        mu_archive_bool(archive, &entry->is_limited);
+        mu_archive_i64(archive, &entry->next_due_ms);
+        visit_text(archive, &entry->calendar);
+    }
+}
+
+static void
+visit_span(struct mu_archive *archive, struct mu_job_span *span)
+{
+    mu_archive_u32(archive, &span->first);
+    mu_archive_u32(archive, &span->last);
+    mu_archive_u32(archive, &span->step);
+}
+
+/* A word with options is written as if it were one of four more words. */
+static void
+visit_word(struct mu_archive *archive, struct mu_job_entry *entry)
+{
+    enum { WORDS = MU_JOB_RETRY + 1 };
+    unsigned value = entry->word + (entry->has_options ? WORDS : 0U);
+    uint32_t ignored;
+
+    value = mu_archive_enum(archive, value, 2 * WORDS);
+    entry->word = (enum mu_job_word)(value % WORDS);
+    entry->has_options = value >= WORDS;
+    if (entry->has_options) {
+        mu_archive_bool(archive, &entry->is_limited);
+        MU_ARCHIVE_ROWS(archive, entry->spans, entry->spans_count, ignored, visit_span);
+        (void)ignored; /* They never change. */
+    }
+}
+
 void
 mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
 {
@@ -316,13 +444,12 @@ mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
     mu_archive_u64(archive, &entry->request);
     mu_archive_i64(archive, &entry->wall_ms);
     if (entry->type == MU_JOB_ENTRY_SUBMIT) {
-        visit_submission(archive, &entry->job);
+        visit_submit_entry(archive, entry);
         return;
     }
     mu_archive_u64(archive, &entry->id);
     mu_archive_u32(archive, &entry->part);
-    entry->word = (enum mu_job_word)mu_archive_enum(archive, entry->word,
-                                                    MU_JOB_RETRY + 1);
+    visit_word(archive, entry);
     visit_text(archive, &entry->user);
     mu_archive_u64(archive, &entry->number);
     mu_archive_u32(archive, &entry->node_id);

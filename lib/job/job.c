@@ -1,27 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "job/job.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "base/digest.h"
-#include "base/limits.h"
-#include "base/panic.h"
 #include "base/rows.h"
 #include "base/text.h"
+#include "base/vec.h"
 #include "job/finish.h"
+#include "job/job_private.h"
 #include "job/range.h"
+#include "job/totals.h"
 
-/* What an entry works on. */
-struct work {
-    struct mu_jobs *jobs;
-    struct mu_arena *arena;
-    struct mu_arena *scratch;
-    const struct mu_job_entry *entry;
-    struct mu_job_finishes *finishes;
-};
-
-static const struct mu_job_answer done = {.text = ""};
+/* The time of an entry is that of the last TICK, and so up to this much too early. */
+enum { CLOCK_LAG_MS = 1000 };
 
 void
 mu_job_table_init(struct mu_jobs *jobs)
@@ -54,9 +46,8 @@ mu_job_table_find(const struct mu_jobs *jobs, uint64_t id)
                                                               : NULL;
 }
 
-/* The only way to a row that is there already and is to change. */
-static struct mu_job *
-job_change(const struct mu_jobs *jobs, uint64_t id)
+struct mu_job *
+mu_job_row_change(const struct mu_jobs *jobs, uint64_t id)
 {
     const struct mu_job *found = mu_job_table_find(jobs, id);
     struct mu_job *job = found ? &jobs->jobs[found - jobs->jobs] : NULL;
@@ -93,9 +84,8 @@ mu_job_table_find_run(const struct mu_jobs *jobs, uint64_t number)
     return run_get(jobs, number);
 }
 
-MU_PRINTF(3, 4)
-static struct mu_job_answer
-refuse(const struct work *work, int error, const char *format, ...)
+struct mu_job_answer
+mu_job_refuse(const struct mu_job_work *work, int error, const char *format, ...)
 {
     struct mu_job_answer answer = {.error = error};
     va_list args;
@@ -106,494 +96,176 @@ refuse(const struct work *work, int error, const char *format, ...)
     return answer;
 }
 
-static size_t
-job_size(const struct mu_job *job)
-{
-    size_t size = job->spec.size + strlen(job->name) + strlen(job->user) +
-                  strlen(job->queue) + strlen(job->node) + strlen(job->resource) +
-                  strlen(job->series);
-
-    for (uint32_t i = 0; i < job->needs_count; i++) {
-        size += strlen(job->needs[i].name) + sizeof(job->needs[i]);
-    }
-    return size;
-}
-
+/* Returns whether 'job' waited for the failure of a job that has succeeded. */
 static bool
-has_long_name(const struct mu_job *job)
+dependency_remove(struct mu_jobs *jobs, struct mu_job *job, struct mu_job *before)
 {
-    const char *const names[] = {job->name, job->user,     job->queue,
-                                 job->node, job->resource, job->series};
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strlen(names[i]) >= MU_NAME_SIZE_MAX) {
-            return true;
-        }
-    }
-    return false;
-}
-
-int
-mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
-{
-    if ((job->parts < 1 && !*job->series) || job->parts > MU_JOB_PARTS_MAX) {
-        mu_errbuf_set(err,
-                      "a job must have 1 to %d tasks, not %u; split it "
-                      "into several jobs",
-                      MU_JOB_PARTS_MAX, job->parts);
-        return -E2BIG;
-    }
-    if (job->spec.size > MU_JOB_SPEC_SIZE_MAX) {
-        mu_errbuf_set(err,
-                      "the command and its environment are too large (%zu "
-                      "bytes, limit %d); put them in a script",
-                      job->spec.size, MU_JOB_SPEC_SIZE_MAX);
-        return -E2BIG;
-    }
-    if (job->needs_count > MU_JOB_NEEDS_MAX || job->after_count > MU_JOB_AFTER_MAX ||
-        has_long_name(job)) {
-        mu_errbuf_set(err,
-                      "a job is limited to %d capacity requirements, %d "
-                      "dependencies, and names of %d characters",
-                      MU_JOB_NEEDS_MAX, MU_JOB_AFTER_MAX, MU_NAME_SIZE_MAX - 1);
-        return -E2BIG;
-    }
-    for (uint32_t i = 0; i < job->needs_count; i++) {
-        if (job->needs[i].amount < 0 || !*job->needs[i].name) {
-            mu_errbuf_set(err, "invalid capacity requirement: expected a name "
-                               "and a non-negative number, such as cpu=2");
-            return -EINVAL;
-        }
-    }
-    if (job->is_once && job->retries > 0) {
-        mu_errbuf_set(err, "a job that runs at most once cannot have retries; "
-                           "specify only one of the two");
-        return -EINVAL;
-    }
-    return 0;
-}
-
-/* What the job waits for that has succeeded already needs no waiting. */
-static struct mu_job_answer
-after_settle(const struct work *work, struct mu_job *job)
-{
+    bool is_ok = before->failed.count == 0;
+    bool is_unmet = false;
     uint32_t kept = 0;
 
-    for (uint32_t i = 0; i < job->after_count; i++) {
-        const struct mu_job *before = mu_job_table_find(work->jobs, job->after[i]);
+    for (uint32_t k = 0; k < job->after_count; k++) {
+        enum mu_job_after kind = job->after_kinds[k];
 
-        if (!before) {
-            return refuse(work, -ENOENT,
-                          "cannot depend on job %llu: job not found; run "
-                          "\"muster job list --all\" to list the jobs",
-                          (unsigned long long)job->after[i]);
-        }
-        if (before->ended_ms != 0 && before->failed.count > 0) {
-            return refuse(work, -EPROTO,
-                          "cannot depend on job %llu: it did not succeed; run "
-                          "\"muster job retry %llu\" first",
-                          (unsigned long long)before->id,
-                          (unsigned long long)before->id);
-        }
-        if (before->ended_ms == 0) {
-            job->after[kept++] = job->after[i];
+        /* A failed job can still succeed by a retry. */
+        if (job->after[k] != before->id || (kind == MU_JOB_AFTER_SUCCESS && !is_ok)) {
+            before->dependents += job->after[k] == before->id ? 1 : 0;
+            job->after_kinds[kept] = kind;
+            job->after[kept++] = job->after[k];
+        } else if (kind == MU_JOB_AFTER_FAILURE && is_ok) {
+            is_unmet = true;
         }
     }
-    job->after_count = kept;
-    return done;
+    if (kept < job->after_count) {
+        jobs->totals.waiting -= kept == 0 ? 1 : 0;
+        job->after_count = kept;
+        job->digest = (struct mu_digest){0};
+    }
+    return is_unmet;
 }
 
-/* Takes a row into the totals, or out of them. */
+static uint32_t
+dependency_count(const struct mu_job *job, uint64_t id)
+{
+    uint32_t count = 0;
+
+    for (uint32_t k = 0; k < job->after_count; k++) {
+        count += job->after[k] == id ? 1 : 0;
+    }
+    return count;
+}
+
+/* Rows of the table that have no tasks left, in the order in which they finish. */
+struct finishing {
+    MU_VEC(uint64_t) ids;
+};
+
+/* Dependents are younger, so the search starts behind the job and ends at the last one. */
 static void
-job_count(struct mu_job_totals *totals, const struct mu_job *job, int sign)
+dependents_update(const struct mu_job_work *work, struct mu_job *before,
+                  struct finishing *finishing)
 {
-    uint32_t one = (uint32_t)sign;
+    struct mu_jobs *jobs = work->jobs;
+    uint32_t left = before->dependents;
 
-    if (job->ended_ms == 0) {
-        totals->open += one;
-        totals->parts += (uint64_t)(int64_t)sign * job->parts;
-    } else {
-        totals->ended += one;
-    }
-    totals->waiting += job->after_count > 0 ? one : 0;
-    totals->size += (size_t)(ptrdiff_t)sign * job_size(job);
-}
+    before->dependents = 0;
+    for (struct mu_job *job = before + 1; left > 0 && job < jobs->jobs + jobs->jobs_count; job++) {
+        uint32_t count = dependency_count(job, before->id);
 
-static struct mu_job_source *
-source_find(const struct mu_job_totals *totals, uint64_t incarnation)
-{
-    for (uint32_t i = 0; i < totals->sources_count; i++) {
-        if (totals->sources[i].incarnation == incarnation) {
-            return &totals->sources[i];
+        left -= count < left ? count : left;
+        if (count > 0 && dependency_remove(jobs, job, before) && job->ended_ms == 0) {
+            job->unmet = before->id;
+            mu_job_waiting_end(work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
+            *mu_vec_add(work->scratch, &finishing->ids) = job->id;
         }
-    }
-    return NULL;
-}
-
-static void
-source_note(struct mu_job_totals *totals, struct mu_arena *arena,
-            const struct mu_job *job)
-{
-    struct mu_job_source *source = source_find(totals, job->incarnation);
-
-    if (!source) {
-        MU_ROWS_ROOM(arena, totals->sources, totals->sources_count,
-                     totals->sources_capacity);
-        source = &totals->sources[totals->sources_count++];
-        *source = (struct mu_job_source){job->incarnation, 0};
-    }
-    if (job->request > source->request) {
-        source->request = job->request;
     }
 }
 
 void
-mu_job_table_count(struct mu_jobs *jobs, struct mu_arena *arena)
+mu_job_settle(const struct mu_job_work *work, struct mu_job *job)
 {
-    jobs->totals = (struct mu_job_totals){0};
-    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
-        job_count(&jobs->totals, &jobs->jobs[i], 1);
-        source_note(&jobs->totals, arena, &jobs->jobs[i]);
-    }
-}
+    struct finishing finishing = {0};
 
-static struct mu_job_answer
-room_check(const struct work *work, const struct mu_job *job)
-{
-    const struct mu_job_totals *totals = &work->jobs->totals;
-
-    if (totals->open >= MU_JOBS_COUNT_MAX ||
-        totals->parts + job->parts > MU_JOBS_PARTS_MAX ||
-        totals->size + job_size(job) > MU_JOBS_SIZE_MAX) {
-        return refuse(
-            work, -ENOSPC,
-            "the job table is full (%u jobs pending or running); "
-            "wait for some to finish, or submit a job array (--array)",
-            totals->open);
-    }
-    return done;
-}
-
-/* Returns where the schedule called 'name' is, or belongs. */
-static uint32_t
-series_at(const struct mu_jobs *jobs, const char *name, bool *ret_is_there)
-{
-    uint32_t at = 0;
-
-    while (at < jobs->series_count && strcmp(jobs->series[at].name, name) < 0) {
-        at++;
-    }
-    *ret_is_there =
-        at < jobs->series_count && strcmp(jobs->series[at].name, name) == 0;
-    return at;
-}
-
-const struct mu_job_series *
-mu_job_table_find_series(const struct mu_jobs *jobs, const char *name)
-{
-    bool is_there;
-    uint32_t at = series_at(jobs, name, &is_there);
-
-    return is_there ? &jobs->series[at] : NULL;
-}
-
-static struct mu_job_series *
-series_put(const struct work *work, const char *name)
-{
-    struct mu_jobs *jobs = work->jobs;
-    bool is_there;
-    uint32_t at = series_at(jobs, name, &is_there);
-
-    if (is_there) {
-        return &jobs->series[at];
-    }
-    if (jobs->series_count >= MU_JOB_SERIES_MAX) {
-        return NULL;
-    }
-    MU_ROWS_ROOM(work->arena, jobs->series, jobs->series_count, jobs->series_capacity);
-    memmove(&jobs->series[at + 1], &jobs->series[at],
-            (jobs->series_count - at) * sizeof(*jobs->series));
-    jobs->series_count++;
-    jobs->series[at] =
-        (struct mu_job_series){.name = mu_arena_strdup(work->arena, name),
-                               .newest_due_ms = INT64_MIN,
-                               .calendar = ""};
-    return &jobs->series[at];
-}
-
-/* The job that an earlier copy of the same submission has made. */
-static const struct mu_job *
-twin_find(const struct mu_jobs *jobs, const struct mu_job *job)
-{
-    const struct mu_job_source *source = source_find(&jobs->totals, job->incarnation);
-
-    /* Mostly it is plain that there is none. */
-    if ((!source || job->request == 0 || job->request > source->request) &&
-        !*job->series) {
-        return NULL;
-    }
-    for (uint32_t i = jobs->jobs_count; i-- > 0;) {
-        const struct mu_job *other = &jobs->jobs[i];
-
-        if ((job->request != 0 && other->request == job->request &&
-             other->incarnation == job->incarnation) ||
-            (*job->series && other->due_ms == job->due_ms &&
-             strcmp(other->series, job->series) == 0)) {
-            return other;
-        }
-    }
-    return NULL;
-}
-
-/* Copies what a submission says into the table's memory, and begins the count. */
-static void
-job_adopt(const struct work *work, struct mu_job *job)
-{
-    static const struct mu_job_need processor = {"cpu", 1};
-    struct mu_arena *arena = work->arena;
-    const struct mu_job_need *needs = job->needs;
-
-    job->name = mu_arena_strdup(arena, job->name);
-    job->user = mu_arena_strdup(arena, job->user);
-    job->queue = mu_arena_strdup(arena, job->queue);
-    job->node = mu_arena_strdup(arena, job->node);
-    job->resource = mu_arena_strdup(arena, job->resource);
-    job->series = mu_arena_strdup(arena, job->series);
-    job->spec.data = mu_arena_copy(arena, job->spec.data, job->spec.size);
-    if (job->needs_count == 0) {
-        needs = &processor;
-        job->needs_count = 1;
-    }
-    job->needs = mu_arena_new(arena, struct mu_job_need, job->needs_count);
-    for (uint32_t i = 0; i < job->needs_count; i++) {
-        job->needs[i] = (struct mu_job_need){mu_arena_strdup(arena, needs[i].name),
-                                             needs[i].amount};
-    }
-    job->next = 1;
-    job->again = (struct mu_job_ranges){0};
-    job->failed = (struct mu_job_ranges){0};
-    job->refused = NULL;
-    job->refused_count = 0;
-    job->refused_capacity = 0;
-    job->counts = (struct mu_job_counts){0};
-    job->running = 0;
-    job->ended_ms = 0;
-    job->digest = (struct mu_digest){0};
-}
-
-static struct mu_job_answer
-submit_apply(const struct work *work)
-{
-    struct mu_jobs *jobs = work->jobs;
-    struct mu_job job = work->entry->job;
-    const struct mu_job *twin;
-    struct mu_job_series *series = NULL;
-    struct mu_job_answer answer;
-    struct mu_errbuf err;
-    int r = mu_job_check(&job, &err);
-
-    if (r < 0) {
-        return refuse(work, r, "%s", err.text);
-    }
-    job.incarnation = work->entry->incarnation;
-    job.request = work->entry->request;
-    job.submitted_ms = work->entry->wall_ms;
-    twin = twin_find(jobs, &job);
-    if (twin) {
-        return (struct mu_job_answer){.id = twin->id, .text = ""};
-    }
-    answer = after_settle(work, &job);
-    if (answer.error == 0) {
-        answer = room_check(work, &job);
-    }
-    if (answer.error != 0) {
-        return answer;
-    }
-    if (*job.series) {
-        series = series_put(work, job.series);
-        if (!series) {
-            return refuse(work, -ENOSPC,
-                          "the limit of %d schedules has been "
-                          "reached; remove a schedule first",
-                          MU_JOB_SERIES_MAX);
-        }
-        if (series->newest_due_ms >= job.due_ms) {
-            return done; /* It has been, and is not known any more. */
-        }
-        series->newest_due_ms = job.due_ms;
-    }
-    if (job.parts == 0) {
-        return done; /* That due time is left out. */
-    }
-    job_adopt(work, &job);
-    job.id = jobs->next_job++;
-    MU_ROWS_ROOM(work->arena, jobs->jobs, jobs->jobs_count, jobs->jobs_capacity);
-    jobs->jobs[jobs->jobs_count++] = job;
-    job_count(&jobs->totals, &job, 1);
-    source_note(&jobs->totals, work->arena, &job);
-    return (struct mu_job_answer){.id = job.id, .text = ""};
-}
-
-/* The oldest of those that have ended are forgotten, many at a time: each time all
- * others move. */
-static void
-ended_forget(struct mu_jobs *jobs)
-{
-    uint32_t kept = 0;
-
-    if (jobs->totals.ended <= MU_JOBS_ENDED_MAX + MU_JOBS_ENDED_MAX / 8) {
-        return;
-    }
-    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
-        if (jobs->jobs[i].ended_ms != 0 && jobs->totals.ended > MU_JOBS_ENDED_MAX) {
-            job_count(&jobs->totals, &jobs->jobs[i], -1);
-        } else {
-            jobs->jobs[kept++] = jobs->jobs[i];
-        }
-    }
-    jobs->jobs_count = kept;
-}
-
-/* Others have waited for its success. */
-static void
-after_release(struct mu_jobs *jobs, uint64_t id)
-{
-    for (uint32_t i = 0; jobs->totals.waiting > 0 && i < jobs->jobs_count; i++) {
-        struct mu_job *job = &jobs->jobs[i];
-        uint32_t kept = 0;
-
-        for (uint32_t k = 0; k < job->after_count; k++) {
-            if (job->after[k] != id) {
-                job->after[kept++] = job->after[k];
-            }
-        }
-        jobs->totals.waiting -= job->after_count > 0 && kept == 0 ? 1 : 0;
-        if (kept < job->after_count) {
-            job->digest = (struct mu_digest){0};
-        }
-        job->after_count = kept;
-    }
-}
-
-/* What remains when nothing waits or runs any more is the outcome. */
-static void
-job_settle(const struct work *work, struct mu_job *job)
-{
     if (job->running > 0 || mu_job_waiting(job) > 0) {
         return;
     }
-    job_count(&work->jobs->totals, job, -1);
-    job->ended_ms = work->entry->wall_ms > 0 ? work->entry->wall_ms : 1;
-    job_count(&work->jobs->totals, job, 1);
-    mu_job_finishes_add(work->finishes, work->scratch, job, NULL);
-    if (job->failed.count == 0) {
-        after_release(work->jobs, job->id);
+    *mu_vec_add(work->scratch, &finishing.ids) = job->id;
+    for (size_t i = 0; i < finishing.ids.count; i++) {
+        job = mu_job_row_change(work->jobs, finishing.ids.items[i]);
+        mu_job_totals_remove(&work->jobs->totals, job);
+        job->ended_ms = work->entry->wall_ms > 0 ? work->entry->wall_ms : 1;
+        mu_job_totals_add(&work->jobs->totals, work->arena, job);
+        mu_job_series_finish(work->jobs, job);
+        mu_job_finishes_add(work->finishes, work->scratch, job, NULL);
+        dependents_update(work, job, &finishing);
     }
-    ended_forget(work->jobs);
+    mu_job_totals_trim(work->jobs);
 }
 
-/* Parts that were not begun, or wait again, never will be; 'count' is that of their
- * outcome. */
-static void
-waiting_end(const struct work *work, struct mu_job *job, bool is_all, uint32_t *count)
+uint32_t *
+mu_job_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome)
 {
-    struct mu_job_range rest = {.first = job->next, .count = job->parts + 1 - job->next};
+    if (outcome == MU_JOB_OUTCOME_FAILED) {
+        return &counts->failed;
+    }
+    if (outcome == MU_JOB_OUTCOME_LOST) {
+        return &counts->lost;
+    }
+    return outcome == MU_JOB_OUTCOME_OK ? &counts->ok : &counts->cancelled;
+}
 
-    *count += rest.count;
-    mu_job_ranges_put(&job->failed, work->arena, rest);
-    job->next = job->parts + 1;
-    if (!is_all) {
-        return;
+/* Records the outcome of 'parts', which have been taken from where they were. */
+static void
+parts_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ranges parts,
+           enum mu_job_outcome outcome)
+{
+    for (uint32_t i = 0; i < parts.count; i++) {
+        *mu_job_counter(&job->counts, outcome) += parts.items[i].count;
+        parts.items[i].ready_ms = 0;
+        parts.items[i].is_fresh = false;
+        parts.items[i].outcome = job->has_options ? outcome : MU_JOB_OUTCOME_NONE;
     }
-    for (uint32_t i = 0; i < job->again.count; i++) {
-        *count += job->again.items[i].count;
-        mu_job_ranges_put(&job->failed, work->arena, job->again.items[i]);
+    mu_job_ranges_merge(&job->failed, work->arena, &parts);
+}
+
+/* Moves the parts up to 'last' that were never started to those that wait again. */
+static void
+fresh_move(const struct mu_job_work *work, struct mu_job *job, uint32_t last)
+{
+    if (last >= job->next) {
+        mu_job_ranges_put(&job->again, work->arena,
+                          (struct mu_job_range){.first = job->next,
+                                                .count = last + 1 - job->next,
+                                                .is_fresh = true});
+        job->next = last + 1;
     }
+}
+
+void
+mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job, const bool *is_selected,
+                   enum mu_job_outcome outcome)
+{
+    struct mu_job_ranges ending;
+    struct mu_job_ranges staying = {0};
+    uint32_t last = job->parts;
+
+    while (is_selected && last >= job->next && !is_selected[last]) {
+        last--;
+    }
+    fresh_move(work, job, last);
+    ending = job->again;
+    if (is_selected) {
+        ending = mu_job_ranges_select(&job->again, work->scratch, is_selected, true);
+        staying = mu_job_ranges_select(&job->again, work->scratch, is_selected, false);
+    }
+    parts_fail(work, job, ending, outcome);
     job->again.count = 0;
+    mu_job_ranges_merge(&job->again, work->arena, &staying);
 }
 
+/* Cancels the parts that were never started. */
 static void
-job_cancel(const struct work *work, struct mu_job *job)
+fresh_cancel(const struct mu_job_work *work, struct mu_job *job)
 {
-    for (uint32_t i = 0; i < work->jobs->runs_count; i++) {
-        if (work->jobs->runs[i].job == job->id) {
-            work->jobs->runs[i].stop = MU_JOB_STOP_CANCEL;
+    struct mu_job_ranges fresh = {0};
+    uint32_t kept = 0;
+
+    fresh_move(work, job, job->parts);
+    for (uint32_t i = 0; i < job->again.count; i++) {
+        if (job->again.items[i].is_fresh) {
+            mu_job_ranges_put(&fresh, work->scratch, job->again.items[i]);
+        } else {
+            job->again.items[kept++] = job->again.items[i];
         }
     }
-    waiting_end(work, job, true, &job->counts.cancelled);
-    job_settle(work, job);
-}
-
-static struct mu_job_answer
-job_retry(const struct work *work, struct mu_job *job)
-{
-    if (job->failed.count == 0) {
-        return refuse(work, -EALREADY, "job %llu has no failed tasks",
-                      (unsigned long long)job->id);
-    }
-    if (job->is_once) {
-        return refuse(work, -EPROTO,
-                      "cannot retry job %llu: it was submitted to run at most "
-                      "once; submit a new job if a second run is safe",
-                      (unsigned long long)job->id);
-    }
-    for (uint32_t i = 0; i < job->failed.count; i++) {
-        mu_job_ranges_put(&job->again, work->arena,
-                          (struct mu_job_range){.first = job->failed.items[i].first,
-                                                .count = job->failed.items[i].count});
-    }
-    job->failed.count = 0;
-    job->refused_count = 0;
-    job->counts = (struct mu_job_counts){.ok = job->counts.ok};
-    job_count(&work->jobs->totals, job, -1);
-    job->ended_ms = 0;
-    job_count(&work->jobs->totals, job, 1);
-    job->begin_by_ms = 0;
-    return done;
-}
-
-static struct mu_job_answer
-word_apply(const struct work *work)
-{
-    const struct mu_job_entry *entry = work->entry;
-    struct mu_job *job = job_change(work->jobs, entry->id);
-    unsigned long long id = entry->id;
-
-    if (!job) {
-        return refuse(work, -ENOENT,
-                      "job %llu not found; run \"muster job list --all\" to "
-                      "list the jobs",
-                      id);
-    }
-    if (strcmp(entry->user, "root") != 0 && strcmp(entry->user, job->user) != 0) {
-        return refuse(work, -EACCES,
-                      "permission denied: job %llu belongs to user \"%s\"; "
-                      "only its owner and root can change it",
-                      id, job->user);
-    }
-    if (job->ended_ms != 0 && entry->word != MU_JOB_RETRY) {
-        return refuse(work, -EALREADY, "job %llu has already finished", id);
-    }
-    switch (entry->word) {
-    case MU_JOB_CANCEL:
-        job_cancel(work, job);
-        break;
-    case MU_JOB_HOLD:
-        job->is_held = true;
-        break;
-    case MU_JOB_RELEASE:
-        job->is_held = false;
-        job->refused_count = 0; /* Whoever says it has mended something. */
-        break;
-    case MU_JOB_RETRY:
-        return job_retry(work, job);
-    }
-    return done;
+    job->again.count = kept;
+    job->has_expired |= job->has_options && fresh.count > 0;
+    parts_fail(work, job, fresh, MU_JOB_OUTCOME_CANCELLED);
 }
 
 /* Takes a part out of where it waits; a count of 0: it does not. */
 static struct mu_job_range
-part_take(const struct work *work, struct mu_job *job, uint32_t part)
+part_take(const struct mu_job_work *work, struct mu_job *job, uint32_t part)
 {
     if (part == job->next && part <= job->parts) {
         job->next++;
@@ -603,21 +275,21 @@ part_take(const struct work *work, struct mu_job *job, uint32_t part)
 }
 
 static struct mu_job_answer
-grant_apply(const struct work *work, uint64_t epoch)
+grant_apply(const struct mu_job_work *work, uint64_t epoch)
 {
     struct mu_jobs *jobs = work->jobs;
     const struct mu_job_entry *entry = work->entry;
-    struct mu_job *job = job_change(jobs, entry->id);
+    struct mu_job *job = mu_job_row_change(jobs, entry->id);
     struct mu_job_range part;
 
     if (!job || job->is_held || job->after_count > 0 ||
         jobs->runs_count >= MU_JOB_RUNS_MAX ||
         (job->at_once > 0 && job->running >= job->at_once)) {
-        return done; /* Something came between; the coordinator looks again. */
+        return mu_job_done(); /* Something came between; the coordinator looks again. */
     }
     part = part_take(work, job, entry->part);
     if (part.count == 0) {
-        return done;
+        return mu_job_done();
     }
     /* Epochs are hundreds: there is room for more runs than can ever be. */
     if (jobs->next_run < epoch << 24) {
@@ -637,7 +309,7 @@ grant_apply(const struct work *work, uint64_t epoch)
 }
 
 static void
-end_add(const struct work *work, const struct mu_job_end *end)
+end_add(const struct mu_job_work *work, const struct mu_job_end *end)
 {
     struct mu_jobs *jobs = work->jobs;
 
@@ -653,38 +325,36 @@ end_add(const struct work *work, const struct mu_job_end *end)
 }
 
 /* What becomes of a part whose run has ended 'how'. Counted apart: it failed, its
- * node died, or it made room, which is nobody's fault. */
-enum fate { FATE_OK, FATE_AGAIN, FATE_FAILED, FATE_LOST, FATE_CANCELLED };
-
-static enum fate
+ * node died, or it made room, which is nobody's fault. No outcome: it waits again. */
+static enum mu_job_outcome
 fate_of(const struct mu_job *job, struct mu_job_run *run, enum mu_job_how how,
         int32_t rc)
 {
     if (how == MU_JOB_EXITED && rc == 0) {
-        return FATE_OK;
+        return MU_JOB_OUTCOME_OK;
     }
     if (run->stop == MU_JOB_STOP_CANCEL) {
-        return FATE_CANCELLED;
+        return MU_JOB_OUTCOME_CANCELLED;
     }
     if (how == MU_JOB_LOST) {
         run->tries--;
         run->losses++;
-        return job->is_once || run->losses >= MU_JOB_LOSSES_MAX ? FATE_LOST
-                                                                : FATE_AGAIN;
+        return job->is_once || run->losses >= MU_JOB_LOSSES_MAX ? MU_JOB_OUTCOME_LOST
+                                                                : MU_JOB_OUTCOME_NONE;
     }
     if (how == MU_JOB_REFUSED) { /* It was not begun at all: others may know better. */
         run->tries--;
-        return FATE_AGAIN;
+        return MU_JOB_OUTCOME_NONE;
     }
     if (how == MU_JOB_STOPPED) { /* It made room, or its node had no quorum. */
         run->tries--;
-        return job->is_once ? FATE_LOST : FATE_AGAIN;
+        return job->is_once ? MU_JOB_OUTCOME_LOST : MU_JOB_OUTCOME_NONE;
     }
-    return run->tries <= job->retries ? FATE_AGAIN : FATE_FAILED;
+    return run->tries <= job->retries ? MU_JOB_OUTCOME_NONE : MU_JOB_OUTCOME_FAILED;
 }
 
 static void
-refusal_note(const struct work *work, struct mu_job *job, uint32_t node_id)
+refusal_note(const struct mu_job_work *work, struct mu_job *job, uint32_t node_id)
 {
     for (uint32_t i = 0; i < job->refused_count; i++) {
         if (job->refused[i] == node_id) {
@@ -695,13 +365,29 @@ refusal_note(const struct work *work, struct mu_job *job, uint32_t node_id)
     job->refused[job->refused_count++] = node_id;
 }
 
+/* Only a failure of the task itself is followed by the pause. */
+static int64_t
+pause_end_ms(const struct mu_job *job, const struct mu_job_end *end)
+{
+    bool is_failure =
+        end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED || end->how == MU_JOB_LATE;
+
+    if (job->retry_delay_ms == 0 || !is_failure) {
+        return 0;
+    }
+    if (end->ended_ms > INT64_MAX - CLOCK_LAG_MS - job->retry_delay_ms) {
+        return INT64_MAX;
+    }
+    return end->ended_ms + CLOCK_LAG_MS + job->retry_delay_ms;
+}
+
 static void
-run_end(const struct work *work, uint32_t at, enum mu_job_how how)
+run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_how how)
 {
     struct mu_jobs *jobs = work->jobs;
     const struct mu_job_entry *entry = work->entry;
     struct mu_job_run run = jobs->runs[at];
-    struct mu_job *job = job_change(jobs, run.job);
+    struct mu_job *job = mu_job_row_change(jobs, run.job);
     struct mu_job_end end = {.number = run.number,
                              .job = run.job,
                              .part = run.part,
@@ -713,7 +399,7 @@ run_end(const struct work *work, uint32_t at, enum mu_job_how how)
                              .ended_ms = entry->wall_ms,
                              .text = mu_arena_strdup(
                                  work->arena, how == MU_JOB_LOST ? "" : entry->text)};
-    enum fate fate = fate_of(job, &run, how, end.rc);
+    enum mu_job_outcome fate = fate_of(job, &run, how, end.rc);
     struct mu_job_range part = {
         .first = run.part, .count = 1, .tries = run.tries, .losses = run.losses};
 
@@ -724,22 +410,21 @@ run_end(const struct work *work, uint32_t at, enum mu_job_how how)
     if (how == MU_JOB_REFUSED) {
         refusal_note(work, job, run.node_id);
     }
-    job->counts.ok += fate == FATE_OK ? 1 : 0;
-    job->counts.failed += fate == FATE_FAILED ? 1 : 0;
-    job->counts.lost += fate == FATE_LOST ? 1 : 0;
-    job->counts.cancelled += fate == FATE_CANCELLED ? 1 : 0;
-    if (fate == FATE_AGAIN) {
+    if (fate == MU_JOB_OUTCOME_NONE) {
+        part.ready_ms = pause_end_ms(job, &end);
         mu_job_ranges_put(&job->again, work->arena, part);
-    } else if (fate != FATE_OK) {
-        mu_job_ranges_put(&job->failed, work->arena, part);
+    } else if (fate == MU_JOB_OUTCOME_OK) {
+        job->counts.ok++;
+    } else {
+        parts_fail(work, job, (struct mu_job_ranges){.items = &part, .count = 1}, fate);
     }
-    end.is_final = fate != FATE_AGAIN;
+    end.is_final = fate != MU_JOB_OUTCOME_NONE;
     end_add(work, &end);
-    job_settle(work, job);
+    mu_job_settle(work, job);
 }
 
 static struct mu_job_answer
-end_apply(const struct work *work)
+end_apply(const struct mu_job_work *work)
 {
     const struct mu_job_entry *entry = work->entry;
     const struct mu_job_run *run = run_get(work->jobs, entry->number);
@@ -747,11 +432,11 @@ end_apply(const struct work *work)
     if (run && run->node_id == entry->node_id && entry->how != MU_JOB_LOST) {
         run_end(work, (uint32_t)(run - work->jobs->runs), entry->how);
     }
-    return done;
+    return mu_job_done();
 }
 
 static struct mu_job_answer
-lost_apply(const struct work *work)
+lost_apply(const struct mu_job_work *work)
 {
     const struct mu_jobs *jobs = work->jobs;
 
@@ -761,43 +446,43 @@ lost_apply(const struct work *work)
             run_end(work, i, MU_JOB_LOST);
         }
     }
-    return done;
+    return mu_job_done();
 }
 
 static struct mu_job_answer
-stop_apply(const struct work *work)
+stop_apply(const struct mu_job_work *work)
 {
     struct mu_job_run *run = run_get(work->jobs, work->entry->number);
 
     if (run && run->stop == MU_JOB_STOP_NONE) {
         run->stop = work->entry->stop;
     }
-    return done;
+    return mu_job_done();
 }
 
 static struct mu_job_answer
-expire_apply(const struct work *work)
+expire_apply(const struct mu_job_work *work)
 {
-    struct mu_job *job = job_change(work->jobs, work->entry->id);
+    struct mu_job *job = mu_job_row_change(work->jobs, work->entry->id);
 
     if (job && job->ended_ms == 0 && job->begin_by_ms != 0 &&
         job->begin_by_ms <= work->entry->wall_ms) {
-        waiting_end(work, job, false, &job->counts.cancelled);
-        job_settle(work, job);
+        fresh_cancel(work, job);
+        mu_job_settle(work, job);
     }
-    return done;
+    return mu_job_done();
 }
 
 /* No node can run it as it is meant: what the last one has said is the outcome. */
 static struct mu_job_answer
-give_up_apply(const struct work *work)
+give_up_apply(const struct mu_job_work *work)
 {
     struct mu_jobs *jobs = work->jobs;
-    struct mu_job *job = job_change(jobs, work->entry->id);
+    struct mu_job *job = mu_job_row_change(jobs, work->entry->id);
     uint32_t at = jobs->ends_count;
 
     if (!job || job->ended_ms != 0 || job->refused_count == 0) {
-        return done; /* Somebody has said a word between. */
+        return mu_job_done(); /* Somebody has said a word between. */
     }
     while (at > 0 && (jobs->ends[at - 1].job != job->id ||
                       jobs->ends[at - 1].how != MU_JOB_REFUSED)) {
@@ -811,34 +496,19 @@ give_up_apply(const struct work *work)
         end.digest = (struct mu_digest){0};
         end_add(work, &end);
     }
-    waiting_end(work, job, true, &job->counts.failed);
-    job_settle(work, job);
-    return done;
+    mu_job_waiting_end(work, job, NULL, MU_JOB_OUTCOME_FAILED);
+    mu_job_settle(work, job);
+    return mu_job_done();
 }
 
 static struct mu_job_answer
-forget_apply(const struct work *work)
-{
-    struct mu_jobs *jobs = work->jobs;
-    bool is_there;
-    uint32_t at = series_at(jobs, work->entry->text, &is_there);
-
-    if (is_there && jobs->series[at].newest_due_ms == work->entry->due_ms) {
-        jobs->series_count--;
-        memmove(&jobs->series[at], &jobs->series[at + 1],
-                (jobs->series_count - at) * sizeof(*jobs->series));
-    }
-    return done;
-}
-
-static struct mu_job_answer
-entry_apply(const struct work *work, uint64_t epoch)
+entry_apply(const struct mu_job_work *work, uint64_t epoch)
 {
     switch (work->entry->type) {
     case MU_JOB_ENTRY_SUBMIT:
-        return submit_apply(work);
+        return mu_job_submit_apply(work);
     case MU_JOB_ENTRY_WORD:
-        return word_apply(work);
+        return mu_job_control_apply(work);
     case MU_JOB_ENTRY_GRANT:
         return grant_apply(work, epoch);
     case MU_JOB_ENTRY_STOP:
@@ -852,11 +522,12 @@ entry_apply(const struct work *work, uint64_t epoch)
     case MU_JOB_ENTRY_GIVE_UP:
         return give_up_apply(work);
     case MU_JOB_ENTRY_FORGET:
-        return forget_apply(work);
+        mu_job_series_forget(work->jobs, work->entry);
+        break;
     case MU_JOB_ENTRY_TYPES_COUNT:
         break;
     }
-    return done;
+    return mu_job_done();
 }
 
 struct mu_job_answer
@@ -864,7 +535,7 @@ mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena
               uint64_t epoch, const struct mu_job_entry *entry)
 {
     struct mu_job_finishes finishes = {0};
-    const struct work work = {jobs, arena, scratch, entry, &finishes};
+    const struct mu_job_work work = {jobs, arena, scratch, entry, &finishes};
     struct mu_job_answer answer = entry_apply(&work, epoch);
 
     answer.finished = finishes.first;

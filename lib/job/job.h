@@ -39,6 +39,8 @@ enum {
     MU_JOB_SCRIPT_SIZE_MAX = 64 << 10,
     MU_JOB_INDEX_MAX = INT32_MAX,    /* The highest task index. */
     MU_JOB_PRIORITY_MAX = 1000,      /* And its negative; release 0.2 had no bound. */
+    MU_JOB_RETRIES_MAX = 1000,
+    MU_JOB_CALENDAR_SIZE_MAX = 1024, /* With its NUL. */
     MU_JOB_SPANS_MAX = 64,           /* Task ranges in one request. */
     MU_JOB_AFTER_MAX = 8,
     MU_JOB_NEEDS_MAX = 16,
@@ -55,6 +57,15 @@ struct mu_job_need {
     int32_t amount;
 };
 
+/* The outcome of a task, or of a job: the first in this order after OK that a task has. */
+enum mu_job_outcome {
+    MU_JOB_OUTCOME_NONE, /* Not finished, or not known. */
+    MU_JOB_OUTCOME_OK,
+    MU_JOB_OUTCOME_FAILED,
+    MU_JOB_OUTCOME_LOST,
+    MU_JOB_OUTCOME_CANCELLED,
+};
+
 /* Parts 'first' to 'first' + 'count' - 1, which have been tried and lost so often. */
 struct mu_job_range {
     uint32_t first;
@@ -63,6 +74,7 @@ struct mu_job_range {
     uint32_t losses;
     int64_t ready_ms; /* Option. Wall clock: the end of the pause before a retry. */
     bool is_fresh;    /* Option. Never started: a later task was cancelled. */
+    enum mu_job_outcome outcome; /* Option. Of parts in 'failed'. */
 };
 
 struct mu_job_ranges {
@@ -84,15 +96,6 @@ enum mu_job_after {
     MU_JOB_AFTER_SUCCESS,
     MU_JOB_AFTER_FAILURE, /* A task failed, was lost or was cancelled. */
     MU_JOB_AFTER_ANY,
-};
-
-/* The outcome of a whole job; of several, the first in this order after OK. */
-enum mu_job_outcome {
-    MU_JOB_OUTCOME_NONE, /* Not finished, or not known. */
-    MU_JOB_OUTCOME_OK,
-    MU_JOB_OUTCOME_FAILED,
-    MU_JOB_OUTCOME_LOST,
-    MU_JOB_OUTCOME_CANCELLED,
 };
 
 /* Exit statuses that are not the command's own. */
@@ -139,6 +142,7 @@ struct mu_job {
     int64_t retry_delay_ms; /* Option. The pause between a failure and the next try. */
     bool is_cpu_declared;   /* Option. Its need cpu=1 is not the implied one. */
     bool is_manual;         /* Option. Of a series, but for no due time. */
+    bool has_expired;       /* Option. 'begin_by_ms' has cancelled tasks. */
     uint64_t unmet;         /* Option. It was cancelled because this job had the other
                                outcome; 0: it was not. */
 
@@ -152,7 +156,7 @@ struct mu_job {
     uint32_t running;
     int64_t ended_ms;       /* Wall clock of the last outcome; 0: not ended. */
     struct mu_digest digest; /* Of all above; zeros since it has changed. */
-    uint32_t dependents;    /* How often 'after' of other jobs names it; not encoded. */
+    uint32_t dependents;    /* At most so often 'after' of other jobs names it; not encoded. */
 };
 
 /* Why a run is to be ended before it ends by itself. */
@@ -218,7 +222,7 @@ struct mu_job_series {
 };
 
 /* What the unfinished jobs of one user take of the table. */
-struct mu_job_usage {
+struct mu_job_share {
     const char *user;
     uint32_t open;
     uint64_t parts;
@@ -239,7 +243,7 @@ struct mu_job_totals {
     uint32_t waiting; /* Jobs that wait for others. */
     size_t size;      /* Of all texts and commands. */
     size_t ended_scripts_size; /* Of the finished jobs with large scripts. */
-    struct mu_job_usage *users; /* Those with unfinished jobs, sorted by name. */
+    struct mu_job_share *users; /* Those with unfinished jobs, sorted by name. */
     uint32_t users_count;
     uint32_t users_capacity;
     struct mu_job_source *sources;
@@ -315,8 +319,8 @@ struct mu_job_entry {
     const char *text;
     int64_t due_ms;
 
-    bool has_options;     /* SUBMIT and WORD only. */
-    bool is_limited;      /* Option. SUBMIT: the limits for users other than root apply. */
+    bool has_options;     /* SUBMIT, where it follows that of 'job', and WORD only. */
+    bool is_limited;      /* Option. The limits for users other than root apply. */
     int64_t next_due_ms;  /* Option. SUBMIT: for the series. */
     const char *calendar; /* Option. SUBMIT: for the series; may be null. */
     struct mu_job_span *spans; /* Option. WORD: cancel or retry only these tasks. */

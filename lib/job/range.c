@@ -55,7 +55,8 @@ static bool
 are_one(const struct mu_job_range *a, const struct mu_job_range *b)
 {
     return a->first + a->count == b->first && a->tries == b->tries &&
-           a->losses == b->losses && a->ready_ms == b->ready_ms && a->is_fresh == b->is_fresh;
+           a->losses == b->losses && a->ready_ms == b->ready_ms &&
+           a->is_fresh == b->is_fresh && a->outcome == b->outcome;
 }
 
 void
@@ -106,6 +107,50 @@ mu_job_ranges_take(struct mu_job_ranges *ranges, struct mu_arena *arena,
     before.first = part;
     before.count = 1;
     return before;
+}
+
+void
+mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
+                    const struct mu_job_ranges *more)
+{
+    const struct mu_job_ranges old = *ranges;
+    uint32_t i = 0;
+    uint32_t k = 0;
+
+    if (more->count <= 1) {
+        if (more->count == 1) {
+            mu_job_ranges_put(ranges, arena, more->items[0]);
+        }
+        return;
+    }
+    ranges->count = 0;
+    ranges->capacity = old.count + more->count;
+    ranges->items = mu_arena_new(arena, struct mu_job_range, ranges->capacity);
+    while (i < old.count || k < more->count) {
+        bool is_old =
+            k == more->count || (i < old.count && old.items[i].first < more->items[k].first);
+
+        mu_job_ranges_put(ranges, arena, is_old ? old.items[i++] : more->items[k++]);
+    }
+}
+
+struct mu_job_ranges
+mu_job_ranges_select(const struct mu_job_ranges *ranges, struct mu_arena *arena,
+                     const bool *is_selected, bool value)
+{
+    struct mu_job_ranges result = {0};
+
+    for (uint32_t i = 0; i < ranges->count; i++) {
+        struct mu_job_range one = ranges->items[i];
+        uint32_t end = one.first + one.count;
+
+        for (one.count = 1; one.first < end; one.first++) {
+            if (is_selected[one.first] == value) {
+                mu_job_ranges_put(&result, arena, one);
+            }
+        }
+    }
+    return result;
 }
 
 uint32_t

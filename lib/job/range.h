@@ -15,6 +15,15 @@ void mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena,
 struct mu_job_range mu_job_ranges_take(struct mu_job_ranges *ranges,
                                        struct mu_arena *arena, uint32_t part);
 
+/* Adds all of 'more', of which none is in 'ranges' yet, in linear time. */
+void mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
+                         const struct mu_job_ranges *more);
+
+/* Returns the parts of 'ranges' for which 'is_selected[part]' equals 'value', on 'arena'. */
+struct mu_job_ranges mu_job_ranges_select(const struct mu_job_ranges *ranges,
+                                          struct mu_arena *arena, const bool *is_selected,
+                                          bool value);
+
 /* How many parts there are. */
 uint32_t mu_job_ranges_size(const struct mu_job_ranges *ranges);
 

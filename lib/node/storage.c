@@ -76,7 +76,7 @@ step_visit(struct mu_archive *archive, struct mu_core_step *step)
     mu_archive_u64(archive, &step->place.epoch);
     mu_archive_u64(archive, &step->place.index);
     mu_archive_span(archive, &step->batch);
-    if (mu_archive_more(archive, step->missed.count > 0)) {
+    if (mu_archive_more(archive, step->missed.count > 0 || step->has_options)) {
         uint32_t ignored;
 
         MU_ARCHIVE_ROWS(archive, step->missed.items, step->missed.count, ignored,
@@ -724,7 +724,8 @@ may_step(const struct mu_core *core)
 {
     const struct mu_core_record *record = &core->storage.record;
 
-    return record->bytes.size > 0 && record->steps.count < STEPS_MAX &&
+    return record->bytes.size > 0 && !core->storage.is_record_due &&
+           record->steps.count < STEPS_MAX &&
            (record->steps.count < STEPS_MIN || record->steps_size < record->bytes.size);
 }
 
@@ -735,6 +736,7 @@ step_persist(struct mu_core *core, struct mu_core_step step)
         config_persist(core, MU_PERSIST_STEP, step.place.epoch, step.place.index);
 
     effect->may_append = mu_state_level(&core->state) >= MU_FEATURE_JOB_JOURNAL;
+    step.has_options = mu_apply_jobs_has_options(step.batch, &core->scratch);
     effect->bytes = mu_body_encode(&core->scratch, step_visit, &step);
     /* Decoding copies the batches to the arena of the record. */
     core->storage.step = (struct mu_core_step){.place = step.place};
@@ -784,6 +786,7 @@ record_persist(struct mu_core *core, struct record *record)
         config_persist(core, MU_PERSIST_CONFIG, record->epoch, index);
 
     effect->bytes = mu_body_encode(&core->scratch, record_visit, record);
+    core->storage.is_record_due = false;
     /* Kept: should this node be the one that starts the cluster again. */
     mu_arena_reset(&core->storage.pending_arena);
     core->storage.pending =
@@ -933,6 +936,11 @@ mu_storage_consider(struct mu_core *core)
 {
     struct promise promise;
 
+    if (core->phase == MU_CORE_ACTIVE && core->storage.downgraded_view != core->state.view &&
+        mu_state_level(&core->state) < MU_FEATURE_JOB_OPTIONS) {
+        core->storage.downgraded_view = core->state.view;
+        core->storage.is_record_due = true;
+    }
     if (core->phase == MU_CORE_ACTIVE) {
         mu_backlog_update(&core->storage.backlog, &core->state, core->storage.record.place.index);
     } else {
@@ -1022,6 +1030,7 @@ config_answered(struct mu_core *core, int error)
     core->storage.step = (struct mu_core_step){0};
     /* The next attempt includes the open proposal, so that a failure refuses it. */
     mu_backlog_clear(&core->storage.backlog);
+    core->storage.is_record_due |= core->storage.downgraded_view != 0;
     core->storage.config_hold = mu_instant_after(core->now, RETRY_MS);
     core->storage.failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,

@@ -27,6 +27,7 @@ struct mu_core_step {
     struct mu_core_place place;
     struct mu_span batch;
     struct mu_backlog_batches missed; /* Committed batches that come before it. */
+    bool has_options; /* Written so that release 0.2 rejects it: it would skip the batch. */
 };
 
 /* A configuration with the jobs beside it, on disk or on its way there, and the steps
@@ -64,6 +65,8 @@ struct mu_core_storage {
     struct mu_core_place failed; /* What could not be stored last. */
     struct mu_core_step step;   /* Under way, if it has an index. */
     struct mu_backlog backlog;
+    uint64_t downgraded_view;   /* The last view that removed the options of jobs. */
+    bool is_record_due;         /* The steps on disk no longer lead to the job table. */
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
     uint32_t epoch_persist_ids[MU_MEMBERS_COUNT_MAX];

@@ -11,8 +11,10 @@
 
 #include "base/rows.h"
 #include "base/text.h"
+#include "job/downgrade.h"
 #include "job/finish.h"
 #include "replica/apply.h"
+#include "replica/feature.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
 
@@ -128,11 +130,40 @@ entry_add(struct mu_apply *apply, struct mu_job_entry *entry)
         .bytes = {mu_arena_copy(state->arena, bytes.data, bytes.size), bytes.size}};
 }
 
+static bool
+has_options(const struct mu_body_jobs *body)
+{
+    for (uint32_t i = 0; i < body->entries_count; i++) {
+        if (body->entries[i].has_options) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The message was sent before a node of release 0.2 joined. That node cannot decode it, so
+ * it must not change the state of any other. */
+static void
+level_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
+{
+    for (uint32_t i = 0; i < body->entries_count; i++) {
+        if (body->entries[i].request != 0) {
+            mu_apply_answer(apply, body->entries[i].request, -EAGAIN,
+                            "a node with Muster 0.2 has joined the cluster during the request; "
+                            "check \"muster job list\", and try again");
+        }
+    }
+}
+
 void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     struct mu_state *state = apply->state;
 
+    if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS && has_options(body)) {
+        level_refuse(apply, body);
+        return;
+    }
     for (uint32_t i = 0; i < body->entries_count; i++) {
         struct mu_job_entry entry = body->entries[i];
         struct mu_errbuf err = {.text = ""};
@@ -312,4 +343,68 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
         (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch,
                             &batch.body.entries[i]);
     }
+}
+
+bool
+mu_apply_jobs_has_options(struct mu_span bytes, struct mu_arena *scratch)
+{
+    struct batch batch = {0};
+
+    return mu_body_decode(scratch, bytes, batch_visit, &batch) && has_options(&batch.body);
+}
+
+static struct mu_span
+span_keep(const struct mu_apply *apply, struct mu_span bytes)
+{
+    return (struct mu_span){mu_arena_copy(apply->state->arena, bytes.data, bytes.size), bytes.size};
+}
+
+static void
+pending_downgrade(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct batch batch = {0};
+
+    for (uint32_t i = 0; i < state->job_entries_count; i++) {
+        struct mu_span *bytes = &state->job_entries[i].bytes;
+        struct mu_job_entry entry = {0};
+
+        if (mu_body_decode(apply->scratch, *bytes, mu_job_entry_visit, &entry) &&
+            entry.has_options) {
+            mu_job_downgrade_entry(&entry);
+            *bytes = span_keep(apply, mu_body_encode(apply->scratch, mu_job_entry_visit, &entry));
+        }
+    }
+    if (state->proposal.is_present && state->proposal.is_jobs &&
+        mu_body_decode(apply->scratch, state->proposal.job_batch, batch_visit, &batch) &&
+        has_options(&batch.body)) {
+        for (uint32_t i = 0; i < batch.body.entries_count; i++) {
+            if (batch.body.entries[i].has_options) {
+                mu_job_downgrade_entry(&batch.body.entries[i]);
+            }
+        }
+        state->proposal.job_batch =
+            span_keep(apply, mu_body_encode(apply->scratch, batch_visit, &batch));
+    }
+}
+
+void
+mu_apply_jobs_downgrade(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct mu_job_downgraded *stopped;
+    uint32_t count = mu_job_downgrade_table(&state->jobs, state->arena, apply->scratch,
+                                            state->wall_ms, &stopped);
+
+    for (uint32_t i = 0; i < count; i++) {
+        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
+                       "job %llu is %s: a node with Muster 0.2 has joined, which does not "
+                       "support %s",
+                       (unsigned long long)stopped[i].id, stopped[i].is_held ? "held" : "cancelled",
+                       stopped[i].is_held
+                           ? "its retry delay; \"muster job release\" runs it without the delay"
+                           : "its task indexes or dependencies; upgrade that node, and submit "
+                             "the remaining tasks again");
+    }
+    pending_downgrade(apply);
 }

@@ -303,6 +303,9 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         others_doubt(state);
     }
     level_settle(state);
+    if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS) {
+        mu_apply_jobs_downgrade(apply);
+    }
     proposal_interrupt(state, view, level_before);
     mu_apply_ask_members(state, is_new_epoch);
     mu_fence_reassign(apply);

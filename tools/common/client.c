@@ -167,20 +167,26 @@ mu_client_sign(const struct mu_tool *tool, json_t *request)
 json_t *
 mu_client_try_status(void)
 {
-    json_t *request = json_pack("{s:s}", "request", "status");
+    return mu_client_try("status");
+}
+
+json_t *
+mu_client_try(const char *name)
+{
+    json_t *request = json_pack("{s:s}", "request", name);
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
     json_t *answer = NULL;
-    json_t *status = NULL;
+    json_t *result = NULL;
 
     if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) == 0 &&
         mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err) == 0) {
-        status = json_incref(json_object_get(answer, "result"));
+        result = json_incref(json_object_get(answer, "result"));
     }
     mu_connection_close(ipc);
     json_decref(answer);
     json_decref(request);
-    return status;
+    return result;
 }
 
 /* The status lists the instances of a clone as "ID:NUMBER". */

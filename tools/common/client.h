@@ -40,6 +40,9 @@ MU_NODISCARD int mu_client_ask_on(struct mu_tool *tool,
  * and no message, if the daemon does not give it. */
 json_t *mu_client_try_status(void);
 
+/* The same for any request without fields. */
+json_t *mu_client_try(const char *name);
+
 /* Fails if the user named a file, so that an answer of the cluster is never taken
  * for that of the file. Every connection that is opened here checks this. A shadow
  * copy and Pacemaker's commands may use the cluster. Returns an exit code. */

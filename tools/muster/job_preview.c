@@ -59,8 +59,8 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
     struct mu_job_entry entry;
     int r = mu_job_request_read(request, &own, &tool->arena, &entry, &err);
 
-    if (r == 0 && entry.type == MU_JOB_ENTRY_SUBMIT) {
-        r = mu_job_request_check_count(&state->jobs, &own, &err);
+    if (r == 0) {
+        r = mu_job_request_admit(state, &own, &tool->arena, &entry, &err);
     }
     if (r < 0) {
         return mu_tool_fail(tool, "%s", err.text);

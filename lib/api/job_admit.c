@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks a decoded job request against the cluster; see job_request.h. */
+
+#include <errno.h>
+#include <string.h>
+
+#include "api/job_request.h"
+#include "base/text.h"
+#include "job/spec.h"
+#include "job/totals.h"
+#include "model/names.h"
+#include "replica/feature.h"
+#include "replica/state.h"
+
+/* Concurrent requests all see the same totals here. Larger arrays than this could use up the
+ * reserve that way, so the table checks them again. */
+enum { UNCHECKED_PARTS_MAX = 1000 };
+
+/* The cluster's clock is that of the coordinator, and is up to a second old. */
+static const int64_t CLOCK_SKEW_MS = 60000;
+
+static const char *
+option_name(const struct mu_job_entry *entry, struct mu_arena *scratch)
+{
+    struct mu_job_spec spec;
+
+    if (entry->type == MU_JOB_ENTRY_WORD) {
+        return "a request for single tasks";
+    }
+    if (entry->job.index_step != 0) {
+        return "a job array other than 1-N";
+    }
+    if (entry->job.retry_delay_ms != 0) {
+        return "a retry delay";
+    }
+    if (entry->job.is_manual) {
+        return "a manual run of a schedule";
+    }
+    if (mu_job_spec_read(entry->job.spec, scratch, &spec) == 0 &&
+        (spec.script[0] || spec.is_output_pattern)) {
+        return spec.script[0] ? "a script" : "a placeholder in the name of the output file";
+    }
+    return "a dependency other than on success";
+}
+
+static int
+level_refuse(const struct mu_state *state, const char *option, struct mu_errbuf *err)
+{
+    const struct mu_state_node *old = NULL;
+
+    for (uint32_t i = 0; !old && i < state->members_count; i++) {
+        if (state->members[i].feature_level < MU_FEATURE_JOB_OPTIONS) {
+            old = mu_state_find_node(state, state->members[i].node_id);
+        }
+    }
+    mu_errbuf_set(err, "%s is not supported while node \"%s\" runs Muster 0.2; upgrade all nodes "
+                  "first", option, old ? old->name : "?");
+    return -EOPNOTSUPP;
+}
+
+static bool
+blocks_have(const struct mu_config_blocks *blocks, const char *name)
+{
+    for (uint32_t i = 0; i < blocks->count; i++) {
+        for (uint32_t k = 0; k < blocks->blocks[i].pairs_count; k++) {
+            if (strcmp(blocks->blocks[i].pairs[k].name, name) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A job in a queue that does not exist would run without the limits that were meant. */
+static int
+queue_check(const struct mu_config *config, const struct mu_job *job, struct mu_arena *scratch,
+            struct mu_errbuf *err)
+{
+    if (!*job->queue ||
+        blocks_have(&config->properties, mu_text_make(scratch, "job-queue-%s", job->queue))) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "queue \"%.64s\" not found; run \"muster job queues\" to list the queues, or "
+                  "create it with \"muster configure property job-queue-%.64s=at-once=4\"",
+                  job->queue, job->queue);
+    return -ENOENT;
+}
+
+/* Returns the built-in capacity that 'name' is presumably a mistake for, or null. */
+static const char *
+need_meant(const char *name)
+{
+    static const struct mu_pair others[] = {
+        {"cpu", "cpu"},       {"cpus", "cpu"},   {"core", "cpu"},   {"cores", "cpu"},
+        {"ncpus", "cpu"},     {"mem", "memory"}, {"ram", "memory"}, {"memory", "memory"}};
+
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (mu_text_casecmp(name, others[i].name) == 0) {
+            return strcmp(name, others[i].value) == 0 ? NULL : others[i].value;
+        }
+    }
+    return mu_names_distance(name, "memory", 2) < 2 ? "memory" : NULL;
+}
+
+/* Any other name might be defined later, and the job waits for that. */
+static int
+needs_check(const struct mu_config *config, const struct mu_job *job, struct mu_errbuf *err)
+{
+    for (uint32_t i = 0; i < job->needs_count; i++) {
+        const char *meant = need_meant(job->needs[i].name);
+
+        for (uint32_t k = 0; meant && k < config->nodes_count; k++) {
+            meant = blocks_have(&config->nodes[k].utilization, job->needs[i].name) ? NULL : meant;
+        }
+        if (meant) {
+            mu_errbuf_set(err, "no node has the capacity \"%s\"; use --need %s=AMOUNT",
+                          job->needs[i].name, meant);
+            return -ENOENT;
+        }
+    }
+    return 0;
+}
+
+static int
+submission_check(const struct mu_state *state, const struct mu_job *job, struct mu_arena *scratch,
+                 struct mu_errbuf *err)
+{
+    int r;
+
+    if (!*job->series && job->begin_by_ms != 0 &&
+        job->begin_by_ms < state->wall_ms - CLOCK_SKEW_MS) {
+        mu_errbuf_set(err, "the job could never start: its deadline has passed; expected a time "
+                           "in the future, in milliseconds since 1970");
+        return -EINVAL;
+    }
+    if (!state->config) {
+        return 0;
+    }
+    /* A schedule outlives its queue, and must not fall silent with it. */
+    r = *job->series ? 0 : queue_check(state->config, job, scratch, err);
+    return r < 0 ? r : needs_check(state->config, job, err);
+}
+
+/* Whether options record something of a job that release 0.2 could run as well. Other jobs
+ * keep the format of 0.2, and so can be read after a downgrade. */
+static bool
+is_better_with_options(const struct mu_job *job)
+{
+    bool is_like_default =
+        job->needs_count == 1 && job->needs[0].amount == 1 && strcmp(job->needs[0].name, "cpu") == 0;
+
+    return *job->series || job->begin_by_ms != 0 || is_like_default;
+}
+
+/* The job that the entry would add to the unfinished ones, or null. */
+static const struct mu_job *
+job_opened(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const struct mu_job *job;
+
+    if (entry->type == MU_JOB_ENTRY_SUBMIT) {
+        return &entry->job;
+    }
+    job = entry->word == MU_JOB_RETRY ? mu_job_table_find(&state->jobs, entry->id) : NULL;
+    return job && job->ended_ms != 0 && job->failed.count > 0 &&
+                   strcmp(job->user, entry->user) == 0
+               ? job
+               : NULL;
+}
+
+int
+mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentials *credentials,
+                     struct mu_arena *scratch, struct mu_job_entry *entry, struct mu_errbuf *err)
+{
+    bool is_submission = entry->type == MU_JOB_ENTRY_SUBMIT;
+    bool has_level = mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
+    const struct mu_job *limited = credentials->uid != 0 ? job_opened(state, entry) : NULL;
+    int r = is_submission ? submission_check(state, &entry->job, scratch, err) : 0;
+
+    if (entry->has_options && !has_level) {
+        return level_refuse(state, option_name(entry, scratch), err);
+    }
+    if (r == 0 && limited) {
+        r = mu_job_totals_check_user(&state->jobs.totals, limited, err);
+    }
+    if (r == 0 && has_level) {
+        entry->has_options |= (limited && limited->parts > UNCHECKED_PARTS_MAX) ||
+                              (is_submission && is_better_with_options(&entry->job));
+        entry->job.has_options = is_submission && entry->has_options;
+        entry->is_limited = limited && entry->has_options;
+    }
+    return r;
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "job/downgrade.h"
+
+#include <string.h>
+
+#include "base/vec.h"
+#include "job/job_private.h"
+#include "job/range.h"
+
+static bool
+has_other_dependency(const struct mu_job *job)
+{
+    for (uint32_t i = 0; i < job->after_count; i++) {
+        if (job->after_kinds[i] != MU_JOB_AFTER_SUCCESS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+options_clear(struct mu_job *job)
+{
+    if (has_other_dependency(job)) {
+        job->after_count = 0;
+    }
+    job->has_options = false;
+    memset(job->after_kinds, 0, sizeof(job->after_kinds));
+    job->first_index = 0;
+    job->index_step = 0;
+    job->retry_delay_ms = 0;
+    job->is_cpu_declared = false;
+    job->is_manual = false;
+    job->has_expired = false;
+    job->unmet = 0;
+    job->digest = (struct mu_digest){0};
+}
+
+/* Ranges that differed only in options become one. */
+static void
+ranges_clear(struct mu_job_ranges *ranges, struct mu_arena *arena)
+{
+    const struct mu_job_ranges old = *ranges;
+
+    *ranges = (struct mu_job_ranges){0};
+    for (uint32_t i = 0; i < old.count; i++) {
+        mu_job_ranges_put(ranges, arena,
+                          (struct mu_job_range){.first = old.items[i].first,
+                                                .count = old.items[i].count,
+                                                .tries = old.items[i].tries,
+                                                .losses = old.items[i].losses});
+    }
+}
+
+static void
+rows_clear(struct mu_jobs *jobs, struct mu_arena *arena)
+{
+    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
+        struct mu_job *job = &jobs->jobs[i];
+
+        if (!job->has_options) {
+            continue;
+        }
+        if (job->index_step != 0) { /* Another run would get the wrong index. */
+            job->is_once = true;
+            job->retries = 0;
+        }
+        options_clear(job);
+        ranges_clear(&job->again, arena);
+        ranges_clear(&job->failed, arena);
+    }
+    for (uint32_t i = 0; i < jobs->series_count; i++) {
+        jobs->series[i] = (struct mu_job_series){.name = jobs->series[i].name,
+                                                 .newest_due_ms = jobs->series[i].newest_due_ms,
+                                                 .calendar = ""};
+    }
+    mu_job_table_count(jobs, arena);
+}
+
+uint32_t
+mu_job_downgrade_table(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena *scratch,
+                       int64_t wall_ms, struct mu_job_downgraded **ret_jobs)
+{
+    const struct mu_job_entry entry = {.wall_ms = wall_ms};
+    struct mu_job_finishes finishes = {0};
+    const struct mu_job_work work = {jobs, arena, scratch, &entry, &finishes};
+    MU_VEC(struct mu_job_downgraded) stopped = {0};
+
+    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
+        const struct mu_job *job = &jobs->jobs[i];
+        bool is_cancelled = job->index_step != 0 || has_other_dependency(job);
+
+        if (job->ended_ms == 0 && (is_cancelled || job->retry_delay_ms > 0)) {
+            *mu_vec_add(scratch, &stopped) =
+                (struct mu_job_downgraded){.id = job->id, .is_held = !is_cancelled};
+        }
+    }
+    rows_clear(jobs, arena);
+    for (size_t i = 0; i < stopped.count; i++) {
+        struct mu_job *job = mu_job_row_change(jobs, stopped.items[i].id);
+
+        if (stopped.items[i].is_held) {
+            job->is_held = true;
+        } else {
+            mu_job_waiting_end(&work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
+            mu_job_settle(&work, job);
+        }
+    }
+    *ret_jobs = stopped.items;
+    return (uint32_t)stopped.count;
+}
+
+void
+mu_job_downgrade_entry(struct mu_job_entry *entry)
+{
+    struct mu_job *job = &entry->job;
+
+    if (job->index_step != 0 || job->retry_delay_ms > 0 || job->is_manual ||
+        has_other_dependency(job) || job->spec.size > MU_JOB_SPEC_SIZE_MAX) {
+        job->spec.size = 0;
+        job->series = "";
+        job->begin_by_ms = 1;
+        job->is_held = true;
+    }
+    options_clear(job);
+    entry->id = entry->spans_count > 0 ? 0 : entry->id;
+    entry->has_options = false;
+    entry->is_limited = false;
+    entry->next_due_ms = 0;
+    entry->calendar = NULL;
+    entry->spans_count = 0;
+}

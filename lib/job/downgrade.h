@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_JOB_DOWNGRADE_H
+#define MU_JOB_DOWNGRADE_H
+
+/* Downgrade: removes the options of job.h when a node of release 0.2 joins the cluster.
+ *
+ * No task is then started differently than it was submitted: a job that depends on an
+ * option is held or cancelled. Running tasks continue. Scripts and output patterns need
+ * nothing, because a node of release 0.2 refuses their runs and another node is tried. */
+
+#include "job/job.h"
+
+/* A job that the downgrade has stopped. */
+struct mu_job_downgraded {
+    uint64_t id;
+    bool is_held; /* It had a retry delay. Otherwise its waiting tasks are cancelled. */
+};
+
+/* Removes all options from the table, whose arena is 'arena'. Returns the number of jobs in
+ * '*ret_jobs', which is on 'scratch'. */
+uint32_t mu_job_downgrade_table(struct mu_jobs *jobs, struct mu_arena *arena,
+                                struct mu_arena *scratch, int64_t wall_ms,
+                                struct mu_job_downgraded **ret_jobs);
+
+/* Removes the options from an entry that is not applied yet. A submission that needs them
+ * still takes its job ID, but is cancelled; a request for single tasks finds no job. */
+void mu_job_downgrade_entry(struct mu_job_entry *entry);
+
+#endif /* MU_JOB_DOWNGRADE_H */

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_JOB_JOB_PRIVATE_H
+#define MU_JOB_JOB_PRIVATE_H
+
+/* What the files that apply entries to the job table share; nothing else includes it. */
+
+#include "job/finish.h"
+#include "job/job.h"
+
+/* What an entry works on. */
+struct mu_job_work {
+    struct mu_jobs *jobs;
+    struct mu_arena *arena;
+    struct mu_arena *scratch;
+    const struct mu_job_entry *entry;
+    struct mu_job_finishes *finishes;
+};
+
+static inline struct mu_job_answer
+mu_job_done(void)
+{
+    return (struct mu_job_answer){.text = ""};
+}
+
+MU_PRINTF(3, 4)
+struct mu_job_answer mu_job_refuse(const struct mu_job_work *work, int error,
+                                   const char *format, ...);
+
+/* The only way to a row that is there already and is to change; null: there is none. */
+struct mu_job *mu_job_row_change(const struct mu_jobs *jobs, uint64_t id);
+
+/* The member of 'counts' for 'outcome'. */
+uint32_t *mu_job_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome);
+
+/* Gives 'outcome' to the waiting parts for which 'is_selected[part]' is set; null: to all. */
+void mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job,
+                        const bool *is_selected, enum mu_job_outcome outcome);
+
+/* Finishes 'job' if nothing of it waits or runs any more. Rows can move afterwards. */
+void mu_job_settle(const struct mu_job_work *work, struct mu_job *job);
+
+/* Apply MU_JOB_ENTRY_SUBMIT (submit.c) and MU_JOB_ENTRY_WORD (control.c). */
+struct mu_job_answer mu_job_submit_apply(const struct mu_job_work *work);
+struct mu_job_answer mu_job_control_apply(const struct mu_job_work *work);
+
+/* Enters the submission in its series (series.c). 0, -EALREADY if its due time is not new,
+ * or -ENOSPC. */
+MU_NODISCARD int mu_job_series_submit(const struct mu_job_work *work);
+
+/* Stores only the next due time that the submission announces, if it does. */
+void mu_job_series_announce(const struct mu_job_work *work);
+
+/* Records the result of 'job', which has just finished, in its series if it has one. */
+void mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job);
+
+/* Applies MU_JOB_ENTRY_FORGET. */
+void mu_job_series_forget(struct mu_jobs *jobs, const struct mu_job_entry *entry);
+
+#endif /* MU_JOB_JOB_PRIVATE_H */
