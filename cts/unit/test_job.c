@@ -412,95 +412,6 @@ START_TEST(flood)
 }
 END_TEST
 
-/* By capacity: each node gets what it has room for, and no more. */
-START_TEST(pick_fills_nodes)
-{
-    struct mu_job_scene scene = scene_make();
-    struct mu_job_entry *entries;
-    uint32_t counts[4] = {0};
-
-    (void)submit(job_of(100));
-    ck_assert_uint_eq(pick(&scene, &entries), 28);
-    for (uint32_t i = 0; i < 28; i++) {
-        counts[entries[i].node_id]++;
-        ck_assert_uint_ne(grant(entries[i].id, entries[i].part, entries[i].node_id),
-                          0);
-    }
-    ck_assert_uint_eq(counts[1], 4);
-    ck_assert_uint_eq(counts[2], 8);
-    ck_assert_uint_eq(counts[3], 16);
-    scene = scene_make();
-    ck_assert_uint_eq(pick(&scene, &entries), 0);
-}
-END_TEST
-
-/* Services come first: what they need is given back, by the lowest priority. */
-START_TEST(pick_makes_room)
-{
-    struct mu_job_scene scene = scene_make();
-    struct mu_job_entry *entries;
-    struct mu_job important = job_of(2);
-    uint64_t low = submit(job_of(2));
-    uint64_t high;
-    uint64_t run;
-
-    important.priority = 5;
-    high = submit(important);
-    (void)grant(low, 1, 1);
-    run = grant(low, 2, 1);
-    (void)grant(high, 1, 1);
-    (void)grant(high, 2, 1);
-    rooms[0][0].left = 3; /* A service has come that needs one. */
-    ck_assert_uint_eq(pick(&scene, &entries), 1);
-    ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_STOP);
-    ck_assert_uint_eq(entries[0].number, run);
-    (void)apply(entries[0]);
-    scene = scene_make();
-    rooms[0][0].left = 3;
-    ck_assert_uint_eq(pick(&scene, &entries), 0); /* It is on its way. */
-    end(run, 1, MU_JOB_STOPPED, 15);
-    ck_assert_uint_eq(mu_job_waiting(mu_job_table_find(&jobs, low)), 1);
-}
-END_TEST
-
-static const char *
-why(uint64_t id)
-{
-    struct mu_job_scene scene = scene_make();
-
-    nodes[2].obstacle = "it is in standby";
-    return mu_job_why(&scene, mu_job_table_find(&jobs, id), &scratch);
-}
-
-START_TEST(why_it_waits)
-{
-    struct mu_job job = job_of(1);
-    struct mu_job_need need = {"memory", 64};
-
-    job.needs = &need;
-    job.needs_count = 1;
-    ck_assert_str_eq(why(submit(job)), "needs memory=64, but at most 16 is free (on node1)");
-    need.name = "licence";
-    ck_assert_str_eq(why(submit(job)),
-                     "needs licence=64, but no node defines this capacity; run \"muster "
-                     "node utilization node1 set licence AMOUNT\"");
-    need.name = "memory";
-    job.node = "node3";
-    ck_assert_str_eq(why(submit(job)), "node3: it is in standby");
-    job.node = "node9";
-    ck_assert_str_eq(why(submit(job)), "node \"node9\" not found");
-    job.node = "";
-    job.resource = "db";
-    ck_assert_str_eq(why(submit(job)), "db is not active");
-    job.is_held = true;
-    ck_assert_str_eq(why(submit(job)), "held; run \"muster job release 6\" to release it");
-    need.amount = 1;
-    job.is_held = false;
-    job.resource = "";
-    ck_assert_str_eq(why(submit(job)), "queued behind other jobs");
-}
-END_TEST
-
 int
 main(void)
 {
@@ -521,9 +432,6 @@ main(void)
     tcase_add_test(tcase, cancel_array);
     tcase_add_loop_test(tcase, random_steps, 0, 20);
     tcase_add_test(tcase, flood);
-    tcase_add_test(tcase, pick_fills_nodes);
-    tcase_add_test(tcase, pick_makes_room);
-    tcase_add_test(tcase, why_it_waits);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

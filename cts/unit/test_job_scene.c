@@ -12,10 +12,12 @@ static struct mu_arena arena;
 static struct mu_arena config_arena;
 static struct mu_arena scratch;
 static struct mu_state state;
+static struct mu_loads loads;
 
 static const char config_xml[] =
     "<configuration><crm_config><cluster_property_set id=\"o\">"
     "<nvpair id=\"o1\" name=\"job-queue-night\" value=\"at-once=3 per-node=1\"/>"
+    "<nvpair id=\"o2\" name=\"job-user-limit\" value=\"7\"/>"
     "</cluster_property_set></crm_config><nodes><node id=\"1\" uname=\"a\">"
     "<utilization id=\"a-u\"><nvpair id=\"a-c\" name=\"cpu\" value=\"4\"/>"
     "<nvpair id=\"a-m\" name=\"memory\" value=\"16\"/></utilization></node>"
@@ -34,6 +36,7 @@ setup(void)
     mu_arena_init(&arena, 1 << 26);
     mu_arena_init(&config_arena, 1 << 26);
     mu_arena_init(&scratch, 1 << 26);
+    loads = (struct mu_loads){0};
     mu_state_init(&state, &arena, &config_arena);
     for (uint32_t i = 0; i < 2; i++) {
         struct mu_state_node *node = mu_state_add_node(&state, i + 1, names[i]);
@@ -85,7 +88,7 @@ plan(enum mu_task task, uint32_t node_id)
 static int32_t
 left(uint32_t node, const char *name)
 {
-    struct mu_job_scene scene = mu_job_scene_make(&state, 1000, &scratch);
+    struct mu_job_scene scene = mu_job_scene_make(&state, &loads, 1000, &scratch);
 
     for (uint32_t i = 0; i < scene.nodes[node].rooms_count; i++) {
         if (strcmp(scene.nodes[node].rooms[i].name, name) == 0) {
@@ -140,16 +143,34 @@ START_TEST(room_is_what_services_leave)
 }
 END_TEST
 
+START_TEST(measured_capacity_counts_unless_declared)
+{
+    struct mu_load reports[2] = {mu_load_unknown(), mu_load_unknown()};
+
+    ck_assert_int_eq(left(1, "memory"), INT32_MAX);
+    for (uint32_t i = 0; i < 2; i++) {
+        reports[i].node_id = i + 1;
+        reports[i].cpu_capacity_milli = 400;
+        reports[i].memory_total_mib = 512;
+    }
+    loads = (struct mu_loads){reports, 2};
+    ck_assert_int_eq(left(0, "cpu"), 4);
+    ck_assert_int_eq(left(0, "memory"), 16);
+    ck_assert_int_eq(left(1, "cpu"), 1);
+    ck_assert_int_eq(left(1, "memory"), 512);
+}
+END_TEST
+
 /* The plan does not wait for a job: the job goes at once, and waits again. */
 START_TEST(job_gives_way_to_a_start)
 {
     uint64_t number = run_make();
-    struct mu_job_scene scene = mu_job_scene_make(&state, 1000, &scratch);
+    struct mu_job_scene scene = mu_job_scene_make(&state, &loads, 1000, &scratch);
     struct mu_job_entry *entries;
 
     ck_assert_uint_eq(mu_job_pick(&scene, &scratch, 8, &entries), 0);
     plan(MU_TASK_START, 1);
-    scene = mu_job_scene_make(&state, 1000, &scratch);
+    scene = mu_job_scene_make(&state, &loads, 1000, &scratch);
     ck_assert_uint_eq(mu_job_pick(&scene, &scratch, 8, &entries), 1);
     ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_STOP);
     ck_assert_uint_eq(entries[0].number, number);
@@ -160,9 +181,10 @@ START_TEST(job_gives_way_to_a_start)
                                       .how = MU_JOB_STOPPED});
     ck_assert_uint_eq(mu_job_waiting(&state.jobs.jobs[0]), 1);
     ck_assert_uint_eq(state.jobs.jobs[0].failed.count, 0);
-    scene = mu_job_scene_make(&state, 1000, &scratch);
+    scene = mu_job_scene_make(&state, &loads, 1000, &scratch);
     ck_assert_str_eq(mu_job_why(&scene, &state.jobs.jobs[0], &scratch),
-                     "needs cpu=3, but at most 2 is free (on b)");
+                     "needs cpu=3, but at most 2 is free (on b); resources or other processes "
+                     "use too much of it");
 }
 END_TEST
 
@@ -198,10 +220,12 @@ START_TEST(life_is_over_by_proof)
 }
 END_TEST
 
-START_TEST(queues_come_from_the_configuration)
+START_TEST(limits_come_from_the_configuration)
 {
-    struct mu_job_scene scene = mu_job_scene_make(&state, 1000, &scratch);
+    struct mu_job_scene scene = mu_job_scene_make(&state, &loads, 1000, &scratch);
 
+    ck_assert_uint_eq(scene.user_limit, 7);
+    ck_assert_int_eq(scene.aging_ms, 600000);
     ck_assert_uint_eq(scene.queues_count, 1);
     ck_assert_str_eq(scene.queues[0].name, "night");
     ck_assert_uint_eq(scene.queues[0].at_once, 3);
@@ -230,10 +254,11 @@ main(void)
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, room_is_what_services_leave);
+    tcase_add_test(tcase, measured_capacity_counts_unless_declared);
     tcase_add_test(tcase, job_gives_way_to_a_start);
     tcase_add_test(tcase, job_leaves_with_its_resource);
     tcase_add_test(tcase, life_is_over_by_proof);
-    tcase_add_test(tcase, queues_come_from_the_configuration);
+    tcase_add_test(tcase, limits_come_from_the_configuration);
     tcase_add_test(tcase, schedules_belong_to_the_configuration);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

@@ -419,7 +419,7 @@ play_job(struct mu_job_entry entry, int error)
     ck_assert_uint_eq(asked->id, answer.id);
     ck_assert_uint_eq(foretold.size, now.size);
     ck_assert_mem_eq(foretold.data, now.data, now.size);
-    mu_state_dump_begin_jobs(&picture->state, mu_sim_node_wall_ms(sim, ASKED), &arena);
+    mu_state_dump_begin_jobs(&picture->state, NULL, mu_sim_node_wall_ms(sim, ASKED), &arena);
     mu_sim_run_until(sim, sim->world.now_us + SETTLE_US);
     check_runs(&picture->state.jobs);
     count = picture->state.jobs.runs_count;

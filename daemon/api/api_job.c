@@ -248,6 +248,7 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
         .schedule = json_string_value(json_object_get(request, "schedule")),
         .user = who->uid == 0 ? NULL : who->user,
         .is_own_only = who->is_job_only,
+        .loads = &mu_api_sight_facts(api)->loads,
         .is_all = json_is_true(json_object_get(request, "all"))};
     const struct mu_state *state = state_for_job(api, jobs.id);
     json_t *answer;

@@ -2,19 +2,25 @@
 #ifndef MU_JOB_PICK_H
 #define MU_JOB_PICK_H
 
-/* Pick: which part is begun next, and where? And why does a job wait?
+/* Pick: decides which tasks start next and on which nodes, and explains why a job waits.
  *
- * By priority, then age, as in the table. A part goes to the suitable node that then
- * has the largest share free. Nothing is kept between two calls, and nothing but the
- * arguments is looked at, so what is shown is what will be done. */
+ * Jobs take turns in this order: those of schedules; those that have waited for 'aging_ms';
+ * then by priority, by the share that their user already has, and by age. A task goes to the
+ * suitable node that offers it the most CPU time. If a job does not fit anywhere, what it needs
+ * is reserved on one node that could hold it, so that later jobs cannot pass it for ever.
+ *
+ * Invariants: nothing is kept between two picks, and only the scene is read, so a reason
+ * describes what the coordinator does. If tasks finish, every job that could fit on a node
+ * starts in the end. */
 
 #include "job/job.h"
+#include "load/load.h"
 
-/* What a node has of something, and what is left of it beside services and runs. */
+/* A capacity of a node. */
 struct mu_job_room {
     const char *name;
     int32_t capacity;
-    int32_t left; /* Below 0: services need more than is there. */
+    int32_t left; /* What the resources leave of it; negative if they need more. */
 };
 
 /* A node as jobs see it. */
@@ -22,38 +28,48 @@ struct mu_job_node {
     uint32_t id;
     const char *name;
     uint64_t life;
-    const char *obstacle; /* Why nothing is begun there, such as "it is in standby";
-                             null: nothing is in the way. */
-    bool is_leaving;      /* What runs there has to go after a while. */
+    const char *obstacle; /* Why no task starts there, or null. */
+    bool is_leaving;      /* Its tasks must be stopped. */
     struct mu_job_room *rooms;
     uint32_t rooms_count;
-    const char *const *resources; /* Ids of those that are active there. */
+    bool is_cpu_automatic;    /* The configuration does not declare the capacity "cpu". */
+    bool is_memory_automatic; /* Nor "memory", which has a room only if it was measured. */
+    const struct mu_load *load;   /* Null: unknown. */
+    const char *const *resources; /* IDs of the resources that are active there. */
     uint32_t resources_count;
 };
 
-/* A queue is a name with limits. */
+/* A queue is a name with limits on the number of running tasks; 0: no limit. */
 struct mu_job_queue {
     const char *name;
-    uint32_t at_once;  /* Runs in all, 0: no limit; */
-    uint32_t per_node; /* and on each node. */
+    uint32_t at_once;
+    uint32_t per_node;
+};
+
+/* Lets the calls of mu_job_why() for one scene share one trial pick. */
+struct mu_job_memo {
+    struct mu_arena *arena; /* Lives as long as the scene. */
+    struct mu_pick *pick;
 };
 
 struct mu_job_scene {
     const struct mu_jobs *jobs;
-    struct mu_job_node *nodes; /* Sorted by name. 'left' is counted down. */
+    struct mu_job_node *nodes; /* Sorted by name. */
     uint32_t nodes_count;
     const struct mu_job_queue *queues;
     uint32_t queues_count;
-    const char *obstacle; /* Why nothing is begun anywhere, or null. */
+    uint32_t user_limit;  /* job-user-limit; 0: none. */
+    int64_t aging_ms;     /* job-aging-time; 0: waiting does not help a job. */
+    const char *obstacle; /* Why no task starts anywhere, or null. */
     int64_t wall_ms;
+    struct mu_job_memo *memo; /* May be null. */
 };
 
-/* Grants and stops for now, at most 'max', on 'arena'. */
-uint32_t mu_job_pick(struct mu_job_scene *scene, struct mu_arena *arena,
-                     uint32_t max, struct mu_job_entry **ret_entries);
+/* Returns the number of entries to store now, at most 'max', and the entries on 'arena'. */
+uint32_t mu_job_pick(const struct mu_job_scene *scene, struct mu_arena *arena, uint32_t max,
+                     struct mu_job_entry **ret_entries);
 
-/* Why 'job' waits, as a sentence on 'arena'; null when no part of it does. 'scene' is
- * as for the pick, and not changed. */
+/* Returns why 'job' waits, on 'arena'; null if none of its tasks does. */
 const char *mu_job_why(const struct mu_job_scene *scene, const struct mu_job *job,
                        struct mu_arena *arena);
 

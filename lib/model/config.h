@@ -349,6 +349,8 @@ struct mu_config_options {
     const char *balance; /* "off", "suggest" or "auto" */
     int32_t balance_threshold; /* In per cent. */
     int64_t balance_hold_ms;
+    int32_t job_user_limit; /* 0: none. */
+    int64_t job_aging_ms;   /* 0: no aging. */
     const char *fencing_reaction; /* "stop" or "panic" */
 };
 

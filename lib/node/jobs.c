@@ -24,6 +24,9 @@ static const int64_t PICK_MS = 50;
 /* After a change of the job table, the next pick waits 1 ms for this many unfinished jobs, so
  * that picks take a small share of the coordinator's time. */
 enum { PICK_JOBS_PER_MS = 2000 };
+/* It waits this many times as long if no run has finished: no slot is idle then because of it,
+ * and a submission must not pay for a pick when thousands of jobs wait. */
+enum { PICK_SUBMISSION_FACTOR = 10 };
 /* A row of operation history costs a pick as much as this many jobs. */
 enum { PICK_JOBS_PER_ROW = 10 };
 /* Time passes for jobs, too. */
@@ -462,16 +465,24 @@ is_picking(const struct mu_core *core)
            mu_view_coordinator(core) == core->node_id;
 }
 
+static uint64_t
+ends_count(const struct mu_jobs *jobs)
+{
+    return jobs->next_run - jobs->runs_count;
+}
+
 /* The pause that the size of the cluster and of the job table requires between picks. */
 static int64_t
-pick_pause_ms(const struct mu_state *state)
+pick_pause_ms(const struct mu_core *core)
 {
+    const struct mu_state *state = &core->state;
     int64_t cost = state->jobs.totals.open;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         cost += (int64_t)mu_state_node_history(state, state->nodes[i].id)->count *
                 PICK_JOBS_PER_ROW;
     }
+    cost *= ends_count(&state->jobs) == core->jobs.pick_ends ? PICK_SUBMISSION_FACTOR : 1;
     return cost / PICK_JOBS_PER_MS < PICK_MS ? cost / PICK_JOBS_PER_MS : PICK_MS;
 }
 
@@ -482,7 +493,7 @@ pick_due(const struct mu_core *core)
     int64_t pause_ms = PICK_MS_MAX;
 
     if (stamp.decided != core->jobs.pick_seen.decided) {
-        pause_ms = pick_pause_ms(&core->state);
+        pause_ms = pick_pause_ms(core);
     } else if (!stamp_is_equal(&stamp, &core->jobs.pick_seen)) {
         pause_ms = PICK_MS;
     }
@@ -492,6 +503,7 @@ pick_due(const struct mu_core *core)
 static void
 pick_consider(struct mu_core *core)
 {
+    struct mu_loads loads;
     struct mu_job_scene scene;
     struct mu_job_entry *entries;
     struct mu_job_entry *picked;
@@ -504,14 +516,16 @@ pick_consider(struct mu_core *core)
     }
     core->jobs.pick_sent = core->now;
     core->jobs.pick_seen = stamp_make(core);
-    scene = mu_job_scene_make(&core->state, mu_coordination_wall_ms(core), &core->scratch);
+    core->jobs.pick_ends = ends_count(&core->state.jobs);
+    loads = mu_core_loads(core, &core->scratch, core->now);
+    scene = mu_job_scene_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);
     drains_update(core, &scene);
     picked_count = mu_job_pick(&scene, &core->scratch, ENTRIES_MAX, &picked);
     entries = entries_new(core, core->state.jobs.runs_count, core->state.jobs.series_count,
                           picked_count);
     count = runs_review(core, entries);
     count += series_review(core, mu_coordination_wall_ms(core), entries + count);
-    for (uint32_t i = 0; i < picked_count && i < ENTRIES_MAX; i++) {
+    for (uint32_t i = 0; i < picked_count; i++) {
         entries[count++] = picked[i];
     }
     if (count > 0) {

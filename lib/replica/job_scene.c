@@ -85,7 +85,19 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
     return NULL;
 }
 
-/* What a node has: as declared for services, and its processors. */
+/* The CPUs of a node without a declaration; a part of a CPU counts as one. Negative: unknown. */
+static int32_t
+cpus_count(const struct mu_state *state, const struct mu_job_node *node)
+{
+    const struct mu_state_member *member = mu_state_find_member(state, node->id);
+
+    if (node->load && node->load->cpu_capacity_milli > 0) {
+        return (node->load->cpu_capacity_milli - 1) / 1000 + 1;
+    }
+    return member ? (int32_t)member->processors : -1;
+}
+
+/* What a node has: as declared for services; otherwise its CPUs and memory as measured. */
 static void
 rooms_make(const struct making *making, const struct mu_state_node *node,
            struct mu_job_node *to)
@@ -96,10 +108,12 @@ rooms_make(const struct making *making, const struct mu_state_node *node,
             : NULL;
     const struct mu_config_blocks none = {0};
     const struct mu_config_blocks *blocks = configured ? &configured->utilization : &none;
-    const struct mu_state_member *member = mu_state_find_member(making->state, node->id);
     MU_VEC(struct mu_job_room) rooms = {0};
-    bool has_processors = false;
+    int32_t cpus = cpus_count(making->state, to);
+    int32_t memory = to->load ? to->load->memory_total_mib : MU_LOAD_UNKNOWN;
 
+    to->is_cpu_automatic = true;
+    to->is_memory_automatic = true;
     for (uint32_t i = 0; i < blocks->count; i++) {
         for (uint32_t k = 0; k < blocks->blocks[i].pairs_count; k++) {
             const char *name = blocks->blocks[i].pairs[k].name;
@@ -116,12 +130,15 @@ rooms_make(const struct making *making, const struct mu_state_node *node,
             }
             room = mu_vec_add(making->arena, &rooms);
             *room = (struct mu_job_room){name, amount, amount};
-            has_processors |= strcmp(name, "cpu") == 0;
+            to->is_cpu_automatic &= strcmp(name, "cpu") != 0;
+            to->is_memory_automatic &= strcmp(name, "memory") != 0;
         }
     }
-    if (!has_processors && member) {
-        *mu_vec_add(making->arena, &rooms) = (struct mu_job_room){
-            "cpu", (int32_t)member->processors, (int32_t)member->processors};
+    if (to->is_cpu_automatic && cpus >= 0) {
+        *mu_vec_add(making->arena, &rooms) = (struct mu_job_room){"cpu", cpus, cpus};
+    }
+    if (to->is_memory_automatic && memory >= 0) {
+        *mu_vec_add(making->arena, &rooms) = (struct mu_job_room){"memory", memory, memory};
     }
     to->rooms = rooms.items;
     to->rooms_count = (uint32_t)rooms.count;
@@ -329,11 +346,8 @@ mu_job_scene_has_schedule(const struct mu_state *state, const char *name)
 }
 
 static const char *
-scene_obstacle(const struct making *making)
+scene_obstacle(const struct mu_state *state, const struct mu_config_options *options)
 {
-    const struct mu_state *state = making->state;
-    struct mu_config_options options = {0};
-
     if (!state->config) {
         return "the cluster has no configuration yet";
     }
@@ -343,8 +357,7 @@ scene_obstacle(const struct making *making)
     if (!state->is_complete) {
         return "too few nodes have stored the new membership on disk";
     }
-    mu_config_options_at(state->config, making->input.now_ms, &options, NULL);
-    return options.maintenance_mode ? "the cluster is in maintenance" : NULL;
+    return options->maintenance_mode ? "the cluster is in maintenance" : NULL;
 }
 
 static int
@@ -355,11 +368,20 @@ node_cmp(const void *a, const void *b)
 }
 
 struct mu_job_scene
-mu_job_scene_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena *arena)
+mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, int64_t wall_ms,
+                  struct mu_arena *arena)
 {
     const struct making making = {state, arena, {.now_ms = wall_ms}};
     struct mu_job_scene scene = {.jobs = &state->jobs, .wall_ms = wall_ms};
+    struct mu_config_options options = {0};
 
+    if (state->config) {
+        mu_config_options_at(state->config, wall_ms, &options, NULL);
+    }
+    scene.user_limit = (uint32_t)options.job_user_limit;
+    scene.aging_ms = options.job_aging_ms;
+    scene.memo = mu_arena_new(arena, struct mu_job_memo, 1);
+    scene.memo->arena = arena;
     scene.nodes = mu_arena_new(arena, struct mu_job_node, state->nodes_count + 1);
     scene.nodes_count = state->nodes_count;
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -369,6 +391,7 @@ mu_job_scene_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena
         to->id = node->id;
         to->name = node->name;
         to->life = mu_job_life(node->boot_id);
+        to->load = mu_loads_find_id(loads, node->id);
         to->obstacle = node_obstacle(&making, node);
         to->is_leaving = node->state == MU_NODE_STATE_LEAVING ||
                          (node->state == MU_NODE_STATE_ACTIVE &&
@@ -378,7 +401,7 @@ mu_job_scene_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena
     }
     qsort(scene.nodes, scene.nodes_count, sizeof(*scene.nodes), node_cmp);
     queues_make(&making, &scene);
-    scene.obstacle = scene_obstacle(&making);
+    scene.obstacle = scene_obstacle(state, &options);
     return scene;
 }
 

@@ -10,10 +10,10 @@
 #include "job/pick.h"
 #include "replica/state.h"
 
-/* Describes the cluster as jobs see it at 'wall_ms', on 'arena'; for mu_job_why().
- * Texts are borrowed from 'state'. */
-struct mu_job_scene mu_job_scene_make(const struct mu_state *state, int64_t wall_ms,
-                                  struct mu_arena *arena);
+/* Describes the cluster as jobs see it at 'wall_ms', on 'arena'. It borrows from 'state' and
+ * from 'loads', which may be null, and is valid until one of them changes. */
+struct mu_job_scene mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads,
+                                      int64_t wall_ms, struct mu_arena *arena);
 
 /* Tells whether nothing can run any more of what was begun on the node with 'node_id'
  * in its life 'life': it was fenced, has booted anew, or has left in order. */

@@ -151,12 +151,13 @@ mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entr
 }
 
 void
-mu_state_dump_begin_jobs(struct mu_state *state, int64_t wall_ms, struct mu_arena *scratch)
+mu_state_dump_begin_jobs(struct mu_state *state, const struct mu_loads *loads, int64_t wall_ms,
+                         struct mu_arena *scratch)
 {
     struct mu_apply apply = {.state = state, .scratch = scratch};
 
     for (unsigned k = 0; k < ROUNDS_MAX; k++) {
-        struct mu_job_scene scene = mu_job_scene_make(state, wall_ms, scratch);
+        struct mu_job_scene scene = mu_job_scene_make(state, loads, wall_ms, scratch);
         struct mu_body_jobs body;
 
         for (uint32_t i = 0; i < scene.nodes_count; i++) {

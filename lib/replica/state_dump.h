@@ -11,6 +11,7 @@
  *
  * Invariant: what mu_state_dump_decode() accepts is a sound state. */
 
+#include "load/load.h"
 #include "replica/request.h"
 #include "replica/state.h"
 
@@ -41,8 +42,8 @@ mu_state_dump_change_job(struct mu_state *state, const struct mu_job_entry *entr
                          struct mu_arena *scratch);
 
 /* Begins all jobs for which there is room, and ends those that are in the way, as the
- * coordinator would at 'wall_ms'. */
-void mu_state_dump_begin_jobs(struct mu_state *state, int64_t wall_ms,
+ * coordinator would at 'wall_ms'. 'loads' may be null. */
+void mu_state_dump_begin_jobs(struct mu_state *state, const struct mu_loads *loads, int64_t wall_ms,
                               struct mu_arena *scratch);
 
 #endif /* MU_REPLICA_STATE_DUMP_H */

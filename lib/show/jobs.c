@@ -234,7 +234,7 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     const struct view view = {.state = state,
                               .call = call,
                               .scratch = scratch,
-                              .scene = mu_job_scene_make(state, wall_ms, scratch)};
+                              .scene = mu_job_scene_make(state, call->loads, wall_ms, scratch)};
     json_t *rows = json_array();
     json_t *answer;
 

@@ -41,6 +41,7 @@ struct mu_show_jobs_call {
     const char *user;     /* Who asks: commands are for their owner; null: for all. */
     bool is_own_only;     /* Nothing of the jobs of others. */
     bool is_all;          /* Of those that have ended, too. */
+    const struct mu_loads *loads; /* For the reasons for waiting; may be null. */
 };
 
 /* Jobs and queues; null when there is no job 'id'. */

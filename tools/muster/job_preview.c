@@ -6,8 +6,10 @@
 #include "api/job_request.h"
 #include "base/text.h"
 #include "replica/state_dump.h"
+#include "show/loads.h"
 #include "show/show.h"
 #include "sys/nss.h"
+#include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
@@ -74,15 +76,26 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
     return MU_TOOL_OK;
 }
 
+/* A daemon of release 0.2 has no reports, and places jobs without them. */
+static struct mu_loads
+loads_fetch(struct mu_tool *tool)
+{
+    json_t *result = mu_client_try("load");
+    struct mu_loads loads = mu_show_loads_read(json_object_get(result, "nodes"), &tool->arena);
+
+    json_decref(result);
+    return loads;
+}
+
 /* All jobs once everything runs for which there is room; a new reference. */
 static json_t *
-jobs_settle(struct mu_tool *tool, struct mu_state *state)
+jobs_settle(struct mu_tool *tool, struct mu_state *state, const struct mu_loads *loads)
 {
-    const struct mu_show_jobs_call all = {.is_all = true};
+    const struct mu_show_jobs_call all = {.is_all = true, .loads = loads};
     json_t *answer;
     json_t *jobs;
 
-    mu_state_dump_begin_jobs(state, mu_tool_now_ms(), &tool->arena);
+    mu_state_dump_begin_jobs(state, loads, mu_tool_now_ms(), &tool->arena);
     answer = mu_show_jobs(state, &all, mu_tool_now_ms(), &tool->arena);
     jobs = json_incref(json_object_get(answer, "jobs"));
     json_decref(answer);
@@ -140,6 +153,7 @@ mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
         mu_arena_new(&tool->arena, uint64_t, json_array_size(requests) + 1);
     size_t asked_count = 0;
     struct mu_state *state;
+    struct mu_loads loads;
     uint32_t coordinator;
     const json_t *request;
     json_t *before;
@@ -151,7 +165,8 @@ mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
     if (worst) {
         return worst;
     }
-    before = jobs_settle(tool, state);
+    loads = loads_fetch(tool);
+    before = jobs_settle(tool, state, &loads);
     json_array_foreach(requests, i, request)
     {
         int code = request_try(tool, state, request, &asked[asked_count]);
@@ -159,7 +174,7 @@ mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
         asked_count += code == MU_TOOL_OK;
         worst = code ? code : worst;
     }
-    after = jobs_settle(tool, state);
+    after = jobs_settle(tool, state, &loads);
     news = news_list(before, after, asked, asked_count);
     if (asked_count > 0 &&
         !mu_tool_answer(tool, json_pack("{s:O}", "jobs", news))) {

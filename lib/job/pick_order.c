@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the jobs that could start tasks, and the order of their turns.
+ *
+ * What a job or user has had lately is read from the runs and the newest ends of the table, so
+ * a new coordinator continues where the old one stopped. */
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/index.h"
+#include "base/map.h"
+#include "job/pick_private.h"
+
+enum {
+    /* The number of finished runs that count as recent. */
+    ENDS_READ = 512,
+    /* The tasks of a job are short if one took less than SHORT_MS, and none has been running
+     * for LONG_MS. */
+    SHORT_MS = 1000,
+    LONG_MS = 10000,
+};
+
+/* The running and the recent tasks of a job. */
+struct activity {
+    uint64_t last_run;
+    int64_t last_start_ms;
+    int64_t running_since_ms; /* Of the newest running task. */
+    int64_t last_end_ms;
+    bool has_short_end;
+    bool has_long_run;
+};
+
+struct user {
+    struct mu_pick_user counts;
+    bool is_active;
+};
+
+struct reading {
+    struct mu_pick *pick;
+    struct mu_map activity_positions; /* By job ID, counted from 1. */
+    MU_VEC(struct activity) activities;
+    struct mu_index user_positions;   /* By name. */
+    MU_VEC(struct user *) users;
+    struct mu_map flow_positions;     /* By user and priority, counted from 1. */
+    const struct mu_job *last_job;    /* The last one whose flow was looked up. */
+    struct mu_pick_flow *last_flow;
+    struct user *last_user;
+};
+
+static int64_t
+later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static struct activity *
+activity_note(struct reading *reading, uint64_t id, uint64_t number, int64_t granted_ms)
+{
+    uint32_t *position = mu_map_at(&reading->activity_positions, id);
+    struct activity *activity;
+
+    if (*position == 0) {
+        (void)mu_vec_add(reading->pick->arena, &reading->activities);
+        *position = (uint32_t)reading->activities.count;
+    }
+    activity = &reading->activities.items[*position - 1];
+    if (number > activity->last_run) {
+        activity->last_run = number;
+        activity->last_start_ms = granted_ms;
+    }
+    return activity;
+}
+
+static void
+activities_read(struct reading *reading)
+{
+    const struct mu_jobs *jobs = reading->pick->scene->jobs;
+
+    for (uint32_t i = 0; i < jobs->runs_count; i++) {
+        const struct mu_job_run *run = &jobs->runs[i];
+        struct activity *activity = activity_note(reading, run->job, run->number, run->granted_ms);
+
+        activity->running_since_ms = run->granted_ms;
+        activity->has_long_run |= reading->pick->scene->wall_ms - run->granted_ms >= LONG_MS;
+    }
+    for (uint32_t i = jobs->ends_count > ENDS_READ ? jobs->ends_count - ENDS_READ : 0;
+         i < jobs->ends_count; i++) {
+        const struct mu_job_end *end = &jobs->ends[i];
+        struct activity *activity = activity_note(reading, end->job, end->number, end->granted_ms);
+
+        activity->last_end_ms = end->ended_ms;
+        activity->has_short_end |=
+            end->how == MU_JOB_EXITED && end->rc == 0 && end->ended_ms - end->granted_ms < SHORT_MS;
+    }
+}
+
+/* Returns the position of the job's user, counted from 1; 0 for a job of a schedule. */
+static uint32_t
+user_position(struct reading *reading, const struct mu_job *job)
+{
+    struct mu_arena *arena = reading->pick->arena;
+    uint32_t position = *job->series ? 0 : mu_index_find(&reading->user_positions, job->user);
+
+    if (position == MU_INDEX_NONE) {
+        *mu_vec_add(arena, &reading->users) = mu_arena_new(arena, struct user, 1);
+        position = (uint32_t)reading->users.count;
+        (void)mu_index_add(&reading->user_positions, job->user, position);
+    }
+    return position;
+}
+
+/* Sets 'last_flow' and 'last_user' to those of 'job'. */
+static void
+flow_find(struct reading *reading, const struct mu_job *job)
+{
+    struct mu_pick *pick = reading->pick;
+    const struct mu_job *last = reading->last_job;
+    uint32_t user;
+    uint32_t *position;
+
+    if (last && last->priority == job->priority && !*last->series == !*job->series &&
+        strcmp(last->user, job->user) == 0) {
+        return;
+    }
+    user = user_position(reading, job);
+    reading->last_job = job;
+    reading->last_user = user > 0 ? reading->users.items[user - 1] : NULL;
+    position = mu_map_at(&reading->flow_positions, (uint64_t)user << 32 | (uint32_t)job->priority);
+    if (*position == 0) {
+        struct mu_pick_flow *flow = mu_arena_new(pick->arena, struct mu_pick_flow, 1);
+
+        flow->user = user > 0 ? &reading->last_user->counts : NULL;
+        flow->priority = job->priority;
+        *mu_vec_add(pick->arena, &pick->flows) = flow;
+        *position = (uint32_t)pick->flows.count;
+    }
+    reading->last_flow = pick->flows.items[*position - 1];
+}
+
+/* Whether nodes have refused the job, and no other can ever take it. */
+static bool
+is_hopeless(const struct mu_pick *pick, const struct mu_job *job)
+{
+    for (uint32_t i = 0; job->refused_count > 0 && i < pick->scene->nodes_count; i++) {
+        if (mu_pick_is_allowed(pick->hosts[i].node, job) && mu_pick_may_fit(&pick->hosts[i], job)) {
+            return false;
+        }
+    }
+    return job->refused_count > 0;
+}
+
+/* Half of the entries stay available, so that a mass of expired jobs delays no other. */
+static void
+job_end(struct mu_pick *pick, const struct mu_job *job, enum mu_job_entry_type type)
+{
+    struct mu_job_entry *entry =
+        pick->entries.count <= pick->max / 2 ? mu_pick_add(pick, type) : NULL;
+
+    if (entry) {
+        entry->id = job->id;
+    }
+}
+
+/* Returns how many tasks of 'job' may start if there is capacity. */
+static uint32_t
+job_review(struct mu_pick *pick, const struct mu_job *job)
+{
+    const struct mu_job_scene *scene = pick->scene;
+    uint32_t ready;
+
+    if (job->ended_ms != 0) {
+        return 0;
+    }
+    if (job->begin_by_ms != 0 && job->begin_by_ms <= scene->wall_ms && mu_job_has_unstarted(job)) {
+        job_end(pick, job, MU_JOB_ENTRY_EXPIRE);
+        return 0;
+    }
+    if (job->is_held || job->after_count > 0 || job->not_before_ms > scene->wall_ms ||
+        scene->obstacle || (job->at_once > 0 && job->running >= job->at_once)) {
+        return 0;
+    }
+    ready = mu_job_ready_count(job, scene->wall_ms);
+    if (ready > 0 && is_hopeless(pick, job)) {
+        job_end(pick, job, MU_JOB_ENTRY_GIVE_UP);
+        return 0;
+    }
+    return job->at_once > 0 && ready > job->at_once - job->running ? job->at_once - job->running
+                                                                   : ready;
+}
+
+/* A job ages while neither it nor an older job of its flow gets anything. To wait behind the
+ * user's own older jobs is not to starve. */
+static void
+turn_add(struct reading *reading, const struct mu_job *job, const struct activity *activity,
+         uint32_t ready)
+{
+    struct mu_pick *pick = reading->pick;
+    const struct mu_job_scene *scene = pick->scene;
+    struct mu_pick_flow *flow = reading->last_flow;
+    struct mu_pick_turn *turn = &pick->turns[pick->turns_count++];
+    int64_t ready_ms = later(job->submitted_ms, job->not_before_ms);
+
+    *turn = (struct mu_pick_turn){
+        .job = job,
+        .flow = flow,
+        .last_run = flow->last_run,
+        .since_ms = later(ready_ms, activity->last_start_ms),
+        .ready = ready,
+        .is_aged = flow->user && scene->aging_ms > 0 && flow->running_since_ms < ready_ms &&
+                   scene->wall_ms - later(ready_ms, flow->last_end_ms) >= scene->aging_ms,
+        .is_short = flow->user && activity->has_short_end && !activity->has_long_run};
+    *(flow->tail ? &flow->tail->next : &flow->head) = turn;
+    flow->tail = turn;
+}
+
+static void
+job_read(struct reading *reading, const struct mu_job *job)
+{
+    static const struct activity none = {0};
+    uint32_t position = mu_map_find(&reading->activity_positions, job->id);
+    const struct activity *activity = position ? &reading->activities.items[position - 1] : &none;
+    uint32_t ready = job_review(reading->pick, job);
+    struct mu_pick_flow *flow;
+    struct user *user;
+
+    if (position == 0 && ready == 0) {
+        return;
+    }
+    flow_find(reading, job);
+    flow = reading->last_flow;
+    user = reading->last_user;
+    flow->last_run = activity->last_run > flow->last_run ? activity->last_run : flow->last_run;
+    flow->running_since_ms = later(flow->running_since_ms, activity->running_since_ms);
+    flow->last_end_ms = later(flow->last_end_ms, activity->last_end_ms);
+    if (user && job->running > 0) {
+        user->counts.tasks += job->running;
+        user->counts.weight += job->running * mu_pick_weight(job);
+    }
+    if (user && !user->is_active && (job->running > 0 || ready > 0)) {
+        user->is_active = true;
+        reading->pick->users_count++;
+    }
+    if (ready > 0) {
+        turn_add(reading, job, activity, ready);
+    }
+}
+
+/* mu_pick_flow_next() orders the flows that compare equal here. */
+static int
+flow_cmp(const void *a, const void *b)
+{
+    const struct mu_pick_flow *one = *(struct mu_pick_flow *const *)a;
+    const struct mu_pick_flow *other = *(struct mu_pick_flow *const *)b;
+
+    if (!one->user != !other->user) {
+        return one->user ? 1 : -1;
+    }
+    return (one->priority < other->priority) - (one->priority > other->priority);
+}
+
+void
+mu_pick_turns_make(struct mu_pick *pick)
+{
+    const struct mu_jobs *jobs = pick->scene->jobs;
+    struct reading reading = {.pick = pick};
+
+    mu_map_init(&reading.activity_positions, pick->arena);
+    mu_map_init(&reading.flow_positions, pick->arena);
+    mu_index_init(&reading.user_positions, pick->arena);
+    activities_read(&reading);
+    pick->turns = mu_arena_new(pick->arena, struct mu_pick_turn, jobs->totals.open + 1);
+    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
+        job_read(&reading, &jobs->jobs[i]);
+    }
+    if (pick->flows.count > 1) {
+        qsort(pick->flows.items, pick->flows.count, sizeof(struct mu_pick_flow *), flow_cmp);
+    }
+}
+
+/* All users with less than an equal share of the CPUs rank the same. Otherwise a reservation
+ * would defeat itself: it lowers what the others run, and they would come first again. */
+static int64_t
+standing(const struct mu_pick *pick, const struct mu_pick_user *user)
+{
+    return user && user->weight * pick->users_count >= pick->cpu_total ? user->weight : 0;
+}
+
+static bool
+is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct mu_pick_flow *b)
+{
+    uint64_t a_run = a->served ? a->served : a->head->last_run;
+    uint64_t b_run = b->served ? b->served : b->head->last_run;
+
+    if (standing(pick, a->user) != standing(pick, b->user)) {
+        return standing(pick, a->user) < standing(pick, b->user);
+    }
+    return a_run != b_run ? a_run < b_run : a->head->job->id < b->head->job->id;
+}
+
+struct mu_pick_flow *
+mu_pick_flow_next(const struct mu_pick *pick, struct mu_pick_flow *const *flows, size_t count)
+{
+    struct mu_pick_flow *next = NULL;
+
+    for (size_t i = 0; i < count; i++) {
+        if (flows[i]->head && (!next || is_before(pick, flows[i], next))) {
+            next = flows[i];
+        }
+    }
+    return next;
+}

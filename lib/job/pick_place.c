@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Chooses the node for a task, and the node on which a waiting job gets its reservation. */
+
+#include "job/pick_private.h"
+
+enum {
+    CORE_MILLI = 1000,
+    SHARE_ALL = 1 << 20,
+    /* Measured speeds that differ by less than this percentage count as equal. */
+    NOISE_PERCENT = 10,
+    /* A node is clearly better than another if a task runs this many times as fast there. */
+    BETTER_FACTOR = 2,
+    /* Between two tasks a CPU is idle for two commits. To hide that, short tasks get a quarter
+     * more slots than the node has CPUs, and at least this many. */
+    EXTRA_SLOTS_MIN = 4,
+    /* A node runs at most this many more tasks of schedules than it has CPUs. */
+    SCHEDULE_EXTRA_SLOTS = 2,
+    /* A task that is younger than this is expected to finish soon. */
+    YOUNG_MS = 5000,
+};
+
+enum fit {
+    FIT_NONE,
+    FIT_SHARED, /* On a CPU that is booked already. */
+    FIT_FREE,
+};
+
+/* Schedules that overlap each other would never leave a node to an aged job, so it may share
+ * their CPUs as they share those of others. */
+static int64_t
+available_to(const struct mu_pick_turn *turn, const struct mu_pick_host *host,
+             const struct mu_pick_pool *pool)
+{
+    return pool->free - pool->reserved +
+           (turn->is_aged && pool == host->cpu ? host->scheduled + host->scheduled_reserved : 0);
+}
+
+/* A declared capacity is never exceeded, and more tasks must not exhaust the memory. */
+static bool
+has_extra_slot(const struct mu_pick_host *host)
+{
+    const struct mu_load *load = host->node->load;
+    const struct mu_pick_pool *cpu = host->cpu;
+    int64_t extra = cpu->usable / 4 > EXTRA_SLOTS_MIN ? cpu->usable / 4 : EXTRA_SLOTS_MIN;
+
+    return host->node->is_cpu_automatic && cpu->usable == cpu->room->capacity &&
+           cpu->reserved == 0 && cpu->free + extra > 0 && !host->is_saturated && load &&
+           mu_load_percent(load->memory_available_mib, load->memory_total_mib) >=
+               MU_LOAD_MEMORY_RESERVE &&
+           load->memory_available_mib / EXTRA_SLOTS_MIN >= load->memory_jobs_mib;
+}
+
+static bool
+may_share_cpu(const struct mu_pick *pick, const struct mu_pick_host *host,
+              const struct mu_pick_turn *turn)
+{
+    if (!host->cpu || host->cpu->room->capacity <= 0 || !mu_pick_is_plain(turn->job)) {
+        return false;
+    }
+    if (*turn->job->series) {
+        return pick->scene->wall_ms - turn->since_ms >= MU_PICK_SCHEDULE_WAIT_MS &&
+               host->scheduled < (int64_t)host->cpu->room->capacity + SCHEDULE_EXTRA_SLOTS;
+    }
+    return turn->is_short && has_extra_slot(host);
+}
+
+/* 'ret_share' is the smallest share of anything needed that would remain. */
+static enum fit
+fit_check(const struct mu_pick *pick, const struct mu_pick_host *host,
+          const struct mu_pick_turn *turn, int64_t *ret_share)
+{
+    struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
+    uint32_t count = mu_pick_demands(host, turn->job, demands);
+    enum fit fit = FIT_FREE;
+
+    *ret_share = SHARE_ALL;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_pick_pool *pool = demands[i].pool;
+        int64_t left;
+
+        if (!pool || pool->room->capacity <= 0) {
+            return FIT_NONE;
+        }
+        left = available_to(turn, host, pool) - demands[i].amount;
+        if (left < 0) {
+            if (!may_share_cpu(pick, host, turn)) {
+                return FIT_NONE;
+            }
+            fit = FIT_SHARED;
+        }
+        left = left * SHARE_ALL / pool->room->capacity;
+        *ret_share = left < *ret_share ? left : *ret_share;
+    }
+    return fit;
+}
+
+/* The CPU time per needed CPU that one more task would get, or MU_LOAD_UNKNOWN. It exceeds a
+ * core on a node with idle CPUs, which fills the nodes in proportion to their spare CPU. */
+static int64_t
+speed_milli(const struct mu_pick_host *host, const struct mu_job *job)
+{
+    return host->spare_milli < 0 ? MU_LOAD_UNKNOWN
+                                 : host->spare_milli / (host->weight + mu_pick_weight(job));
+}
+
+static bool
+is_clearly_better(const struct mu_pick *pick, const struct mu_pick_host *host, int64_t speed)
+{
+    int64_t cores = (host->node->load->cpu_capacity_milli + CORE_MILLI - 1) / CORE_MILLI;
+
+    return !host->is_saturated && host->spare_milli / cores >= speed * BETTER_FACTOR &&
+           pick->scene->wall_ms - host->progress_ms < MU_PICK_PATIENCE_MS;
+}
+
+/* Whether the task is better off waiting for another node. That holds if other work saturates
+ * this node, and at the end of an array of short tasks, if the other nodes would finish all
+ * the remaining tasks before this node finishes one. */
+static bool
+is_passed_over(const struct mu_pick *pick, const struct mu_pick_host *host,
+               const struct mu_pick_turn *turn, enum fit fit)
+{
+    int64_t speed = speed_milli(host, turn->job);
+    int64_t remaining = mu_job_waiting(turn->job) - turn->granted;
+    int64_t others_milli = 0;
+    bool has_better = false;
+
+    if (speed < 0 || (!host->is_saturated && !turn->is_short) ||
+        pick->scene->wall_ms - turn->since_ms >= MU_PICK_PATIENCE_MS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+        const struct mu_pick_host *other = &pick->hosts[i];
+
+        if (other != host && other->spare_milli > 0 && mu_pick_is_suitable(other, turn->job)) {
+            others_milli += other->spare_milli;
+            has_better |= is_clearly_better(pick, other, speed);
+        }
+    }
+    if (host->is_saturated) {
+        return has_better;
+    }
+    return (has_better || fit == FIT_SHARED) && remaining * speed < others_milli;
+}
+
+struct offer {
+    struct mu_pick_host *host;
+    int64_t speed;
+    int64_t share;
+};
+
+static bool
+is_better(const struct offer *a, const struct offer *b)
+{
+    if (!b->host) {
+        return true;
+    }
+    if (a->speed >= 0 && b->speed >= 0) {
+        if (a->speed * 100 > b->speed * (100 + NOISE_PERCENT)) {
+            return true;
+        }
+        if (b->speed * 100 > a->speed * (100 + NOISE_PERCENT)) {
+            return false;
+        }
+    } else if (a->host->is_saturated != b->host->is_saturated) {
+        return b->host->is_saturated;
+    }
+    return a->share > b->share;
+}
+
+struct mu_pick_host *
+mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
+{
+    uint32_t queue = mu_pick_queue(pick->scene, turn->job);
+    const struct mu_pick_host *passed = NULL;
+    struct offer best = {0};
+
+    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+        struct mu_pick_host *host = &pick->hosts[i];
+        struct offer offer = {.host = host};
+        enum fit fit;
+
+        if (host->node->obstacle || !mu_pick_is_allowed(host->node, turn->job) ||
+            !mu_pick_queue_has_room(pick, host, queue)) {
+            continue;
+        }
+        fit = fit_check(pick, host, turn, &offer.share);
+        if (fit == FIT_NONE) {
+            continue;
+        }
+        offer.speed = speed_milli(host, turn->job);
+        if (!is_better(&offer, &best)) {
+            continue;
+        }
+        if (!is_passed_over(pick, host, turn, fit)) {
+            best = offer;
+        } else if (fit == FIT_FREE) {
+            passed = host;
+        }
+    }
+    if (!best.host) {
+        turn->verdict = passed ? MU_PICK_PASSED_OVER : MU_PICK_NO_NODE;
+        turn->host = passed;
+    }
+    return best.host;
+}
+
+/* How much of 'pool' the tasks hold that started after 'since_ms'. */
+static int64_t
+held_since(const struct mu_pick_host *host, const struct mu_pick_pool *pool, int64_t since_ms)
+{
+    int64_t held = 0;
+
+    for (size_t i = host->tasks.count;
+         i > 0 && host->tasks.items[i - 1].run->granted_ms > since_ms; i--) {
+        struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
+        uint32_t count = mu_pick_demands(host, host->tasks.items[i - 1].job, demands);
+
+        for (uint32_t k = 0; k < count; k++) {
+            held += demands[k].pool == pool ? demands[k].amount : 0;
+        }
+    }
+    return held;
+}
+
+/* Rates a node for a reservation, the lower the better; negative if it would not help there.
+ *
+ * The node that lacks the least is best. It lacks ever less while it is reserved, so the choice
+ * is stable. But the last task there might run for days, so a node is worse than all others if
+ * a task must finish that has run for half as long as the job has waited. After twice the
+ * duration of the usual tasks, only the nodes with unusual ones are rated like that. */
+static int64_t
+reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
+                 const struct mu_pick_turn *turn)
+{
+    struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
+    uint32_t count = mu_pick_demands(host, turn->job, demands);
+    int64_t young_ms = YOUNG_MS + (pick->scene->wall_ms - turn->since_ms) / 2;
+    int64_t cost = 0;
+    bool is_first = false;
+    bool is_stuck = false;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_pick_turn *holder = demands[i].pool->holder;
+
+        is_first |= available_to(turn, host, demands[i].pool) < demands[i].amount &&
+                    (!holder || (turn->is_aged && !holder->flow->user));
+    }
+    for (uint32_t i = 0; is_first && i < count; i++) {
+        const struct mu_pick_pool *pool = demands[i].pool;
+        int64_t lack = demands[i].amount - available_to(turn, host, pool);
+
+        if (lack > 0) {
+            cost += lack * SHARE_ALL / demands[i].amount;
+            is_stuck |= held_since(host, pool, pick->scene->wall_ms - young_ms) < lack;
+        }
+    }
+    return !is_first ? -1 : is_stuck ? INT64_MAX / 2 + cost : cost;
+}
+
+struct mu_pick_host *
+mu_pick_reserve(struct mu_pick *pick, const struct mu_pick_turn *turn)
+{
+    uint32_t queue = mu_pick_queue(pick->scene, turn->job);
+    struct mu_pick_host *best = NULL;
+    int64_t best_cost = INT64_MAX;
+
+    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+        struct mu_pick_host *host = &pick->hosts[i];
+
+        if (mu_pick_is_suitable(host, turn->job) && mu_pick_queue_has_room(pick, host, queue)) {
+            int64_t cost = reservation_cost(pick, host, turn);
+
+            if (cost >= 0 && cost < best_cost) {
+                best = host;
+                best_cost = cost;
+            }
+        }
+    }
+    if (best) {
+        mu_pick_book_reservation(pick, best, turn);
+    }
+    return best;
+}
