@@ -131,6 +131,7 @@ CHANGING = {
     "maintenance off": [["kept"]],
     "site ticket": [["grant", "t"], ["revoke", "t"]],
     "job submit": [],  # What stands behind its command is not ours.
+    "schedule run": [["cron"]],
     "job cancel": [["1"]],
     "job hold": [["1"]],
     "job release": [["1"]],
@@ -143,6 +144,7 @@ primitive c ocf:heartbeat:Dummy
 primitive kept ocf:heartbeat:Dummy
 primitive stopped ocf:heartbeat:Dummy meta target-role=Stopped
 primitive f stonith:fence_lab meta target-role=Stopped
+primitive cron ocf:muster:schedule params when=yearly command=true
 group g c
 location home a 10: node1
 property stonith-enabled=false

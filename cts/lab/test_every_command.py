@@ -21,6 +21,7 @@ primitive a {DUMMY} params fake=x meta priority=1 utilization cpu=1 op monitor i
 primitive b {DUMMY}
 primitive c {DUMMY}
 primitive d {DUMMY}
+primitive cron ocf:muster:schedule params when=yearly command=true
 group g c
 primitive state ocf:pacemaker:Stateful
 clone states state meta promotable=true
@@ -85,6 +86,8 @@ OTHERS = {
     "node drain": "node1 --dry-run",
     "maintenance start": "resource d", "maintenance stop": "resource d",
     "job submit": "--wait -- echo hello", "job show": "1", "job output": "1", "job wait": "1",
+    "schedule run": "cron --wait", "schedule preview": "cron",
+    "schedule import": "--system /run/crontab",
     "site ticket": "grant paper --force --yes",
     "cib new": "copy", "cib diff": "copy", "cib reset": "copy", "cib commit": "copy",
     "cib delete": "copy", "cib import": "/run/base.xml imported",
@@ -114,6 +117,7 @@ DURATIONS = {
     "node drain": ["node1 --for {} --dry-run", "node1 --deadline {} --dry-run"],
     "job submit": [f"--dry-run {option} {{}} -- true"
                    for option in ("--at", "--begin-by", "--limit")],
+    "schedule preview": ["daily --from {}"],
     "job wait": ["4711 --timeout {}"],
     "cluster add": ["--for {} --dry-run"],
     "cluster wait_for_startup": ["{}"],
@@ -131,6 +135,7 @@ class EveryCommand(LabTest):
     @classmethod
     def prepare_lab(cls):
         cls.lab.write("node1", "/run/base.crm", CONFIGURATION)
+        cls.lab.write("node1", "/run/crontab", "@daily root true\n")
         cls.lab.shell("node1", "muster configure load update /run/base.crm --force --wait"
                       " && muster cibstatus save /run/base.xml && truncate -s 4M /var/lib/sbd.img"
                       " && head -c 256 /dev/urandom >/etc/corosync/authkey")

@@ -23,14 +23,17 @@ READ = r'(?:mu_arguments_(?:has|text|number|next)|take\w*)\([\w>.-]+, "(-[a-z-]+
 
 # Valid arguments, where a command needs some.
 ARGUMENTS = {
+    "schedule preview": "hourly --format json",
     "apply": "-", "simulate": "--format json", "resource move": "web beta", "resource ban": "web beta",
     "node drain": "alpha --dry-run", "job submit": "-- true", "configure show": "web",
     "configure get_property": "no-quorum-policy"}
 # Sample values by placeholder; "2" for the others.
-VALUES = {"TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
+VALUES = {"ZONE": "Asia/Kolkata",
+          "TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
           "NAME[=VALUE]": "A=b", "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
-LAB_ONLY = ("cluster ", "report ", "apply --no-wait", "node drain --deadline",
+LAB_ONLY = ("schedule run", "schedule import",  # The latter: test_muster_schedule.py.
+            "cluster ", "report ", "apply --no-wait", "node drain --deadline",
             "resource move --stay", "status --format oneline", "fence check --watchdog")
 
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When something is due next: as cron's and systemd's manuals say, also on the days on
- * which clocks are changed. */
+ * which clocks are changed. cts/tools/test_calendar_oracle.py compares with systemd. */
 
 #include <check.h>
 #include <errno.h>
@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "job/calendar.h"
 
@@ -128,7 +127,7 @@ static const struct {
     const char *sentence; /* A part of it. */
 } wrong[] = {
     {"", "invalid calendar expression"},
-    {"@reboot", "invalid calendar expression"},
+    {"@reboot", "@reboot is not supported"},
     {"61 * * * *", "invalid value \"61\" for the minute: expected 0 to 59"},
     {"* 24 * * *", "for the hour:"},
     {"* * 0 * *", "for the day of the month:"},
@@ -142,7 +141,7 @@ static const struct {
     {"2027-02-29", "never matches"},
     {"0 0 1 1 * root", "invalid calendar expression"},
     {"* * * *", "invalid date"},
-    {"02:30 Europe/Berlin", "specify the time zone separately"},
+    {"02:30 Europe/Berlin", "after the time"},
     {"1815-06-18", "for the year:"},
     {"tomorrow", "for the day of the week:"},
     {"99999999999999999999 * * * *", "for the minute:"},
@@ -159,39 +158,6 @@ START_TEST(refuses_with_a_sentence)
 }
 END_TEST
 
-/* Both must say the same where systemd is installed. */
-START_TEST(agrees_with_systemd)
-{
-    char command[512];
-    char line[256];
-    char found[32] = "never";
-    FILE *answer;
-
-    if (access("/usr/bin/systemd-analyze", X_OK) < 0 || !strpbrk(plain[_i].text, ":~-") ||
-        strchr(plain[_i].text, '@') || strchr(plain[_i].text, ' ') == NULL) {
-        return;
-    }
-    snprintf(command, sizeof(command),
-             "TZ=UTC systemd-analyze calendar --base-time='%s' '%s' 2>&1", now,
-             plain[_i].text);
-    answer = popen(command, "r");
-    ck_assert_ptr_nonnull(answer);
-    while (fgets(line, sizeof(line), answer)) {
-        const char *next = strstr(line, "Next elapse: ");
-
-        if (strstr(line, "Failed to parse") || strstr(line, "unrecognized")) {
-            strcpy(found, "unknown");
-        } else if (next && strlen(next) > 36) {
-            snprintf(found, sizeof(found), "%.19s", next + 17);
-        }
-    }
-    pclose(answer);
-    ck_assert_msg(strcmp(found, "unknown") == 0 || strcmp(found, plain[_i].expected) == 0,
-                  "\"%s\": systemd says %s, not %s", plain[_i].text, found,
-                  plain[_i].expected);
-}
-END_TEST
-
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
 
 int
@@ -205,7 +171,6 @@ main(void)
     tcase_add_loop_test(tcase, finds_what_cron_and_systemd_mean, 0, COUNT(plain));
     tcase_add_loop_test(tcase, runs_once_when_clocks_are_changed, 0, COUNT(changed));
     tcase_add_loop_test(tcase, refuses_with_a_sentence, 0, COUNT(wrong));
-    tcase_add_loop_test(tcase, agrees_with_systemd, 0, COUNT(plain));
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed_count = srunner_ntests_failed(runner);

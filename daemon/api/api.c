@@ -7,10 +7,12 @@
 
 #include "api/node_query.h"
 #include "api/request.h"
+#include "api/schedule_change.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
+#include "sys/zone.h"
 
 enum { WAITERS_COUNT_MAX = 1024 };
 #define ARENA_SIZE_MAX ((size_t)1 << 32)
@@ -83,6 +85,12 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
     client = mu_api_access_client(api, call->credentials);
     rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
+    if (rc == 0 && wish.type == MU_REQUEST_CONFIG) {
+        const struct mu_schedule_reader reader = {
+            .arena = &api->scratch, .zones = &mu_zone_database, .err = &err};
+
+        rc = mu_schedule_change_check(&reader, mu_api_state(api), wish.xml);
+    }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;

@@ -4,14 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-
-static bool
-is_schedule(const struct mu_config_resource *resource)
-{
-    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->provider &&
-           strcmp(resource->provider, "muster") == 0 && resource->type &&
-           strcmp(resource->type, "schedule") == 0;
-}
+#include "job/schedule_config.h"
 
 static bool
 is_critical(const struct mu_config_resource *resource)
@@ -59,7 +52,7 @@ mu_schedule_check(const struct mu_config *config, struct mu_report *report)
 {
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
-        const char *companion = is_schedule(resource) && is_critical(resource)
+        const char *companion = mu_schedule_config_is_schedule(resource) && is_critical(resource)
                                     ? companion_of(config, i)
                                     : NULL;
 
@@ -70,5 +63,89 @@ mu_schedule_check(const struct mu_config *config, struct mu_report *report)
                               "add \"meta critical=false\"",
                               resource->id, companion);
         }
+    }
+}
+
+static bool
+has_capacity(const struct mu_config *config, const char *name)
+{
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        const struct mu_config_blocks *blocks = &config->nodes[i].utilization;
+
+        for (uint32_t k = 0; k < blocks->count; k++) {
+            if (mu_pair_find(blocks->blocks[k].pairs, blocks->blocks[k].pairs_count, name)) {
+                return true;
+            }
+        }
+    }
+    return strcmp(name, "cpu") == 0 || strcmp(name, "memory") == 0; /* These are measured. */
+}
+
+static void
+needs_check(const struct mu_schedule *schedule, const char *id, const struct mu_config *config,
+            struct mu_report *report)
+{
+    for (uint32_t i = 0; i < schedule->needs_count; i++) {
+        const char *name = schedule->needs[i].name;
+
+        if (!has_capacity(config, name)) {
+            mu_report_warning(report, NULL, id,
+                              "schedule \"%.80s\": no node has the capacity \"%.80s\"; its jobs "
+                              "wait until you run \"muster node utilization NODE set %.80s "
+                              "AMOUNT\"",
+                              id, name, name);
+        }
+    }
+}
+
+static void
+doubts_check(const struct mu_schedule *schedule, const char *id,
+             const struct mu_verify_options *options, struct mu_report *report)
+{
+    if (mu_calendar_has_long_step(&schedule->due.calendar)) {
+        mu_report_warning(report, NULL, id, "schedule \"%.80s\": when=\"%.100s\" %s", id,
+                          schedule->when, MU_CALENDAR_LONG_STEP);
+    }
+    if (options->now_ms > 0 &&
+        mu_due_next_s(&schedule->due, options->now_ms / 1000) == MU_CALENDAR_NEVER) {
+        mu_report_warning(report, NULL, id,
+                          "schedule \"%.80s\" has no due time in the future; change the "
+                          "parameter when, or delete the schedule",
+                          id);
+    }
+    if (schedule->retry_delay_ms > 0 && schedule->retries == 0) {
+        mu_report_warning(report, NULL, id,
+                          "schedule \"%.80s\": retry_delay has no effect; set retries too", id);
+    }
+    if (options->has_user && !options->has_user(schedule->user)) {
+        mu_report_warning(report, NULL, id,
+                          "schedule \"%.80s\": user \"%.80s\" not found on this node; the "
+                          "schedule can start only on nodes that have the user",
+                          id, schedule->user);
+    }
+}
+
+void
+mu_schedule_check_values(const struct mu_config *config, uint32_t index,
+                         const struct mu_verify_options *options, struct mu_report *report)
+{
+    struct mu_errbuf err = {.text = ""};
+    const struct mu_schedule_reader reader = {
+        .arena = report->arena, .zones = options->zones, .err = &err};
+    const struct mu_schedule_place place = {
+        .config = config, .resource = index, .now_ms = options->now_ms};
+    struct mu_schedule schedule;
+    mu_schedule_faults faults;
+
+    if (!options->zones || !mu_schedule_config_is_schedule(&config->resources[index])) {
+        return;
+    }
+    faults = mu_schedule_config_find_faults(&reader, config, index);
+    for (size_t i = 0; i < faults.count; i++) {
+        (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL, "%s", faults.items[i]);
+    }
+    if (mu_schedule_config_read(&reader, &place, &schedule) == 0) {
+        doubts_check(&schedule, config->resources[index].id, options, report);
+        needs_check(&schedule, config->resources[index].id, config, report);
     }
 }

@@ -16,6 +16,7 @@
 #include "base/attr.h"
 #include "crm/report.h"
 #include "doc/doc.h"
+#include "model/zone_database.h"
 
 struct mu_verify_parameter {
     const char *name;
@@ -71,6 +72,8 @@ struct mu_verify_options {
     mu_verify_nearest_fn *nearest; /* Null: no agent is suggested. */
     mu_verify_program_fn *program; /* Null: programs are not looked for. */
     mu_verify_unit_stop_fn *unit_stop; /* Null: stop timeouts are not checked. */
+    const struct mu_zone_database *zones; /* Null: values of schedules are not checked. */
+    bool (*has_user)(const char *name);   /* Null: their users are not checked. */
     const char *const *names;  /* Objects to look at; null: all. */
     size_t names_count;
     bool may_lack_agents; /* One that is not here is a warning only. */

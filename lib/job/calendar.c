@@ -9,10 +9,10 @@
 #include "base/time.h"
 
 enum {
-    TEXT_SIZE_MAX = 256,
     DAY_S = 86400,
     NUMBER_MAX = 9999,
     CRON_FIELDS_COUNT = 5,
+    MICROS = 1000000,
 };
 
 /* What stands at one place of a calendar. */
@@ -22,6 +22,14 @@ struct field {
     int first;
     int min;
     int max;
+};
+
+/* One item of a list, in millionths: systemd allows fractions of a second. */
+struct item {
+    int64_t first;
+    int64_t last;
+    int64_t step;
+    bool is_open; /* "5/2": a step, and no end. */
 };
 
 static const char *const month_words[] = {"jan", "feb", "mar", "apr", "may",
@@ -35,6 +43,7 @@ static const struct field second_field = {"second", NULL, 0, 0, 59};
 static const struct field minute_field = {"minute", NULL, 0, 0, 59};
 static const struct field hour_field = {"hour", NULL, 0, 0, 23};
 static const struct field day_field = {"day of the month", NULL, 0, 1, 31};
+static const struct field day_left_field = {"day from the end of the month", NULL, 0, 1, 31};
 static const struct field month_field = {"month", month_words, 1, 1, 12};
 static const struct field year_field = {"year", NULL, 0, MU_CALENDAR_YEAR_MIN,
                                         MU_CALENDAR_YEAR_MAX};
@@ -55,6 +64,11 @@ static const struct {
     {"yearly", "*-01-01 00:00"},   {"annually", "*-01-01 00:00"},
     {"quarterly", "*-01,04,07,10-01 00:00"},
     {"semiannually", "*-01,07-01 00:00"},
+    /* systemd accepts these spellings too, without documenting them. */
+    {"semi-annually", "*-01,07-01 00:00"},
+    {"biannually", "*-01,07-01 00:00"},
+    {"bi-annually", "*-01,07-01 00:00"},
+    {"anually", "*-01-01 00:00"},
 };
 
 /* ---- Sets -------------------------------------------------------------------------- */
@@ -132,66 +146,128 @@ refuse(const struct field *field, const char *item, struct mu_errbuf *err)
     return -EBADMSG;
 }
 
-/* Reads the end of a range, if there is one: "-9" or "..9". */
-static bool
-range_read(const struct field *field, const char **at, int *last)
+/* Reads the ".25" behind a second, rounded to millionths. */
+static int64_t
+fraction_read(const char **at)
 {
-    size_t length = strncmp(*at, "..", 2) == 0 ? 2 : **at == '-';
+    const char *text = *at;
+    int64_t weight = MICROS;
+    int64_t tenths = 0; /* Of a millionth. */
 
-    *at += length;
-    return length == 0 || value_read(field, at, last);
+    if (text[0] != '.' || text[1] < '0' || text[1] > '9') {
+        return 0;
+    }
+    for (text++; *text >= '0' && *text <= '9'; text++, weight /= 10) {
+        tenths += (*text - '0') * weight;
+    }
+    *at = text;
+    return (tenths + 5) / 10;
 }
 
-/* Reads one item of a list: "*", "5", "5-9", "5..9", each with or without "/2". */
-static int
-item_read(const struct field *field, const char *item, struct mu_calendar_set *set,
-          struct mu_errbuf *err)
+/* Reads the start or the end of a range, in millionths. */
+static bool
+bound_read(const struct field *field, const char **at, int64_t *ret_micros)
 {
-    const char *at = item;
-    int first = field->min;
-    int last = field->max;
-    int step = 1;
+    int value;
 
-    if (*at == '*') {
-        at++;
-    } else {
-        if (!value_read(field, &at, &first)) {
-            return refuse(field, item, err);
-        }
-        last = *at == '/' ? field->max : first;
-        if (!range_read(field, &at, &last)) {
-            return refuse(field, item, err);
-        }
-        if (field == &weekday_field && last == 0 && first > 0) {
-            last = 7;
-        }
+    if (!value_read(field, at, &value)) {
+        return false;
+    }
+    if (field == &year_field && value < 100) {
+        value += value < 70 ? 2000 : 1900;
+    }
+    *ret_micros = (int64_t)value * MICROS + (field == &second_field ? fraction_read(at) : 0);
+    return true;
+}
+
+/* Reads "*", "5", "5-9" or "5..9". */
+static bool
+range_read(const struct field *field, const char **at, struct item *item)
+{
+    size_t length;
+
+    *item = (struct item){.first = (int64_t)field->min * MICROS,
+                          .last = (int64_t)(field->max + 1) * MICROS - 1,
+                          .step = MICROS};
+    if (**at == '*') {
+        ++*at;
+        return true;
+    }
+    if (!bound_read(field, at, &item->first)) {
+        return false;
+    }
+    item->is_open = **at == '/';
+    item->last = item->is_open ? item->last : item->first;
+    length = strncmp(*at, "..", 2) == 0 ? 2 : **at == '-';
+    *at += length;
+    if (length > 0 && !bound_read(field, at, &item->last)) {
+        return false;
+    }
+    if (field == &weekday_field && item->last == 0 && item->first > 0) {
+        item->last = (int64_t)7 * MICROS;
+    }
+    return true;
+}
+
+/* Reads one item of a list: a range, with or without a step such as "/2". */
+static int
+item_read(const struct field *field, const char *text, struct item *item, struct mu_errbuf *err)
+{
+    const char *at = text;
+
+    if (strchr(text, '~')) {
+        mu_errbuf_set(err,
+                      "invalid value \"%s\" for the %s: random ranges are not supported; "
+                      "specify a fixed value, and set random_delay",
+                      text, field->name);
+        return -EBADMSG;
+    }
+    if (!range_read(field, &at, item)) {
+        return refuse(field, text, err);
     }
     if (*at == '/') {
         at++;
-        if (!value_read(&second_field, &at, &step) || step == 0) {
+        if (!bound_read(field == &second_field ? field : &minute_field, &at, &item->step) ||
+            item->step < MICROS) {
             mu_errbuf_set(err,
-                          "invalid step in \"%s\": expected a positive "
-                          "number after the slash",
-                          item);
+                          "invalid step in \"%s\": expected a number after the slash that is "
+                          "at least 1",
+                          text);
             return -EBADMSG;
         }
     }
-    if (*at != '\0' || first < field->min || last > field->max) {
-        return refuse(field, item, err);
+    if (*at != '\0' || item->first / MICROS < field->min || item->first / MICROS > field->max ||
+        item->last / MICROS > field->max) {
+        return refuse(field, text, err);
     }
-    if (first > last) {
+    if (item->first > item->last) {
         mu_errbuf_set(err,
                       "invalid range \"%s\": the end is before the start; "
                       "use two ranges separated by a comma",
-                      item);
+                      text);
         return -EBADMSG;
     }
-    for (int number = first; number <= last; number += step) {
+    return 0;
+}
+
+static void
+item_add(const struct field *field, struct item item, struct mu_calendar_set *set)
+{
+    /* A step moves forward in time, so "~7/2" is the seventh, fifth, third and last day. */
+    if (field == &day_left_field && item.is_open) {
+        item.last = item.first;
+        item.first = (item.first - MICROS) % item.step + MICROS;
+    }
+    for (int64_t micros = item.first; micros <= item.last; micros += item.step) {
+        int number = (int)(micros / MICROS);
+
         set_add(set, field == &year_field      ? number - MU_CALENDAR_YEAR_MIN
                      : field == &weekday_field ? number % 7
                                                : number);
     }
-    return 0;
+    if (item.step > (int64_t)(field->max - field->min + 1) * MICROS) {
+        set->has_long_step = true;
+    }
 }
 
 /* Reads a list with commas; 'text' is taken apart. */
@@ -199,18 +275,20 @@ static int
 list_read(const struct field *field, char *text, struct mu_calendar_set *set,
           struct mu_errbuf *err)
 {
-    int rc;
-
-    do {
+    while (text) {
         char *comma = strchr(text, ',');
+        struct item item;
 
         if (comma) {
             *comma = '\0';
         }
-        rc = item_read(field, text, set, err);
+        if (item_read(field, text, &item, err) < 0) {
+            return -EBADMSG;
+        }
+        item_add(field, item, set);
         text = comma ? comma + 1 : NULL;
-    } while (rc == 0 && text);
-    return rc;
+    }
+    return 0;
 }
 
 static int
@@ -232,30 +310,6 @@ cron_read(char **fields, struct mu_calendar *calendar, struct mu_errbuf *err)
     return rc;
 }
 
-/* Counted from the end of the month "7/1" means the last seven days: from the seventh
- * last one on, each. */
-static int
-days_left_read(char *text, struct mu_calendar_set *set, struct mu_errbuf *err)
-{
-    char *slash = strchr(text, '/');
-    const char *at = text;
-    const char *step_at = slash ? slash + 1 : "";
-    int first;
-    int step;
-
-    if (!slash || strpbrk(text, ",.*")) {
-        return list_read(&day_field, text, set, err);
-    }
-    if (!value_read(&day_field, &at, &first) || at != slash || first > 31 ||
-        !value_read(&day_field, &step_at, &step) || *step_at != '\0' || step == 0) {
-        return refuse(&day_field, text, err);
-    }
-    for (; first > 0; first -= step) {
-        set_add(set, first);
-    }
-    return 0;
-}
-
 /* Reads "2026-12-24", "12-24", "*-*-1", "*-2~1". */
 static int
 date_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
@@ -272,7 +326,8 @@ date_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
         if (!day) {
             mu_errbuf_set(err,
                           "invalid date \"%s\": expected a date such as "
-                          "2026-12-24 or *-*-24, or a time such as 02:30",
+                          "2026-12-24 or *-*-24, a time such as 02:30, or the five "
+                          "fields of cron format",
                           text);
             return -EBADMSG;
         }
@@ -288,7 +343,7 @@ date_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
     rc = list_read(&year_field, year, &calendar->years, err);
     rc = rc ? rc : list_read(&month_field, month, &calendar->months, err);
     if (rc == 0) {
-        rc = is_left ? days_left_read(day, &calendar->days_left, err)
+        rc = is_left ? list_read(&day_left_field, day, &calendar->days_left, err)
                      : list_read(&day_field, day, &calendar->days, err);
     }
     return rc;
@@ -327,13 +382,15 @@ words_read(char **parts, int count, struct mu_calendar *calendar,
     char all[] = "*";
     char each_day[] = "*-*-*";
     char midnight[] = "00:00";
+    bool has_weekdays = (parts[0][0] | 0x20) >= 'a' && (parts[0][0] | 0x20) <= 'z';
+    char *last = parts[0] + strlen(parts[0]) - 1;
     int i = 0;
-    int rc = list_read(&weekday_field,
-                       (parts[0][0] | 0x20) >= 'a' && (parts[0][0] | 0x20) <= 'z'
-                           ? parts[i++]
-                           : all,
-                       &calendar->weekdays, err);
+    int rc;
 
+    if (has_weekdays && *last == ',') {
+        *last = '\0'; /* "Wed, 17:48" */
+    }
+    rc = list_read(&weekday_field, has_weekdays ? parts[i++] : all, &calendar->weekdays, err);
     if (rc == 0) {
         rc = date_read(i < count && !strchr(parts[i], ':') ? parts[i++] : each_day,
                        calendar, err);
@@ -343,12 +400,24 @@ words_read(char **parts, int count, struct mu_calendar *calendar,
     }
     if (rc == 0 && i < count) {
         mu_errbuf_set(err,
-                      "unexpected \"%s\" after the time; specify the time "
-                      "zone separately, or use five fields for cron format",
+                      "unexpected \"%s\" after the time: expected the days of the "
+                      "week, the date and the time in this order",
                       parts[i]);
         rc = -EBADMSG;
     }
     return rc;
+}
+
+/* Returns the expression for which 'text' is a shorthand, or 'text'. */
+static const char *
+shorthand_expand(const char *text)
+{
+    for (size_t i = 0; i < sizeof(known_words) / sizeof(known_words[0]); i++) {
+        if (mu_text_casecmp(text, known_words[i].word) == 0) {
+            return known_words[i].means;
+        }
+    }
+    return text;
 }
 
 int
@@ -356,28 +425,25 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
                  struct mu_errbuf *err)
 {
     static const struct mu_zone utc = {0};
-    const char *means = text;
-    char copy[TEXT_SIZE_MAX];
+    char copy[MU_CALENDAR_TEXT_SIZE];
     char *parts[CRON_FIELDS_COUNT + 1];
     char *rest = NULL;
     int count = 0;
     int rc;
 
     *ret_calendar = (struct mu_calendar){0};
-    for (size_t i = 0; i < sizeof(known_words) / sizeof(known_words[0]); i++) {
-        if (mu_text_casecmp(text, known_words[i].word) == 0) {
-            means = known_words[i].means;
-        }
-    }
-    if (!mu_text_format(copy, sizeof(copy), "%s", means)) {
-        mu_errbuf_set(err,
-                      "a calendar expression can have at most %d "
-                      "characters",
-                      TEXT_SIZE_MAX - 1);
+    if (!mu_text_format(copy, sizeof(copy), "%s", shorthand_expand(text))) {
+        mu_errbuf_set(err, "a calendar expression can have at most %d characters",
+                      MU_CALENDAR_TEXT_SIZE - 1);
         return -EBADMSG;
     }
-    for (char *part = strtok_r(copy, " \t\n", &rest);
-         part && count <= CRON_FIELDS_COUNT; part = strtok_r(NULL, " \t\n", &rest)) {
+    if (mu_text_casecmp(text, "@reboot") == 0) {
+        mu_errbuf_set(err, "@reboot is not supported, because it is not a time; to start a "
+                           "program with the cluster, configure it as a resource");
+        return -EBADMSG;
+    }
+    for (char *part = strtok_r(copy, MU_CALENDAR_SPACES, &rest);
+         part && count <= CRON_FIELDS_COUNT; part = strtok_r(NULL, MU_CALENDAR_SPACES, &rest)) {
         parts[count++] = part;
     }
     if (count == 0 || count > CRON_FIELDS_COUNT || parts[0][0] == '@') {
@@ -399,6 +465,14 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
         rc = -EBADMSG;
     }
     return rc;
+}
+
+bool
+mu_calendar_has_long_step(const struct mu_calendar *calendar)
+{
+    return calendar->seconds.has_long_step || calendar->minutes.has_long_step ||
+           calendar->hours.has_long_step || calendar->days.has_long_step ||
+           calendar->months.has_long_step || calendar->weekdays.has_long_step;
 }
 
 /* ---- Looking ahead --------------------------------------------------------------------- */

@@ -6,7 +6,8 @@
  *
  * Reads what people know from cron ("30 2 * * 1-5", "@daily") and from systemd
  * ("Mon..Fri 02:30", "*-*~1", "weekly"; see systemd.time(7)). It reads no clock and
- * no time zone: both are given.
+ * no time zone: both are given. An expression that names its zone is read by due.h.
+ * Due times are whole seconds; a fraction is dropped.
  *
  * Clocks that are changed: what is due at certain hours comes once, also when its
  * hour comes twice; when its hour is left out it comes right after the change. What
@@ -22,13 +23,19 @@
 enum {
     MU_CALENDAR_YEAR_MIN = 1970,
     MU_CALENDAR_YEAR_MAX = 2199,
+    MU_CALENDAR_TEXT_SIZE = 512,
 };
 
 #define MU_CALENDAR_NEVER INT64_MAX
+#define MU_CALENDAR_LONG_STEP                                                            \
+    "has a step that is longer than its field, so only the first value matches: */90 " \
+    "as the minute is once an hour, not every 90 minutes"
+#define MU_CALENDAR_SPACES " \t\r\n"
 
 /* Numbers from 0 to 255. */
 struct mu_calendar_set {
     uint64_t words[4];
+    bool has_long_step; /* An item had a step that is longer than the whole field. */
 };
 
 struct mu_calendar {
@@ -48,6 +55,10 @@ struct mu_calendar {
 MU_NODISCARD int mu_calendar_read(const char *text,
                                   struct mu_calendar *ret_calendar,
                                   struct mu_errbuf *err);
+
+/* Tells whether a step exceeds its field, as 90 for the minute does. cron accepts it, but
+ * it matches once an hour and not every 90 minutes. */
+bool mu_calendar_has_long_step(const struct mu_calendar *calendar);
 
 /* Returns the first second since 1970 after 'after_s' at which 'calendar' is due where
  * clocks show 'zone', or MU_CALENDAR_NEVER. */

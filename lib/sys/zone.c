@@ -1,11 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sys/zone.h"
 
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
 #include <time.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+#define DATABASE "/usr/share/zoneinfo/"
 
 enum {
     WEEK_S = 7 * 86400, /* No clock is changed there and back within it. */
     WEEKS_COUNT = 4 * 52,
+    PATH_SIZE = 256,
 };
 
 /* 0, which is UTC, for times that the C library cannot tell. */
@@ -62,3 +71,64 @@ mu_zone_here(int64_t wall_ms, struct mu_zone *zone)
         at_s += WEEK_S;
     }
 }
+
+/* Returns a descriptor, or -1. */
+static int
+file_open(const char *name)
+{
+    char path[PATH_SIZE];
+
+    if (name[0] == '/' || strstr(name, "..") ||
+        !mu_text_format(path, sizeof(path) - 1, DATABASE "%s", name)) {
+        return -1;
+    }
+    return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+}
+
+static bool
+zone_exists(const char *name)
+{
+    char magic[4];
+    int fd = file_open(name);
+    bool is_zone = fd >= 0 && read(fd, magic, sizeof(magic)) == sizeof(magic) &&
+                   memcmp(magic, "TZif", sizeof(magic)) == 0;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_zone;
+}
+
+bool
+mu_zone_has_file(const char *name)
+{
+    int fd = file_open(name);
+
+    return fd >= 0 && close(fd) == 0;
+}
+
+static void
+zone_load(const char *name, int64_t wall_ms, struct mu_zone *zone)
+{
+    const char *variable = getenv("TZ");
+    char path[PATH_SIZE];
+    char *saved;
+
+    if (!name[0]) {
+        mu_zone_here(wall_ms, zone);
+        return;
+    }
+    *zone = (struct mu_zone){0};
+    if (!zone_exists(name)) {
+        return;
+    }
+    saved = variable ? strdup(variable) : NULL;
+    (void)mu_text_format(path, sizeof(path), ":" DATABASE "%s", name);
+    (void)setenv("TZ", path, 1);
+    mu_zone_here(wall_ms, zone);
+    (void)(saved ? setenv("TZ", saved, 1) : unsetenv("TZ"));
+    free(saved);
+    tzset();
+}
+
+const struct mu_zone_database mu_zone_database = {.exists = zone_exists, .load = zone_load};

@@ -16,6 +16,7 @@
 #include "tools/common/field.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/preview.h"
+#include "tools/common/validate.h"
 
 /* The daemon gives up before that and says why. */
 enum { TRIES_COUNT_MAX = 8, COMMIT_MS = 30000 };
@@ -603,6 +604,10 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     struct mu_tool *tool = edit->tool;
     int code;
 
+    code = mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
+    if (code) {
+        return code;
+    }
     if (edit->stored) {
         return mu_cib_file_commit(edit);
     }

@@ -6,6 +6,9 @@
 #include "base/index.h"
 #include "base/text.h"
 #include "crm/verify.h"
+#include "job/schedule_config.h"
+#include "sys/nss.h"
+#include "sys/zone.h"
 #include "tools/common/agents.h"
 
 enum { WARNINGS_COUNT_MAX = 20 };
@@ -24,6 +27,14 @@ agent_nearest(struct mu_arena *arena, const char *class, const char *provider,
     return nearest && strcmp(nearest, type) != 0 ? nearest : NULL;
 }
 
+static bool
+has_user(const char *name)
+{
+    struct mu_nss_user user;
+
+    return mu_nss_find_user(name, &user);
+}
+
 int
 mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
             const struct mu_validate_options *options, struct mu_report *report)
@@ -35,6 +46,8 @@ mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
         .nearest = agent_nearest,
         .program = mu_agent_rules_program,
         .unit_stop = options->skips_unit_stops ? NULL : mu_agents_unit_stop_ms,
+        .zones = &mu_zone_database,
+        .has_user = has_user,
         .names = options->name ? &options->name : NULL,
         .names_count = options->name ? 1 : 0,
         .may_lack_agents = options->may_lack_agents,
@@ -141,4 +154,42 @@ mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
                        const struct mu_doc *after)
 {
     warn_new(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before, after);
+}
+
+static bool
+has_schedule(const struct mu_doc *doc)
+{
+    const struct mu_doc_element *top = mu_doc_root(doc);
+
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        if (mu_text_equal_or_null(mu_doc_get(one, "type"), "schedule")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int
+mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
+{
+    struct mu_errbuf err = {.text = ""};
+    const struct mu_schedule_reader reader = {
+        .arena = &tool->arena, .zones = &mu_zone_database, .err = &err};
+    const struct mu_config *former = NULL;
+    const struct mu_config *config;
+    struct mu_doc *doc = NULL;
+
+    if (!has_schedule(after) ||
+        mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
+        mu_schedule_config_check_change(&reader, config, NULL, false) == 0) {
+        return MU_TOOL_OK;
+    }
+    if (mu_doc_parse(before, &doc, NULL) < 0 ||
+        mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
+        former = NULL;
+    }
+    mu_doc_free(doc);
+    return mu_schedule_config_check_change(&reader, config, former, false) < 0
+               ? mu_tool_fail(tool, "%s; nothing was changed", err.text)
+               : MU_TOOL_OK;
 }

@@ -52,4 +52,9 @@ enum mu_verify_roles mu_validate_roles(const struct mu_tool *tool);
 void mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
                             const struct mu_doc *after);
 
+/* Refuses a change that gives a schedule an invalid value, as the daemon would; 'before' is the
+ * text of the CIB. Returns an exit code. */
+MU_NODISCARD int mu_validate_schedules(struct mu_tool *tool, struct mu_span before,
+                                       const struct mu_doc *after);
+
 #endif /* MU_TOOLS_COMMON_VALIDATE_H */

@@ -25,6 +25,7 @@ const struct mu_command_level mu_command_table_levels[] = {
     {"fence", "check fence devices and show the fencing history"},
     {"alert", "test alert agents"},
     {"job", "submit and manage batch jobs"},
+    {"schedule", "list, run and import jobs that repeat, like those of cron"},
     {"cluster", "set up, start, stop and back up the cluster"},
     {"maintenance", "start and end maintenance mode"},
     {"site", "manage the tickets of multi-site clusters"},

@@ -119,6 +119,9 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     if (kind == MU_KIND_NONE || kind == MU_KIND_NODE || !name) {
         return MU_TOOL_OK;
     }
+    if (mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc)) {
+        return MU_TOOL_FAILED; /* Here, because --force does not override it. */
+    }
     mu_accounts_warn_new(tool, mu_cib_edit_before(edit), edit->doc);
     is_wrong =
         mu_validate(&rules, edit->doc, &options, &report) != 0 && !tool->is_forced;

@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "job/calendar.h"
 #include "job/job.h"
+#include "job/need.h"
 #include "job/task_list.h"
 #include "sys/nss.h"
 #include "sys/zone.h"
@@ -241,29 +242,6 @@ take_array(struct form *form)
     }
 }
 
-/* Reads MiB, or a number with one of the units K, M, G and T, which count in powers of 1024
- * and can be followed by "B" or "iB". Rounds up; 0: 'text' is neither. */
-static int64_t
-memory_read(const char *text)
-{
-    static const char units[] = "KMGT";
-    size_t length = strspn(text, "0123456789.");
-    const char *rest = text + length;
-    const char *unit = *rest ? strchr(units, toupper((unsigned char)*rest)) : NULL;
-    char *end = NULL;
-    double amount = strtod(text, &end);
-
-    if (!unit || end != rest ||
-        (rest[1] && mu_text_casecmp(rest + 1, "B") != 0 && mu_text_casecmp(rest + 1, "iB") != 0)) {
-        return 0;
-    }
-    amount = amount * (double)(INT64_C(1) << (10 * (unit - units))) / 1024;
-    if (amount > INT32_MAX) {
-        return 0;
-    }
-    return (int64_t)amount + (amount > (double)(int64_t)amount ? 1 : 0);
-}
-
 static void
 take_need(struct form *form, const char *value, json_t *needs)
 {
@@ -271,12 +249,9 @@ take_need(struct form *form, const char *value, json_t *needs)
     const char *text = value[strlen(name)] ? value + strlen(name) + 1 : "";
     const json_t *earlier = json_object_get(needs, name);
     bool is_memory = strcmp(name, "memory") == 0;
-    int64_t amount = 0;
+    int32_t amount = mu_job_need_read(name, text);
 
-    if (mu_text_parse_int64(text, &amount) < 0) {
-        amount = is_memory ? memory_read(text) : 0;
-    }
-    if (!name[0] || amount < 1 || amount > INT32_MAX) {
+    if (!name[0] || amount == 0) {
         form->code = mu_error_invalid(
             form->tool, value, "--need",
             is_memory ? "memory in MiB or with a unit, such as memory=4096 or memory=4G"

@@ -9,8 +9,8 @@
 #define BOOTH     "configure booth as described in boothd(8)"
 #define FROM_FILE USE("configure load update FILE")
 #define SCHEDULE \
-    "a schedule is a resource, see muster-job(8): muster configure primitive " \
-    "NAME ocf:muster:schedule params when=\"0 2 * * *\" command=COMMAND"
+    "a schedule is a resource, see muster-schedule(8): muster configure " \
+    "primitive NAME ocf:muster:schedule params when=\"0 2 * * *\" command=COMMAND"
 
 const struct mu_refused mu_refused_items[] = {
     {"configure rsctest",
@@ -39,7 +39,8 @@ const struct mu_refused mu_refused_items[] = {
     {"sbd", USE("fence disk") " for SBD disks, or set the property "
                               "self-fencing=true; see muster-setup(7)"},
     {"job schedule", SCHEDULE},
-    {"schedule", SCHEDULE},
+    {"schedule add", SCHEDULE},
+    {"schedule create", SCHEDULE},
     {"script", "put the commands in a file and run \"muster -f FILE\""},
     /* The words of pcs. */
     {"property", USE("configure property NAME=VALUE")},

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/schedule_loop.h"
+
+#include <string.h>
+#include <syslog.h>
+#include <time.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "client/connection.h"
+#include "sys/clock.h"
+
+enum {
+    ANSWER_MS = 30 * 1000,
+    RETRY_MS = 1000,
+    SLEEP_MAX_MS = 10 * 1000, /* The clock can be set. */
+    CONFIRM_TURNS = 6,
+};
+
+struct loop {
+    struct mu_schedule_timer *timer;
+    const json_t *request;
+    /* From the last answer of the daemon: */
+    json_t *answer;
+    struct mu_job_series series; /* Its calendar belongs to 'answer'. */
+    bool has_series;
+    bool is_busy;       /* A job of the series is waiting or running. */
+    bool is_old_daemon; /* Release 0.2 refuses the fields of an announcement. */
+};
+
+void
+mu_schedule_loop_pause(int64_t span_ms)
+{
+    (void)nanosleep(
+        &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000},
+        NULL);
+}
+
+/* Asks until there is a result, and logs each refusal once. Takes the reference; returns a
+ * new one. */
+static json_t *
+ask(const struct loop *loop, json_t *request)
+{
+    char told[MU_ERRBUF_SIZE] = "";
+
+    for (;;) {
+        struct mu_connection *ipc = NULL;
+        struct mu_errbuf err = {.text = ""};
+        json_t *answer = NULL;
+        json_t *result;
+        const char *text;
+        int rc = mu_connection_open(NULL, ANSWER_MS, &ipc, &err);
+
+        rc = rc < 0 ? rc : mu_connection_ask(ipc, request, ANSWER_MS, &answer, &err);
+        mu_connection_close(ipc);
+        result = json_incref(json_object_get(answer, "result"));
+        if (rc == 0 && result) {
+            json_decref(answer);
+            json_decref(request);
+            return result;
+        }
+        text = json_string_value(json_object_get(json_object_get(answer, "error"), "text"));
+        if (text && strncmp(text, told, sizeof(told) - 1) != 0) {
+            (void)mu_text_format(told, sizeof(told), "%s", text);
+            syslog(LOG_WARNING, "schedule \"%s\": %s", loop->timer->series, text);
+        }
+        json_decref(answer);
+        mu_schedule_loop_pause(RETRY_MS);
+    }
+}
+
+static void
+refresh(struct loop *loop)
+{
+    const json_t *rows;
+    const json_t *newest;
+    const char *calendar;
+
+    json_decref(loop->answer);
+    loop->answer =
+        ask(loop, json_pack("{s:s, s:s}", "request", "jobs", "schedule", loop->timer->series));
+    rows = json_object_get(loop->answer, "series");
+    newest = json_object_get(loop->answer, "newest_due_ms");
+    calendar = json_string_value(json_object_get(json_array_get(rows, 0), "calendar"));
+    loop->is_old_daemon = !rows;
+    loop->is_busy = json_array_size(json_object_get(loop->answer, "jobs")) > 0;
+    loop->has_series = json_is_integer(newest);
+    loop->series = (struct mu_job_series){
+        .newest_due_ms = json_integer_value(newest),
+        .next_due_ms = json_integer_value(json_object_get(json_array_get(rows, 0), "next_due_ms")),
+        .calendar = calendar ? calendar : "",
+    };
+}
+
+static void
+submit(const struct loop *loop, struct mu_schedule_submission submission)
+{
+    json_t *request = json_deep_copy(loop->request);
+    json_t *job = json_object_get(request, "job");
+
+    (void)json_object_set_new(job, "due_ms", json_integer(submission.due_ms));
+    (void)json_object_set_new(job, "left_out", json_boolean(submission.is_left_out));
+    (void)json_object_set_new(job, "not_before_ms", json_integer(submission.not_before_ms));
+    if (!loop->is_old_daemon) {
+        (void)json_object_set_new(job, "next_due_ms", json_integer(submission.next_due_ms));
+        (void)json_object_set_new(job, "calendar", json_string(loop->timer->calendar));
+    }
+    json_decref(ask(loop, request));
+}
+
+/* Serves the due time that has come. The clock is read after each wait. */
+static void
+serve(struct loop *loop)
+{
+    struct mu_schedule_submission submission;
+    char due[MU_TIME_SIZE];
+    bool is_missed;
+
+    refresh(loop);
+    is_missed = mu_schedule_timer_is_missed(loop->timer, mu_clock_wall_ms());
+    while (loop->is_busy && loop->timer->schedule->is_queued && !is_missed) {
+        mu_schedule_loop_pause(RETRY_MS);
+        refresh(loop);
+    }
+    submission = mu_schedule_timer_fire(loop->timer, mu_clock_wall_ms());
+    submission.is_left_out = is_missed || loop->is_busy;
+    if (submission.is_left_out) {
+        mu_time_format(submission.due_ms, due);
+        syslog(LOG_NOTICE, "schedule \"%s\": skipped the run of %s: %s", loop->timer->series, due,
+               is_missed ? "it was missed (missed=skip)"
+                         : "the previous run has not finished (overlap=skip)");
+    }
+    submit(loop, submission);
+}
+
+/* A cluster that is being upgraded discards announcements. Returns true once one is stored. */
+static bool
+confirm(struct loop *loop)
+{
+    refresh(loop);
+    if (strcmp(loop->series.calendar, loop->timer->calendar) == 0) {
+        return true;
+    }
+    if (!loop->is_old_daemon) {
+        submit(loop, mu_schedule_timer_announce(loop->timer));
+    }
+    return false;
+}
+
+void
+mu_schedule_loop_run(struct mu_schedule_timer *timer, const json_t *request)
+{
+    struct loop loop = {.timer = timer, .request = request};
+    int64_t started_ms = mu_clock_wall_ms();
+    bool is_confirmed = false;
+
+    refresh(&loop);
+    mu_schedule_timer_start(timer, loop.has_series ? &loop.series : NULL, started_ms);
+    if (!mu_schedule_timer_is_due(timer, started_ms)) {
+        submit(&loop, mu_schedule_timer_announce(timer));
+    }
+    for (unsigned turn = 1;; turn++) {
+        int64_t now_ms = mu_clock_wall_ms();
+
+        if (mu_schedule_timer_review(timer, now_ms)) {
+            submit(&loop, mu_schedule_timer_announce(timer));
+        } else if (mu_schedule_timer_is_due(timer, now_ms)) {
+            serve(&loop);
+        } else if (!is_confirmed && turn % CONFIRM_TURNS == 0) {
+            is_confirmed = confirm(&loop);
+        } else {
+            mu_schedule_loop_pause(mu_schedule_timer_is_due(timer, now_ms + SLEEP_MAX_MS)
+                                       ? timer->next_s * 1000 - now_ms
+                                       : SLEEP_MAX_MS);
+        }
+    }
+}

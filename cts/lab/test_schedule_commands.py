@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The commands and parameters of schedules in a cluster."""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import Lab, LabTest, run_tests  # noqa: E402
+
+RARE = 'ocf:muster:schedule params when="2199-01-01 UTC"'
+CONFIGURATION = f"""property stonith-enabled=false
+primitive report {RARE} command='echo "$NOTE $PWD $0"; exit 3' user=nobody directory=/usr \\
+    environment="NOTE='two words'" shell=/bin/bash priority=7 needs=cpu=1 retries=1 retry_delay=1
+primitive each {RARE} command='echo $MUSTER_JOB_NODE'
+clone everywhere each
+primitive off {RARE} command=true meta target-role=Stopped
+primitive slow {RARE} command="sleep 600"
+primitive moved {RARE} command=true
+"""
+
+
+class Commands(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    @classmethod
+    def prepare_lab(cls):
+        cls.lab.run("node1", "muster", "configure", "load", "update", "-", text=CONFIGURATION)
+        cls.lab.wait_settled()
+
+    def document(self, *words):
+        return json.loads(self.good(*words, "--format", "json"))
+
+    def row(self, name):
+        return self.document("schedule", "list", name)["schedules"][0]
+
+    def test_a_manual_run_is_the_job_of_the_schedule(self):
+        self.assertIn("New state", self.good("schedule", "run", "report", "--dry-run"))
+        self.assertIsNone(self.row("report")["last"])
+        done = self.tool("schedule", "run", "report", "--wait")
+        self.assertEqual(done.returncode, 3, done.stderr)
+        job = done.stdout.strip()
+        self.assertIn("two words /usr /bin/bash\n", self.good("job", "output", job))
+        shown = json.loads(self.good("api", json.dumps({"request": "jobs", "id": int(job)})))
+        shown = shown.get("result", shown)["jobs"][0]
+        self.assertEqual([shown[key] for key in ("user", "priority", "retry_delay_ms")],
+                         ["nobody", 7, 1000])
+        row = self.row("report")
+        self.assertEqual((row["state"], row["next"][:10], row["last"]["job"]),
+                         ("active", "2199-01-01", int(job)))
+        self.assertIn("failed, exit status 3", self.good("schedule", "list"))
+
+    def test_a_clone_runs_on_every_node(self):
+        jobs = self.good("schedule", "run", "everywhere", "--wait").split()
+        self.assertEqual([self.good("job", "output", job) for job in jobs], ["node1\n", "node2\n"])
+        job = self.good("schedule", "run", "each@node2", "--wait").strip()
+        rows = self.document("schedule", "list", "each")["schedules"]
+        self.assertEqual([(row["name"], str(row["last"]["job"])) for row in rows],
+                         [("each@node1", jobs[0]), ("each@node2", job)])
+
+    def test_a_stopped_schedule_needs_a_node(self):
+        self.assertEqual([self.row("off")[key] for key in ("state", "next")], ["stopped", None])
+        self.assertIn("--node", self.tool("schedule", "run", "off").stderr)
+        self.good("schedule", "run", "off", "--node", "node2", "--wait")
+
+    def test_runs_do_not_overlap_unless_forced(self):
+        first = self.good("schedule", "run", "slow").strip()
+        self.assertIn(f"job {first} has not finished", self.tool("schedule", "run", "slow").stderr)
+        self.good("job", "cancel", first, self.good("schedule", "run", "slow", "--force").strip())
+
+    def test_a_changed_calendar_applies_from_now_on(self):
+        def series():
+            answer = json.loads(self.good("api", '{"request": "jobs", "schedule": "moved"}'))
+            return (answer.get("result", answer)["series"] or [{}])[0]
+
+        self.lab.wait(lambda: series().get("calendar"), "the announcement")
+        # The first second after the start has passed when the change is made.
+        due = series()["newest_due_ms"] // 1000 + 1
+        self.lab.wait(lambda: int(self.lab.shell("node1", "date +%s")) >= due, "the next second")
+        self.good("configure", "set", "moved.when", f"@{due}")
+        self.lab.wait(lambda: series()["calendar"] == f"@{due}", "the new announcement")
+        self.assertEqual([self.row("moved")[key] for key in ("state", "job", "last")],
+                         ["finished", None, None])
+        self.good("configure", "set", "moved.random_delay", "1")
+        self.good("configure", "set", "moved.when", "*:*:*")
+        self.lab.wait(lambda: self.row("moved")["last_success"], "a due run")
+        self.good("resource", "stop", "moved")
+
+    def test_the_daemon_refuses_an_invalid_value(self):
+        xml = self.good("configure", "show", "xml")
+        xml = xml[xml.index("<configuration"):xml.index("</configuration>")] + "</configuration>"
+        done = self.tool("api", json.dumps({
+            "request": "config", "xml": xml.replace('value="/usr"', 'value="usr"')}))
+        self.assertIn("expected an absolute path", done.stdout + done.stderr)
+        self.assertEqual(self.good("resource", "param", "report", "show", "directory"), "/usr\n")
+
+
+if __name__ == "__main__":
+    run_tests()

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "job/schedule_config.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "model/names.h"
+#include "model/params.h"
+
+/* The value is in a file on each node (sys/agent_secret.h), or ACLs hide it. */
+static bool
+is_secret(const char *value)
+{
+    return strcmp(value, "lrm://") == 0 || strcmp(value, MU_NAMES_HIDDEN) == 0;
+}
+
+bool
+mu_schedule_config_is_schedule(const struct mu_config_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE &&
+           mu_text_equal_or_null(resource->provider, "muster") &&
+           mu_text_equal_or_null(resource->type, "schedule");
+}
+
+static struct mu_params
+params_resolve(struct mu_arena *arena, const struct mu_schedule_place *place)
+{
+    const struct mu_params_context context = {
+        .config = place->config,
+        .resource = place->resource,
+        .node = place->node,
+        .now_ms = place->now_ms,
+    };
+    struct mu_params params;
+
+    mu_params_resolve_values(arena, &context, "start", 0, &params);
+    return params;
+}
+
+int
+mu_schedule_config_read(const struct mu_schedule_reader *reader,
+                        const struct mu_schedule_place *place, struct mu_schedule *ret_schedule)
+{
+    struct mu_params params = params_resolve(reader->arena, place);
+
+    for (uint32_t i = 0; i < params.params_count; i++) {
+        if (params.params[i].value && is_secret(params.params[i].value)) {
+            mu_errbuf_set(reader->err, "parameter \"%s\" is a secret that only the agent can read",
+                          params.params[i].name);
+            return -EACCES;
+        }
+    }
+    return mu_schedule_read(reader, params.params, params.params_count, ret_schedule);
+}
+
+static void
+fault_add(const struct mu_schedule_reader *reader, const char *id, mu_schedule_faults *faults)
+{
+    *mu_vec_add(reader->arena, faults) =
+        mu_text_make(reader->arena, "schedule \"%.80s\": %s", id, reader->err->text);
+}
+
+/* Release 0.2 would ignore a new parameter, and fail to start with a zone in "when". */
+static bool
+is_too_new(const struct mu_schedule_reader *reader, const struct mu_pair *pair)
+{
+    const struct mu_schedule_parameter *declared = mu_schedule_find_parameter(pair->name);
+    struct mu_calendar calendar;
+
+    if (declared && declared->is_new && pair->value[0]) {
+        mu_errbuf_set(reader->err,
+                      "parameter \"%s\" is not supported while a node runs Muster 0.2; finish "
+                      "the upgrade first",
+                      pair->name);
+        return true;
+    }
+    if (strcmp(pair->name, "when") == 0 && mu_calendar_read(pair->value, &calendar, NULL) < 0) {
+        mu_errbuf_set(reader->err,
+                      "when=\"%.100s\" is not supported while a node runs Muster 0.2; specify "
+                      "the time zone in the parameter timezone, or finish the upgrade first",
+                      pair->value);
+        return true;
+    }
+    return false;
+}
+
+static mu_schedule_faults
+faults_find(const struct mu_schedule_reader *reader, const struct mu_config *config,
+            uint32_t index, bool is_mixed)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+    const struct mu_schedule_place place = {.config = config, .resource = index};
+    struct mu_params params = params_resolve(reader->arena, &place);
+    mu_schedule_faults faults = {0};
+    struct mu_schedule schedule;
+
+    for (uint32_t i = 0; i < resource->params.count; i++) {
+        const struct mu_config_block *block = &resource->params.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count; k++) {
+            const struct mu_pair *pair = &block->pairs[k];
+
+            if (pair->value && !is_secret(pair->value) &&
+                (mu_schedule_check_value(reader, pair->name, pair->value) < 0 ||
+                 (is_mixed && is_too_new(reader, pair)))) {
+                fault_add(reader, resource->id, &faults);
+            }
+        }
+    }
+    /* Valid values can still contradict each other. A missing one is reported as for any
+     * agent: Pacemaker's commands set one parameter at a time. */
+    if (faults.count == 0 && mu_pair_find(params.params, params.params_count, "when") &&
+        mu_pair_find(params.params, params.params_count, "command")) {
+        int rc = mu_schedule_config_read(reader, &place, &schedule);
+
+        if (rc < 0 && rc != -EACCES) {
+            fault_add(reader, resource->id, &faults);
+        }
+    }
+    return faults;
+}
+
+mu_schedule_faults
+mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
+                               const struct mu_config *config, uint32_t resource)
+{
+    return faults_find(reader, config, resource, false);
+}
+
+/* Returns the first of 'faults' that is not in 'known', or null. */
+static const char *
+new_fault(mu_schedule_faults faults, mu_schedule_faults known)
+{
+    for (size_t i = 0; i < faults.count; i++) {
+        size_t k = 0;
+
+        while (k < known.count && strcmp(known.items[k], faults.items[i]) != 0) {
+            k++;
+        }
+        if (k == known.count) {
+            return faults.items[i];
+        }
+    }
+    return NULL;
+}
+
+int
+mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
+                                const struct mu_config *config, const struct mu_config *former,
+                                bool is_mixed)
+{
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        mu_schedule_faults faults = {0};
+        mu_schedule_faults known = {0};
+        uint32_t before = MU_CONFIG_NONE;
+        const char *fault;
+
+        if (mu_schedule_config_is_schedule(&config->resources[i])) {
+            faults = faults_find(reader, config, i, is_mixed);
+        }
+        if (faults.count > 0 && former) {
+            before = mu_config_find_resource(former, config->resources[i].id);
+        }
+        if (before != MU_CONFIG_NONE &&
+            mu_schedule_config_is_schedule(&former->resources[before])) {
+            known = faults_find(reader, former, before, is_mixed);
+        }
+        fault = new_fault(faults, known);
+        if (fault) {
+            mu_errbuf_set(reader->err, "%s", fault);
+            return -EBADMSG;
+        }
+    }
+    return 0;
+}
