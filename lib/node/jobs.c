@@ -113,6 +113,7 @@ mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
     }
     end = mu_vec_add(&core->jobs.arena, &core->jobs.ends);
     end->number = event->number;
+    end->due = mu_wave_end(&core->jobs.wave, event->number, core->now);
     end->how = event->how;
     end->rc = event->rc;
     (void)mu_text_format(end->text, sizeof(end->text), "%s",
@@ -176,6 +177,7 @@ run_begin(struct mu_core *core, const struct mu_job_run *run)
     effect->job.job = mu_job_table_find(&core->state.jobs, run->job);
     effect->job.number = run->number;
     core->jobs.begun = run->number;
+    mu_wave_add(&core->jobs.wave, &core->jobs.arena, run->number, core->now);
     binding_remove(core, run->number);
     if (*effect->job.job->resource) {
         struct mu_core_job_binding *binding =
@@ -305,6 +307,20 @@ runs_consider(struct mu_core *core)
     core->jobs.stops.count = kept;
 }
 
+/* When the ends that were not sent yet are due: all go with the first. */
+static struct mu_instant
+unsent_due(const struct mu_core *core)
+{
+    struct mu_instant due = MU_INSTANT_NEVER;
+
+    for (size_t i = 0; i < core->jobs.ends.count; i++) {
+        if (core->jobs.ends.items[i].sent.ms == 0) {
+            due = mu_instant_min(due, core->jobs.ends.items[i].due);
+        }
+    }
+    return due;
+}
+
 /* Tells the others how runs have ended, until the table knows. What it does not know
  * any more is over for good; but only a state that has all that was ever decided can
  * say so. What was decided under another one may still be a proposal in this. */
@@ -312,6 +328,7 @@ static void
 ends_consider(struct mu_core *core)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
+    bool is_due = mu_instant_is_due(unsent_due(core), core->now);
     struct mu_job_entry *entries;
     uint32_t count = 0;
     size_t kept = 0;
@@ -319,7 +336,9 @@ ends_consider(struct mu_core *core)
     if (core->jobs.ends.count == 0 || !core->state.is_complete) {
         return;
     }
-    entries = mu_arena_new(&core->scratch, struct mu_job_entry, ENTRIES_MAX);
+    entries = mu_arena_new(&core->scratch, struct mu_job_entry,
+                           core->jobs.ends.count < ENTRIES_MAX ? core->jobs.ends.count
+                                                               : ENTRIES_MAX);
     for (size_t i = 0; i < core->jobs.ends.count; i++) {
         struct mu_core_job_end *end = &core->jobs.ends.items[i];
         bool is_running = mu_job_table_find_run(jobs, end->number) != NULL;
@@ -329,7 +348,7 @@ ends_consider(struct mu_core *core)
             continue;
         }
         if (is_running && count < ENTRIES_MAX &&
-            (end->sent.ms == 0 || core->now.ms - end->sent.ms >= AGAIN_MS)) {
+            (end->sent.ms == 0 ? is_due : core->now.ms - end->sent.ms >= AGAIN_MS)) {
             end->sent = core->now;
             entries[count++] = (struct mu_job_entry){
                 .type = MU_JOB_ENTRY_END,
@@ -565,6 +584,9 @@ mu_jobs_deadline(const struct mu_core *core)
         if (sent.ms != 0) { /* Else it waits for a message that is under way. */
             deadline = mu_instant_min(deadline, mu_instant_after(sent, AGAIN_MS));
         }
+    }
+    if (!mu_instant_is_due(unsent_due(core), core->now)) {
+        deadline = mu_instant_min(deadline, unsent_due(core));
     }
     return deadline;
 }

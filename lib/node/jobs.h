@@ -11,6 +11,7 @@
 
 #include "base/vec.h"
 #include "node/core.h"
+#include "node/wave.h"
 
 /* A run of a job that has ended here; kept until the table knows. */
 struct mu_core_job_end {
@@ -18,6 +19,7 @@ struct mu_core_job_end {
     enum mu_job_how how;
     int32_t rc;
     char text[MU_REASON_SIZE_MAX];
+    struct mu_instant due;  /* When it must be sent first. */
     struct mu_instant sent; /* Not sent: 0. */
 };
 
@@ -50,6 +52,7 @@ struct mu_core_jobs {
                                   state is new. */
     MU_VEC(uint64_t) stops; /* Runs that were told to end. */
     MU_VEC(struct mu_core_job_end) ends;
+    struct mu_wave wave;
     MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
