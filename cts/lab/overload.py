@@ -7,7 +7,7 @@ processes of the nodes, because a command on a node would add to its load.
 
 from lab import Lab
 
-CPUS = {"node1": 0.15, "node2": 0.15, "node3": 0.3}
+CPUS = {"node1": 0.15, "node2": 0.15, "node3": 0.5}
 # CPUs that each service uses. Only "search" may be restarted, and node3 suits it best.
 SERVICES = {"db": 0.08, "search": 0.065}
 HOLD_S = 3

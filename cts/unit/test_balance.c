@@ -315,6 +315,15 @@ START_TEST(hidden_demand_that_is_served_counts_as_gain)
 }
 END_TEST
 
+START_TEST(other_work_that_saturates_the_source_pauses)
+{
+    world_configure(&world, "property balance=auto");
+    world.foreign[0].cpu_milli = 4000;
+    world_move(&world, step_after(0).move, "musterd");
+    ck_assert_int_eq(step_after(WORLD_HOLD_MS).action, MU_BALANCE_PAUSE);
+}
+END_TEST
+
 START_TEST(needs_come_from_measurements)
 {
     struct mu_balance_input input;
@@ -365,6 +374,7 @@ main(void)
     tcase_add_test(all, automatic_moves_are_spaced_and_limited);
     tcase_add_test(all, a_disappointing_move_pauses);
     tcase_add_test(all, hidden_demand_that_is_served_counts_as_gain);
+    tcase_add_test(all, other_work_that_saturates_the_source_pauses);
     tcase_add_test(all, needs_come_from_measurements);
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_NORMAL);

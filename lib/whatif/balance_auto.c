@@ -102,29 +102,36 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
     return NULL;
 }
 
+/* Returns the present load at one end of 'move', or MU_LOAD_UNKNOWN. Resources that were
+ * waiting for a saturated node now use more than expected. That is work done, not a
+ * disappointment, so it is left out; growth of other work is not. */
+static int32_t
+end_measure(const struct mu_loads *loads, const struct mu_balance_move *move,
+            const struct mu_balance_end *end)
+{
+    const struct mu_load *load = mu_loads_find(loads, end->node);
+    const int32_t percent = mu_balance_percent(load, move->metric);
+    int64_t resources_milli = 0;
+    int64_t excess;
+
+    if (percent < 0 || move->metric != MU_BALANCE_CPU || move->from.before < MU_BALANCE_SATURATED) {
+        return percent;
+    }
+    for (uint32_t i = 0; i < load->resources_count; i++) {
+        resources_milli += load->resources[i].cpu_milli > 0 ? load->resources[i].cpu_milli : 0;
+    }
+    excess = resources_milli * 100 / load->cpu_capacity_milli - end->after;
+    return excess <= 0 ? percent : excess < percent ? percent - (int32_t)excess : 0;
+}
+
 /* Returns the gain that 'move' has brought, or INT32_MAX if that is unknown. */
 static int32_t
 gain_measure(const struct mu_loads *loads, const struct mu_balance_move *move)
 {
-    const struct mu_load *source = mu_loads_find(loads, move->from.node);
-    const struct mu_load *target = mu_loads_find(loads, move->to.node);
-    const int32_t from = mu_balance_percent(source, move->metric);
-    const int32_t to = mu_balance_percent(target, move->metric);
-    const int32_t gain = move->from.before - (from > to ? from : to);
-    int64_t more_work;
+    const int32_t from = end_measure(loads, move, &move->from);
+    const int32_t to = end_measure(loads, move, &move->to);
 
-    if (from < 0 || to < 0) {
-        return INT32_MAX;
-    }
-    if (move->metric != MU_BALANCE_CPU || move->from.before < MU_BALANCE_SATURATED) {
-        return gain;
-    }
-    /* Work that was waiting for a saturated node takes up what the move has freed. The
-     * gain then shows as more work done by the two nodes together. */
-    more_work = from - move->from.before + (int64_t)(to - move->to.before) *
-                                               target->cpu_capacity_milli /
-                                               source->cpu_capacity_milli;
-    return more_work > gain ? (int32_t)(more_work < 100 ? more_work : 100) : gain;
+    return from < 0 || to < 0 ? INT32_MAX : move->from.before - (from > to ? from : to);
 }
 
 static void

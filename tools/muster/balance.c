@@ -4,6 +4,7 @@
 
 #include "tools/muster/balance.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "crm/edit.h"
@@ -130,10 +131,13 @@ static void
 obstacle_write(struct mu_tool *tool, const struct mu_balance_obstacle *obstacle,
                struct mu_text_buffer *text)
 {
-    const char *line = obstacle->resource ? mu_text_make(&tool->arena, "%s: %s", obstacle->resource,
-                                                         obstacle->text)
-                                          : obstacle->text;
+    const char *line = obstacle->text;
 
+    if (obstacle->resource &&
+        !mu_text_equal(mu_arena_strndup(&tool->arena, line, strcspn(line, " ")),
+                       obstacle->resource)) {
+        line = mu_text_make(&tool->arena, "%s: %s", obstacle->resource, line);
+    }
     mu_text_buffer_add(text, "%*s", INDENT, "");
     mu_table_wrap(line, INDENT, 3 * INDENT, tool->width, text);
     mu_text_buffer_add(text, "\n%*sremedy: %s\n", 2 * INDENT, "", obstacle->remedy);
@@ -251,6 +255,9 @@ pause_remove(struct mu_cib_edit *edit, void *context)
 
     mu_report_init(&report, &edit->tool->arena);
     error = mu_edit_property(edit->doc, MU_BALANCE_PAUSE_PROPERTY, NULL, &report);
+    if (error == -ENOENT) {
+        return MU_TOOL_OK; /* There is no pause. */
+    }
     mu_diagnostic_report(edit->tool, NULL, "", &report, error != 0);
     return error ? MU_TOOL_FAILED : MU_TOOL_OK;
 }

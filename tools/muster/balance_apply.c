@@ -114,6 +114,11 @@ nothing_report(struct mu_tool *tool, const struct mu_balance *balance)
     for (uint32_t i = 0; i < balance->nodes_count; i++) {
         is_wanted = is_wanted || balance->nodes[i].overloaded_ms > 0;
     }
+    if (is_wanted && balance->obstacles_count > 1) {
+        return mu_tool_fail(tool, "cannot move any resource: %u conditions are missing; run "
+                                  "\"muster balance\" to list them with their remedies",
+                            balance->obstacles_count);
+    }
     if (is_wanted && balance->obstacles_count > 0) {
         return mu_tool_fail(tool, "cannot move any resource: %s; remedy: %s",
                             balance->obstacles[0].text, balance->obstacles[0].remedy);
