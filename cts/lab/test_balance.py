@@ -60,6 +60,22 @@ class Balance(LabTest):
         self.assertIn("load balancing moved search to node3", self.ask("why", "search"))
         self.assertNotIn("cli-prefer", self.ask("configure", "show"))
 
+        self.check_apply()
+        self.check_needs()
+
+    def check_apply(self):
+        self.good("configure", "load", "update", "-", node="node3", text=(
+            "property balance=suggest\nlocation extra-home extra 50: node1\n"
+            "primitive extra ocf:lab:Work params cpus=0.06 meta balance=true\n"))
+        self.wait(lambda: self.document("balance")["moves"], "a second move is listed")
+        move, = self.document("balance", "--apply", "--dry-run")["moves"]
+        self.assertEqual((move["moved"], len(self.records())), (False, 1))
+        move, = self.document("balance", "--apply")["moves"]
+        self.assertEqual((move["resource"], move["moved"]), ("extra", True))
+        self.assertEqual(self.resource("extra", node="node3")["nodes"], [move["to"]["node"]])
+        self.assertEqual([user for user, _ in self.records()], ["root", "musterd"])
+
+    def check_needs(self):
         needs = self.document("balance", "needs")
         self.lab.write("node3", "/run/needs.crm", needs["configuration"])
         self.ask("apply", "--yes", "--if-revision", needs["revision"], "/run/needs.crm")
