@@ -26,7 +26,7 @@ for layer in base doc wire guard load model sched explain whatif job replica ale
     sched) known='base model sched' ;;
     explain) known='base model sched explain' ;;
     whatif) known='base load wire guard model sched explain whatif' ;;
-    crm) known='base wire guard doc model job crm' ;;
+    crm) known='base load wire guard doc model job crm' ;;
     job) known='base load wire model job' ;;
     replica) known='base load guard doc wire model sched job replica' ;;
     alert) known='base guard doc wire model replica alert' ;;

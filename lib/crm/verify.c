@@ -16,6 +16,7 @@
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
 #include "crm/role_check.h"
+#include "crm/load_check.h"
 #include "crm/schedule_check.h"
 #include "crm/twin_check.h"
 #include "crm/values.h"
@@ -1277,6 +1278,7 @@ object_check(struct verify *verify, struct mu_doc_element *object)
     sets_check(verify, object);
     kept_check(verify, object);
     utilization_check(verify, object);
+    mu_load_check(object, verify->subject, verify->report);
     if (kind == MU_KIND_PRIMITIVE || kind == MU_KIND_GROUP) {
         clone_options_check(verify, object);
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "load/level.h"
 
+#include "base/text.h"
+
 enum { STEP = 10, HYSTERESIS = 3 };
 
 const char *
@@ -10,6 +12,17 @@ mu_load_level_name(enum mu_load_level_kind kind)
                                                             "#load-io"};
 
     return names[kind];
+}
+
+enum mu_load_level_kind
+mu_load_level_find(const char *name)
+{
+    enum mu_load_level_kind kind = 0;
+
+    while (kind < MU_LOAD_LEVELS_COUNT && !mu_text_equal_or_null(name, mu_load_level_name(kind))) {
+        kind++;
+    }
+    return kind;
 }
 
 int32_t

@@ -28,6 +28,9 @@ struct mu_load_level {
 /* Returns the name of the node attribute. */
 const char *mu_load_level_name(enum mu_load_level_kind kind);
 
+/* Returns the kind with that name, which may be null; or MU_LOAD_LEVELS_COUNT. */
+enum mu_load_level_kind mu_load_level_find(const char *name);
+
 /* Returns the percentage that a level stands for, or MU_LOAD_UNKNOWN. */
 int32_t mu_load_level_figure(const struct mu_load *load, enum mu_load_level_kind kind);
 

@@ -112,8 +112,17 @@ text_read(const json_t *object, const char *key, const char *absent, struct mu_a
     return text ? mu_arena_strdup(arena, text) : absent;
 }
 
-static struct mu_load
-load_read(const json_t *object, struct mu_arena *arena)
+struct mu_load_resource
+mu_show_load_read_resource(const json_t *object, struct mu_arena *arena)
+{
+    struct mu_load_resource resource = {.id = text_read(object, "id", "", arena)};
+
+    fields_read(object, &resource, RESOURCE_FIELDS);
+    return resource;
+}
+
+struct mu_load
+mu_show_load_read(const json_t *object, struct mu_arena *arena)
 {
     const json_t *resources = json_object_get(object, "resources");
     const json_t *jobs = json_object_get(object, "jobs");
@@ -129,8 +138,7 @@ load_read(const json_t *object, struct mu_arena *arena)
 
     fields_read(object, &load, NODE_FIELDS);
     for (uint32_t i = 0; i < load.resources_count; i++) {
-        resource_rows[i].id = text_read(json_array_get(resources, i), "id", "", arena);
-        fields_read(json_array_get(resources, i), &resource_rows[i], RESOURCE_FIELDS);
+        resource_rows[i] = mu_show_load_read_resource(json_array_get(resources, i), arena);
     }
     for (uint32_t i = 0; i < load.jobs_count; i++) {
         const json_t *job = json_array_get(jobs, i);
@@ -150,7 +158,7 @@ mu_show_loads_read(const json_t *array, struct mu_arena *arena)
     struct mu_load *items = mu_arena_new(arena, struct mu_load, count + 1);
 
     for (uint32_t i = 0; i < count; i++) {
-        items[i] = load_read(json_array_get(array, i), arena);
+        items[i] = mu_show_load_read(json_array_get(array, i), arena);
     }
     return (struct mu_loads){.items = items, .count = count};
 }

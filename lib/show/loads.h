@@ -17,4 +17,8 @@ json_t *mu_show_loads(const struct mu_loads *loads);
 /* Reads such an array onto 'arena'; anything else gives no reports. */
 struct mu_loads mu_show_loads_read(const json_t *array, struct mu_arena *arena);
 
+/* These read one node, and one of its resources. */
+struct mu_load mu_show_load_read(const json_t *object, struct mu_arena *arena);
+struct mu_load_resource mu_show_load_read_resource(const json_t *object, struct mu_arena *arena);
+
 #endif /* MU_SHOW_LOADS_H */

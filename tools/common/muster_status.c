@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "base/vec.h"
 #include "tools/common/field.h"
+#include "tools/common/load_text.h"
 #include "tools/common/override_text.h"
 #include "tools/common/self_fencing_text.h"
 #include "tools/common/table.h"
@@ -383,6 +384,7 @@ node_note(const struct page *page, const json_t *node)
     const char *name = mu_field_text(node, "name");
     const char *reason = mu_field_text(node, "reason");
     const json_t *fencing = json_object_get(page->status, "fencing");
+    const char *load = mu_load_text_overload(node, page->text->arena);
     struct mu_text_buffer note;
 
     mu_text_buffer_init(&note, page->text->arena);
@@ -422,6 +424,12 @@ node_note(const struct page *page, const json_t *node)
     }
     if (reason) {
         mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "", reason);
+    }
+    if (!load && page->view->is_full && mu_field_is_true(node, "online")) {
+        load = mu_load_text_brief(node, note.arena);
+    }
+    if (load) {
+        mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "", load);
     }
     return note.data;
 }

@@ -15,6 +15,7 @@
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/draft.h"
+#include "tools/common/load_preview.h"
 #include "tools/common/read_cib.h"
 #include "tools/common/validate.h"
 
@@ -259,6 +260,7 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
     struct mu_errbuf err = {0};
 
     if (snapshot) {
+        snapshot = mu_load_preview_complete(snapshot, cib, &tool->arena);
         *ret_snapshot = mu_arena_copy(&tool->arena, snapshot, sizeof(*snapshot));
         return MU_TOOL_OK;
     }

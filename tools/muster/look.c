@@ -14,6 +14,7 @@
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
+#include "tools/common/load_text.h"
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/common/table.h"
@@ -132,6 +133,7 @@ int
 mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *status = NULL;
+    json_t *load;
     int code;
 
     if (is_classic(tool)) {
@@ -166,6 +168,9 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return no_status(tool, code);
     }
+    load = mu_client_try("load");
+    mu_load_text_attach(status, load);
+    json_decref(load);
     code = show_status(tool, status);
     if (mu_adoption_is_unfinished(status)) {
         mu_tool_warn(tool, MU_ADOPTION_UNFINISHED);

@@ -16,6 +16,7 @@
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/metrics_live.h"
+#include "tools/common/metrics_load.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
 
@@ -405,6 +406,7 @@ static int
 add_live(struct mu_tool *tool, struct metrics *metrics)
 {
     struct mu_client_answer counts = {.takes_refusal = true};
+    struct mu_client_answer load = {.takes_refusal = true};
     struct mu_client_answer status = {0};
     struct mu_connection *ipc;
     struct mu_text_buffer *text = &metrics->live;
@@ -419,6 +421,9 @@ add_live(struct mu_tool *tool, struct metrics *metrics)
         mu_metrics_live_add_status(status.result, text);
         (void)!mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "counts"),
                                 ASK_MS, &counts);
+        (void)!mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "load"), ASK_MS, &load);
+        mu_metrics_load_add(load.result, text);
+        json_decref(load.result);
     }
     if (counts.result) {
         mu_metrics_live_add_counts(counts.result, text);

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "crm/crm.h"
 #include "doc/doc.h"
+#include "load/level.h"
 #include "sched/sched.h"
 #include "sched/sched.h"
 #include "tools/common/agents.h"
@@ -40,6 +41,7 @@ struct place {
 };
 
 static event_function node_happen;
+static event_function load_happen;
 static event_function fail_happen;
 static event_function fence_happen;
 static event_function ticket_happen;
@@ -52,6 +54,7 @@ static const struct kind kinds[] = {
     {"node-up", 1, 1, node_happen, "NODE"},
     {"standby", 1, 1, node_happen, "NODE"},
     {"online", 1, 1, node_happen, "NODE"},
+    {"load", 3, 3, load_happen, "NODE cpu|memory|io PERCENT"},
     {"fail", 1, 2, fail_happen,
      "RESOURCE[@NODE] [start|stop|promote|demote|monitor]"},
     {"fence-fail", 1, 1, fence_happen, "DEVICE"},
@@ -260,6 +263,32 @@ node_lose(struct mu_simulation *simulation, uint32_t node)
         next = mu_inject_node_lost(arena, next, resets.nodes[i]);
     }
     return mu_resets_inject_lapses(arena, &resets, next);
+}
+
+static int
+load_happen(struct mu_simulation *simulation, char **words, int count)
+{
+    struct mu_tool *tool = simulation->tool;
+    const char *name = mu_text_make(&tool->arena, "#load-%s", words[2]);
+    struct mu_load_level level = {0};
+    int64_t percent;
+    uint32_t node;
+
+    (void)count;
+    if (mu_load_level_find(name) == MU_LOAD_LEVELS_COUNT) {
+        return mu_tool_usage(tool, "invalid load \"%s\": expected cpu, memory or io", words[2]);
+    }
+    if (mu_text_parse_int64(words[3], &percent) < 0 || percent < 0 || percent > 100) {
+        return mu_tool_usage(tool, "invalid percentage \"%s\": expected a number from 0 to 100",
+                             words[3]);
+    }
+    if (node_find(simulation, words[1], &node)) {
+        return MU_TOOL_FAILED;
+    }
+    mu_load_level_take(&level, (int32_t)percent, (struct mu_instant){0}, 0);
+    simulation->snapshot = mu_inject_attribute(&tool->arena, simulation->snapshot, node, name,
+                                               mu_text_make(&tool->arena, "%d", (int)level.value));
+    return MU_TOOL_OK;
 }
 
 static int

@@ -14,6 +14,7 @@
 #include "client/connection.h"
 #include "tools/common/capture.h"
 #include "tools/common/client.h"
+#include "tools/common/load_text.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/top_action.h"
 #include "tools/muster/top_view.h"
@@ -23,7 +24,7 @@ enum {
     OPEN_MS = 1000,
     RETRY_MS = 1000, /* Between tries while there is no daemon. */
     TICK_MS = 500,   /* Progress of what is in flight. */
-    CALM_MS = 5000,  /* Ages, when nothing is in flight. */
+    CALM_MS = 5000,  /* Ages and load, when nothing is in flight. */
     BURST_MS = 20,   /* Events come in bursts: draw once for all of them. */
     EVENTS_MAX = 500,
     REASONS_MS = 3000,
@@ -116,6 +117,7 @@ fetch(struct top *top)
     struct mu_errbuf err = {0};
     json_t *status;
     json_t *plan;
+    json_t *load;
 
     top->tried_ms = mu_tool_now_ms();
     if (!top->ipc) {
@@ -136,6 +138,9 @@ fetch(struct top *top)
     }
     status = ask(top, "status");
     plan = ask(top, "plan");
+    load = ask(top, "load");
+    mu_load_text_attach(status, load);
+    json_decref(load);
     if (!status || !plan) {
         json_decref(status);
         json_decref(plan);

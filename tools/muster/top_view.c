@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "tools/common/field.h"
+#include "tools/common/load_text.h"
 #include "tools/common/muster_status.h"
 #include "tools/common/self_fencing_text.h"
 #include "tools/muster/top_action.h"
@@ -199,17 +200,20 @@ add_node_row(struct screen *screen, const json_t *node)
     const char *since = age(screen, node, "since");
     const char *reason = mu_field_text(node, "reason");
     bool is_online = mu_field_is_true(node, "online");
+    const char *overload = mu_load_text_overload(node, screen->arena);
+    const char *load = overload ? overload : mu_load_text_brief(node, screen->arena);
 
     row_add(screen,
             mu_field_is_true(node, "unclean") ? MU_TABLE_RED
-            : !is_online || (state && strcmp(state, "online") != 0)
+            : !is_online || overload || (state && strcmp(state, "online") != 0)
                 ? MU_TABLE_YELLOW
                 : MU_TABLE_PLAIN,
             mu_text_make(
-                screen->arena, "%s%s  %3d resources  %s%s%s%s",
+                screen->arena, "%s%s  %3d resources  %s%s%s%s%s",
                 pad(screen, mu_field_text(node, "name"), name_width(screen)),
                 pad(screen, state ? state : "?", CELL_WIDTH_MAX),
                 (int)json_integer_value(json_object_get(node, "resources")),
+                load && is_online ? mu_text_make(screen->arena, "%s  ", load) : "",
                 mu_field_is_true(node, "coordinator") ? "coordinator  " : "",
                 since ? "since " : "", since ? since : "",
                 reason ? mu_text_make(screen->arena, "  %s", reason) : ""));
@@ -544,6 +548,38 @@ add_text(struct screen *screen, const char *text)
     }
 }
 
+/* What a primitive uses on each node where it is active. */
+static void
+add_usage(struct screen *screen, const json_t *resource)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(screen->input->status, "nodes"), i, node)
+    {
+        const char *name = word_of(node, "name");
+        const char *usage = mu_load_text_resource(node, word_of(resource, "id"), screen->arena);
+
+        if (usage && mu_field_is(resource, "kind", "primitive") &&
+            *cell_of(screen, resource, name)) {
+            row_add(screen, MU_TABLE_PLAIN,
+                    mu_text_make(screen->arena, "  on %s: %s", name, usage));
+        }
+    }
+}
+
+static void
+add_load(struct screen *screen, const json_t *node)
+{
+    const char *details = mu_load_text_details(node, screen->arena);
+
+    if (details) {
+        row_add(screen, MU_TABLE_PLAIN, "");
+        row_add(screen, MU_TABLE_BOLD, "LOAD");
+        add_text(screen, details);
+    }
+}
+
 static void
 build_resource(struct screen *screen)
 {
@@ -572,6 +608,7 @@ build_resource(struct screen *screen)
                 mu_text_make(screen->arena, "  role %s, target role %s%s%s",
                              role_of(one), word_of(one, "target_role"),
                              note ? "   " : "", note ? note : ""));
+        add_usage(screen, one);
     }
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "REASONS");
@@ -613,6 +650,7 @@ build_node(struct screen *screen)
                              item));
     } else {
         add_node_row(screen, node);
+        add_load(screen, node);
     }
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "RESOURCES");
@@ -622,9 +660,11 @@ build_node(struct screen *screen)
         const char *cell = cell_of(screen, one, item);
 
         if (*cell && kind && strcmp(kind, "primitive") == 0) {
+            const char *usage = mu_load_text_resource(node, word_of(one, "id"), screen->arena);
+
             row_add(screen, MU_TABLE_PLAIN,
-                    mu_text_make(screen->arena, "  %s %s   %s", cell,
-                                 word_of(one, "id"), role_of(one)));
+                    mu_text_make(screen->arena, "  %s %s   %s%s%s", cell, word_of(one, "id"),
+                                 role_of(one), usage ? "   " : "", usage ? usage : ""));
         }
     }
     row_add(screen, MU_TABLE_PLAIN, "");
