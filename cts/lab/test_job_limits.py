@@ -69,8 +69,8 @@ class Limits(LabTest):
         script = ("exec 9>/tmp/lock; flock -n 9 || exit 3; [ $MUSTER_JOB_TRY = 2 ] && exit; "
                   "env -i setsid sh -c 'sleep 999 &'; kill -9 $PPID; sleep 999")
         self.assertEqual(self.finish("--retries", "1", "--", "sh", "-c", script)[0], 0)
-        self.lab.wait(lambda: not self.lab.shell("node1", "find /sys/fs/cgroup -name 'muster-job-*'"),
-                      "no cgroup is left")
+        find = "find /sys/fs/cgroup -name 'muster-job-*' || echo changing"
+        self.lab.wait(lambda: not self.lab.shell("node1", find), "no cgroup is left")
 
 
 if __name__ == "__main__":

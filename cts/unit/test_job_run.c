@@ -476,7 +476,8 @@ END_TEST
 static void
 record_write(uint64_t number, uint32_t uid, uint64_t job, int32_t rc, bool is_taken)
 {
-    struct mu_job_record record = {.header = {.uid = uid, .job = job, .has_result = true, .rc = rc}};
+    struct mu_job_record record = {
+        .header = {.uid = uid, .job = job, .has_result = true, .rc = rc}};
 
     ck_assert_int_eq(mu_job_record_claim(&record, record_of(number)), 0);
     close(record.fd);

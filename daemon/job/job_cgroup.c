@@ -80,6 +80,7 @@ mu_job_cgroup_job(const char *name)
 
 /* Calls 'visit' for the cgroups below 'directory' and then for itself, and sums the results. */
 static unsigned
+/* NOLINTNEXTLINE(misc-no-recursion): PATH_SIZE bounds the depth. */
 tree_walk(const char *directory, unsigned (*visit)(const char *directory))
 {
     DIR *entries = opendir(directory);

@@ -294,9 +294,8 @@ failure_describe(const struct launch *launch, int error, struct mu_arena *arena)
 {
     const char *node = launch->command->order->node;
     const char *cause = strerror(error);
-    struct mu_job_result result = {.how = MU_JOB_REFUSED};
+    struct mu_job_result result = {.how = MU_JOB_REFUSED, .text = ""};
 
-    /* Several are frozen: see base/phrase.h. */
     switch (launch->step) {
     case STEP_PROCESS:
         result.text = mu_text_make(arena, "no process: %s", cause);
@@ -309,14 +308,15 @@ failure_describe(const struct launch *launch, int error, struct mu_arena *arena)
                                    launch->command->session->name, cause);
         break;
     case STEP_DIRECTORY:
+        /* Frozen: see base/phrase.h. */
         result.text = mu_text_make(arena, "folder %s on %s: %s", launch->directory, node, cause);
         break;
     case STEP_OUTPUT:
         result.text = mu_text_make(arena, "output file %s on %s: %s", launch->output, node, cause);
         break;
     case STEP_EXEC:
-        result = (struct mu_job_result){
-            .how = MU_JOB_EXITED, .rc = error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN, .text = ""};
+        result.how = MU_JOB_EXITED;
+        result.rc = error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN;
         break;
     }
     return result;

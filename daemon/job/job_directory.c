@@ -70,10 +70,11 @@ mu_job_directory_read(const char *jobs, uint64_t number, struct mu_job_record_he
 {
     char path[PATH_SIZE];
     bool has_directory = access(mu_job_directory_path(jobs, number, "", path), F_OK) == 0;
-    pid_t rc = has_directory
-                   ? mu_job_record_holder(mu_job_directory_path(jobs, number, MU_JOB_RUN_ORDER, path))
-                   : 0;
+    pid_t rc = 0;
 
+    if (has_directory) {
+        rc = mu_job_record_holder(mu_job_directory_path(jobs, number, MU_JOB_RUN_ORDER, path));
+    }
     if (rc == 0) {
         rc = mu_job_record_read(mu_job_directory_record(jobs, number, path), ret_header);
     }
@@ -105,13 +106,13 @@ file_write(uint64_t number, const char *name, struct mu_span content)
 {
     char path[PATH_SIZE];
     char draft[PATH_SIZE];
+    const struct mu_atomic_file file = {
+        .directory_fd = AT_FDCWD,
+        .name = mu_job_directory_path(".", number, name, path),
+        .temporary_name = mu_job_directory_path(".", number, "draft", draft),
+        .mode = 0600};
 
-    return mu_atomic_file_replace(
-        &(struct mu_atomic_file){.directory_fd = AT_FDCWD,
-                                 .name = mu_job_directory_path(".", number, name, path),
-                                 .temporary_name = mu_job_directory_path(".", number, "draft", draft),
-                                 .mode = 0600},
-        content);
+    return mu_atomic_file_replace(&file, content);
 }
 
 int
@@ -160,7 +161,8 @@ output_export(uint64_t number, const char *record)
 {
     static unsigned char chunk[MU_JOB_RECORD_CHUNK_SIZE];
     char path[PATH_SIZE];
-    int fd = open(mu_job_directory_path(".", number, MU_JOB_RUN_OUTPUT, path), O_WRONLY | O_CLOEXEC);
+    int fd =
+        open(mu_job_directory_path(".", number, MU_JOB_RUN_OUTPUT, path), O_WRONLY | O_CLOEXEC);
     uint64_t offset = 0;
     int64_t size;
 

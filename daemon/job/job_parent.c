@@ -66,6 +66,7 @@ on_lookup_timeout(int signal_number)
         self.record.header.has_result = true;
         self.record.header.how = MU_JOB_REFUSED;
         memcpy(self.record.header.text, text, sizeof(text));
+        /* NOLINTNEXTLINE(bugprone-signal-handler,cert-sig30-c): it only calls pwrite(2). */
         (void)mu_job_record_store(&self.record);
     }
     _exit(EXIT_FAILURE);
@@ -232,7 +233,8 @@ scheduled_run(struct mu_span order)
     struct mu_job_result result = {.how = MU_JOB_STOPPED, .text = ""};
 
     if (needs_order && fd < 0) {
-        return refusal_make(mu_text_make(&self.run_arena, "cannot write the job directory on %s: %s",
+        return refusal_make(mu_text_make(&self.run_arena,
+                                         "cannot write the job directory on %s: %s",
                                          self.order.node, strerror(-fd)));
     }
     if (mu_job_record_holder(path) > 0) {
@@ -361,6 +363,7 @@ main(int argc, char **argv)
         *slash = '\0';
         return start_up(argv[1]) ? serve_old_daemon((uint64_t)number) : EXIT_FAILURE;
     }
-    (void)fputs("usage: muster-job --serve|--tidy DIRECTORY (internal helper of musterd)\n", stderr);
+    (void)fputs("usage: muster-job --serve|--tidy DIRECTORY (internal helper of musterd)\n",
+                stderr);
     return EXIT_FAILURE;
 }

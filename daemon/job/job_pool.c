@@ -159,7 +159,8 @@ supervisor_new(struct mu_job_pool *pool, uint64_t job, struct mu_job_supervisor 
     if (!supervisor) {
         return -ENOMEM;
     }
-    *supervisor = (struct mu_job_supervisor){.next = pool->first, .pool = pool, .job = job, .fd = -1};
+    *supervisor =
+        (struct mu_job_supervisor){.next = pool->first, .pool = pool, .job = job, .fd = -1};
     pool->first = supervisor;
     mu_exec_process_init(&supervisor->process, pool->loop, on_process_exit, supervisor);
     mu_loop_timer_init(&supervisor->idle_timer, pool->loop, on_idle, supervisor);
@@ -175,7 +176,8 @@ supervisor_new(struct mu_job_pool *pool, uint64_t job, struct mu_job_supervisor 
 static int
 order_send(struct mu_job_supervisor *supervisor, struct mu_span order)
 {
-    int rc = send(supervisor->fd, order.data, order.size, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+    ssize_t size = send(supervisor->fd, order.data, order.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    int rc = size < 0 ? -errno : 0;
 
     mu_loop_timer_disarm(&supervisor->idle_timer);
     if (rc < 0) {
@@ -224,7 +226,10 @@ mu_job_pool_abandon(struct mu_job_supervisor *supervisor)
 void
 mu_job_pool_done(struct mu_job_pool *pool)
 {
-    while (pool->first) {
-        supervisor_free(pool->first);
+    struct mu_job_supervisor *next;
+
+    for (struct mu_job_supervisor *supervisor = pool->first; supervisor; supervisor = next) {
+        next = supervisor->next;
+        supervisor_free(supervisor);
     }
 }

@@ -115,14 +115,16 @@ run_start(struct run *run)
         return;
     }
     if (run->order && run->starts_count++ < STARTS_COUNT_MAX) {
-        rc = mu_job_pool_start(&runner->pool, run->job, (struct mu_span){run->order, run->order_size},
-                               run, &run->supervisor);
+        rc = mu_job_pool_start(&runner->pool, run->job,
+                               (struct mu_span){run->order, run->order_size}, run,
+                               &run->supervisor);
     }
     if (rc == 0) {
         return;
     }
     if (run->start_error == -EBADMSG) {
-        (void)mu_text_format(text, sizeof(text), "cannot decode the job; upgrade Muster on this node");
+        (void)mu_text_format(text, sizeof(text),
+                             "cannot decode the job; upgrade Muster on this node");
     } else if (run->start_error) {
         (void)mu_text_format(text, sizeof(text), "cannot write to \"%s\": %s", runner->folder,
                              strerror(-run->start_error));
@@ -368,9 +370,10 @@ directories_create(const char *folder)
     char path[PATH_SIZE];
 
     (void)mu_text_format(path, sizeof(path), "%s/" MU_JOB_RUN_RECORDS, folder);
-    return (mkdir(folder, 0700) < 0 && errno != EEXIST) || (mkdir(path, 0700) < 0 && errno != EEXIST)
-               ? -errno
-               : 0;
+    if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
+        return -errno;
+    }
+    return mkdir(path, 0700) < 0 && errno != EEXIST ? -errno : 0;
 }
 
 int

@@ -116,8 +116,9 @@ session_start(struct mu_job_session *session)
     }
     rc = pam_open_session(session->pam, PAM_SILENT);
     for (unsigned i = 0; i < RLIM_NLIMITS; i++) {
-        session->is_limit_changed[i] = getrlimit(i, &session->limits[i]) == 0 &&
-                                       memcmp(&before[i], &session->limits[i], sizeof(before[i])) != 0;
+        session->is_limit_changed[i] =
+            getrlimit(i, &session->limits[i]) == 0 &&
+            memcmp(&before[i], &session->limits[i], sizeof(before[i])) != 0;
         /* The hard limit stays as high as the commands need. */
         if (before[i].rlim_max < session->limits[i].rlim_max) {
             before[i].rlim_max = session->limits[i].rlim_max;
@@ -155,7 +156,8 @@ mu_job_session_open(struct mu_job_session *session, const struct mu_job_order *o
     }
     if (rc != PAM_SUCCESS) {
         mu_errbuf_set(err,
-                      "cannot open a PAM session for user \"%s\" on %s: %s; check /etc/pam.d/" SERVICE,
+                      "cannot open a PAM session for user \"%s\" on %s: %s; "
+                      "check /etc/pam.d/" SERVICE,
                       session->name, order->node, pam_strerror(session->pam, rc));
         return false;
     }

@@ -113,7 +113,8 @@ directory_visit(struct olds *olds, uint64_t number)
         }
     }
     /* A supervisor may be about to write into a directory that is empty. */
-    if (changed_s == 0 && lstat(mu_job_directory_path(olds->jobs, number, "", path), &status) == 0) {
+    if (changed_s == 0 &&
+        lstat(mu_job_directory_path(olds->jobs, number, "", path), &status) == 0) {
         changed_s = status.st_mtime;
     }
     (void)mu_job_directory_path(olds->jobs, number, MU_JOB_RUN_ORDER, path);
@@ -173,7 +174,8 @@ group_end(const struct old *first, const struct old *end, enum level level, int6
     const struct old *at = first;
 
     for (*ret_size = 0;
-         at < end && at->uid == first->uid && (level == LEVEL_USER || at->job == first->job); at++) {
+         at < end && at->uid == first->uid && (level == LEVEL_USER || at->job == first->job);
+         at++) {
         *ret_size += at->size;
     }
     return at;
@@ -245,8 +247,8 @@ olds_trim(struct olds *olds, int64_t size_max)
         struct mu_job_record_header header;
         char path[PATH_SIZE];
 
-        if (!old->is_directory &&
-            mu_job_record_read(mu_job_directory_record(olds->jobs, old->number, path), &header) == 0) {
+        (void)mu_job_directory_record(olds->jobs, old->number, path);
+        if (!old->is_directory && mu_job_record_read(path, &header) == 0) {
             old->job = header.job;
             old->uid = header.uid;
             old->is_success = header.how == MU_JOB_EXITED && header.rc == 0;

@@ -231,6 +231,7 @@ contains_caller(const char *directory, const char *path)
 /* Extends 'directory' by 'depth' names to the root of the caller's cgroup namespace. The
  * kernel hides these names, so the root is recognized by having the caller at 'own_path'. */
 static bool
+/* NOLINTNEXTLINE(misc-no-recursion): PATH_SIZE bounds the depth. */
 namespace_root_search(char directory[PATH_SIZE], size_t depth, const char *own_path)
 {
     size_t length = strlen(directory);
