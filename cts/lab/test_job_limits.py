@@ -56,6 +56,7 @@ class Limits(LabTest):
         self.assertIn(self.finish("--", "sh", "-c", QUOTA)[1], ("-1\n", "max\n"))
 
     def test_pam_applies_with_and_without_its_file(self):
+        self.lab.shell("node1", "test -e /etc/pam.d/muster-job")
         for _ in ("installed", "built in"):
             self.assertEqual(self.finish("--user", "ann", "--", "sh", "-c", "ulimit -n; id -un")[1],
                              "77\nann\n")

@@ -470,6 +470,10 @@ class Systemd(unittest.TestCase):
                     "op monitor interval=600s")
         machine.wait("muster wait --timeout 1 && "
                      "systemctl is-active test-good", "it runs")
+        job = machine.run("muster job submit -- sh -c 'touch /run/job.began; exec sleep 100000'")
+        machine.wait("test -e /run/job.began", "the job runs")
+        self.assertIn("musterd.service",
+                      machine.run(f"systemctl show -p Before 'muster-job-{job}-*.scope'"))
         machine.run("systemctl poweroff --no-block")
         self.assertIsNotNone(machine.process.wait(timeout=300))
         with open(machine.path("var/log/order"), encoding="ascii") as file:

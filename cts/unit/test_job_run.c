@@ -372,6 +372,32 @@ START_TEST(a_late_stop_does_not_hit_the_next_run)
 }
 END_TEST
 
+START_TEST(reuses_the_record_of_a_silent_run_and_remembers_it)
+{
+    struct stat first;
+    struct stat second;
+
+    run(1, "echo x >>count");
+    ck_assert_int_eq(stat(record_of(1), &first), 0);
+    mu_job_run_taken(runner, 1);
+    run(2, "echo two; exit 2");
+    ck_assert_int_eq(end.rc, 2);
+    ck_assert_int_eq(stat(record_of(2), &second), 0);
+    ck_assert_uint_eq(second.st_ino, first.st_ino);
+    mu_job_run_taken(runner, 2);
+    run(3, "true");
+    mu_job_runner_free(runner);
+    runner_make();
+    ck_assert_str_eq(printed(1), "");
+    ck_assert_str_eq(printed(2), "two\n");
+    ck_assert_int_eq(mu_job_record_output_size(record_of(4)), -ENOENT);
+    run(1, "echo x >>count");
+    ck_assert_int_eq(end.how, MU_JOB_EXITED);
+    ck_assert_int_eq(end.rc, 0);
+    ck_assert_int_eq(lines("count"), 1);
+}
+END_TEST
+
 START_TEST(runs_a_script_with_its_arguments)
 {
     static const char *const scripts[][2] = {
@@ -623,6 +649,7 @@ main(void)
     tcase_add_loop_test(tcase, leaves_nothing_when_its_supervisor_is_killed, 0, 2);
     tcase_add_loop_test(tcase, runs_a_script_with_its_arguments, 0, 3);
     tcase_add_test(tcase, reuses_a_supervisor_within_a_job_only);
+    tcase_add_test(tcase, reuses_the_record_of_a_silent_run_and_remembers_it);
     tcase_add_test(tcase, a_late_stop_does_not_hit_the_next_run);
     tcase_add_test(tcase, expands_the_name_of_the_output_file);
     tcase_add_test(tcase, enforces_declared_memory);

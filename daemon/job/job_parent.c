@@ -24,6 +24,7 @@
 #include "base/text.h"
 #include "daemon/job/job_command.h"
 #include "daemon/job/job_directory.h"
+#include "daemon/job/job_recycle.h"
 #include "daemon/job/job_serve.h"
 #include "daemon/job/job_tidy.h"
 #include "daemon/job/job_watch.h"
@@ -266,6 +267,9 @@ order_execute(size_t size)
     mu_job_order_visit(&archive, &self.order);
     if (!mu_reader_is_done(&reader) || self.order.spec.words_count == 0) {
         return -EBADMSG;
+    }
+    if (mu_job_recycle_was_silent(".", self.order.number)) {
+        return -EALREADY; /* The order is from a previous musterd, and has been overtaken. */
     }
     *header = (struct mu_job_record_header){.job = self.order.job, .uid = self.order.spec.uid};
     cgroup_note();

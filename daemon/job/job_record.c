@@ -75,7 +75,7 @@ header_read(int fd, struct mu_job_record_header *header)
 {
     ssize_t size = pread(fd, header, HEADER_SIZE, 0);
 
-    if (size != HEADER_SIZE) {
+    if (size != HEADER_SIZE || (header->job == 0 && !header->has_result)) {
         *header = (struct mu_job_record_header){0};
         return size < 0 ? -errno : -ENOENT;
     }
@@ -95,13 +95,19 @@ mu_job_record_store(const struct mu_job_record *record)
 int
 mu_job_record_claim(struct mu_job_record *record, const char *path)
 {
+    struct mu_job_record_header stored;
     int rc;
 
     record->fd = lock_take(path);
     if (record->fd < 0) {
         return record->fd;
     }
-    rc = lseek(record->fd, 0, SEEK_END) >= HEADER_SIZE ? -EALREADY : mu_job_record_store(record);
+    rc = header_read(record->fd, &stored);
+    if (rc == -ENOENT) {
+        rc = mu_job_record_store(record);
+    } else if (rc == 0) {
+        rc = -EALREADY;
+    }
     if (rc < 0) {
         (void)close(record->fd);
         record->fd = -1;
@@ -163,6 +169,19 @@ mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *te
     }
     (void)close(record.fd);
     return error;
+}
+
+/* Truncating the file instead would make ext4 write it to disk. */
+int
+mu_job_record_blank(const char *path)
+{
+    struct mu_job_record record = {.fd = open(path, O_WRONLY | O_CLOEXEC)};
+    int rc = record.fd < 0 || fchmod(record.fd, 0600) < 0 ? -errno : mu_job_record_store(&record);
+
+    if (record.fd >= 0) {
+        (void)close(record.fd);
+    }
+    return rc;
 }
 
 /* The mark is in the mode, so that the cleanup does not have to open each file. */

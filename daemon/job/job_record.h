@@ -7,14 +7,14 @@
  *     the file is locked       its supervisor is alive
  *     it has a result          the run has finished
  *     it has a header          its supervisor has died
- *     it is missing or empty   the run has not started
+ *     it is missing or blank   the run has not started
  *
  * The header is followed by the first 8 MiB of the output, and then by a ring buffer with the
  * latest 8 MiB, so that output of any size can be followed. Nothing is synced to disk: after a
  * reboot the cluster counts the node's runs as lost.
  *
  * Invariants: only the holder of the lock writes; mu_job_record_claim() succeeds once per
- * file. The functions that read output also accept the output file of a 0.2 run directory. */
+ * run. The functions that read output also accept the output file of a 0.2 run directory. */
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -33,7 +33,7 @@ enum {
 /* As stored, in the byte order of the node. A later version reads it after an upgrade. */
 struct mu_job_record_header {
     uint64_t output_size; /* All that was printed; may lag until the ring buffer wraps. */
-    uint64_t job;
+    uint64_t job;         /* A header with neither a job nor a result is blank. */
     uint32_t uid;
     uint32_t has_result;
     int32_t how; /* enum mu_job_how */
@@ -68,6 +68,9 @@ pid_t mu_job_record_read(const char *path, struct mu_job_record_header *ret_head
 /* Stores a result for a run that has no supervisor. 0, or negative errno: -EALREADY if it has
  * a supervisor or a result after all. */
 int mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *text);
+
+/* Blanks the record of a run that has finished without output. 0 or negative errno. */
+MU_NODISCARD int mu_job_record_blank(const char *path);
 
 /* Marks that the cluster has stored the result, and tests for that mark. */
 void mu_job_record_mark_taken(const char *path);

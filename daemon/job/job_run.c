@@ -13,6 +13,7 @@
 #include "daemon/job/job_cgroup.h"
 #include "daemon/job/job_directory.h"
 #include "daemon/job/job_pool.h"
+#include "daemon/job/job_recycle.h"
 #include "daemon/job/job_tidy.h"
 #include "sys/clock.h"
 
@@ -41,7 +42,8 @@ struct run {
     int starts_count;
     int start_error; /* Why the last supervisor could not write the record. */
     bool is_stopping;
-    bool is_told; /* Its end was reported. */
+    bool is_told;   /* Its end was reported. */
+    bool is_silent; /* A supervisor of this daemon has recorded a success without output. */
 };
 
 struct mu_job_runner {
@@ -50,6 +52,7 @@ struct mu_job_runner {
     char *program;                   /* Owned. */
     struct run *runs;
     struct mu_job_pool pool;
+    struct mu_job_recycler recycler;
     struct mu_arena scratch;
     struct mu_loop_timer tidy_timer;
     struct mu_exec_process tidy; /* muster-job --tidy */
@@ -115,6 +118,7 @@ run_start(struct run *run)
         return;
     }
     if (run->order && run->starts_count++ < STARTS_COUNT_MAX) {
+        mu_job_recycle_provide(&runner->recycler, runner->folder, run->number);
         rc = mu_job_pool_start(&runner->pool, run->job,
                                (struct mu_span){run->order, run->order_size}, run,
                                &run->supervisor);
@@ -167,10 +171,14 @@ on_look(void *user)
         supervisor_adopt(run, holder);
     } else if (holder == -EMFILE || holder == -ENFILE || holder == -ENOMEM) {
         look_in(run, KILL_PAUSE_MS); /* It may well be running. */
+    } else if (holder < 0 && mu_job_recycle_was_silent(run->runner->folder, run->number)) {
+        tell(run, &(struct mu_job_result){.how = MU_JOB_EXITED, .text = ""});
     } else if (holder < 0) {
         run_start(run);
     } else if (header.has_result && header.how >= 0 && header.how < MU_JOB_LOST) {
-        run->runner->growth_size += RECORD_SIZE_MIN + header.output_size;
+        run->is_silent = run->starts_count > 0 && header.how == MU_JOB_EXITED && header.rc == 0 &&
+                         !header.text[0] && header.output_size == 0;
+        run->runner->growth_size += header.output_size;
         tell(run, &(struct mu_job_result){
                       .how = (enum mu_job_how)header.how, .rc = header.rc, .text = header.text});
     } else if (header.has_result) {
@@ -327,17 +335,22 @@ void
 mu_job_run_taken(struct mu_job_runner *runner, uint64_t number)
 {
     char path[PATH_SIZE];
+    bool is_recycled = false;
 
-    mu_job_record_mark_taken(mu_job_directory_record(runner->folder, number, path));
-    (void)unlink(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_ORDER, path));
     for (struct run **at = &runner->runs; *at; at = &(*at)->next) {
         struct run *run = *at;
 
         if (run->number == number) {
+            is_recycled = run->is_silent && mu_job_recycle_offer(&runner->recycler, number);
             *at = run->next;
             run_free(run);
             break;
         }
+    }
+    (void)unlink(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_ORDER, path));
+    if (!is_recycled) {
+        mu_job_record_mark_taken(mu_job_directory_record(runner->folder, number, path));
+        runner->growth_size += RECORD_SIZE_MIN;
     }
     if (runner->growth_size >= TIDY_GROWTH_SIZE && runner->tidy.state == MU_EXEC_PROCESS_IDLE) {
         mu_loop_timer_arm(&runner->tidy_timer, mu_clock_now());
@@ -348,8 +361,10 @@ void
 mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
                        char path[MU_JOB_RUN_PATH_SIZE])
 {
-    /* Only a run of 0.2 has this file. */
-    if (access(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_OUTPUT, path), F_OK) < 0) {
+    if (mu_job_recycle_was_silent(runner->folder, number)) {
+        (void)mu_text_format(path, PATH_SIZE, "/dev/null");
+    } else if (access(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_OUTPUT, path),
+                      F_OK) < 0) { /* Only a run of 0.2 has this file. */
         (void)mu_job_directory_record(runner->folder, number, path);
     }
 }
@@ -367,13 +382,16 @@ mu_job_run_output(const struct mu_job_runner *runner, uint64_t number, uint64_t 
 static int
 directories_create(const char *folder)
 {
+    static const char *const names[] = {"", MU_JOB_RUN_RECORDS, MU_JOB_RUN_SILENT};
     char path[PATH_SIZE];
 
-    (void)mu_text_format(path, sizeof(path), "%s/" MU_JOB_RUN_RECORDS, folder);
-    if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
-        return -errno;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        (void)mu_text_format(path, sizeof(path), "%s/%s", folder, names[i]);
+        if (mkdir(path, 0700) < 0 && errno != EEXIST) {
+            return -errno;
+        }
     }
-    return mkdir(path, 0700) < 0 && errno != EEXIST ? -errno : 0;
+    return 0;
 }
 
 int

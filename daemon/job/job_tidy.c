@@ -125,13 +125,29 @@ directory_visit(struct olds *olds, uint64_t number)
     }
 }
 
-static bool
-numbers_visit(struct olds *olds, const char *path, void (*visit)(struct olds *, uint64_t))
+static void
+bitmap_visit(struct olds *olds, uint64_t number)
 {
-    DIR *entries = opendir(path);
+    char path[PATH_SIZE];
+    struct stat status;
+
+    (void)mu_text_format(path, sizeof(path), "%s/" MU_JOB_RUN_SILENT "/%" PRIu64, olds->jobs,
+                         number);
+    if (lstat(path, &status) == 0 && status.st_mtime < olds->expired_s) {
+        (void)unlink(path);
+    }
+}
+
+static bool
+numbers_visit(struct olds *olds, const char *name, void (*visit)(struct olds *, uint64_t))
+{
+    char path[PATH_SIZE];
     const struct dirent *entry;
     int64_t number;
+    DIR *entries;
 
+    (void)mu_text_format(path, sizeof(path), "%s/%s", olds->jobs, name);
+    entries = opendir(path);
     if (!entries) {
         return false;
     }
@@ -269,15 +285,14 @@ int
 mu_job_tidy(const char *path, int64_t size_max)
 {
     struct olds olds = {.jobs = path, .expired_s = mu_clock_wall_ms() / 1000 - AGE_MAX_S};
-    char records[PATH_SIZE];
 
     (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
-    if (!numbers_visit(&olds, path, directory_visit)) {
+    if (!numbers_visit(&olds, "", directory_visit)) {
         (void)fprintf(stderr, "muster-job: %s: %s\n", path, strerror(errno));
         return EXIT_FAILURE;
     }
-    (void)mu_text_format(records, sizeof(records), "%s/" MU_JOB_RUN_RECORDS, path);
-    (void)numbers_visit(&olds, records, record_visit);
+    (void)numbers_visit(&olds, MU_JOB_RUN_RECORDS, record_visit);
+    (void)numbers_visit(&olds, MU_JOB_RUN_SILENT, bitmap_visit);
     if (olds.count > 0 && olds.size > size_max) {
         olds_trim(&olds, size_max);
     }

@@ -14,6 +14,8 @@
 
 /* In the directory of all runs: the directory of their records, which are named by number. */
 #define MU_JOB_RUN_RECORDS "runs"
+/* Likewise: the directory of the bitmaps of silent runs; see daemon/job/job_recycle.h. */
+#define MU_JOB_RUN_SILENT "silent"
 
 /* The files in the directory of a run; see daemon/job/job_directory.h. */
 #define MU_JOB_RUN_ORDER "order"
