@@ -82,6 +82,7 @@ struct mu_driver {
     struct mu_guard_link *guard;
     struct mu_loop_timer deadline; /* Of the core. */
     struct mu_loop_timer changed;  /* Subscribers are told. */
+    struct mu_loop_timer job_check;
     struct mu_loop_timer stand;    /* Alerts hear how things stand. */
     struct mu_loop_timer work;     /* Requests wait in the queue. */
     struct mu_loop_timer trim;     /* The heap may be larger than needed. */
@@ -318,6 +319,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_readings_update(driver->readings);
         arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
         arm_once(&driver->changed, CHANGED_DELAY_MS);
+        arm_once(&driver->job_check, CHANGED_DELAY_MS);
         break;
     case MU_EFFECT_TRACE:
         trace_log(&effect->trace);
@@ -335,6 +337,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_job_link_perform(driver->jobs, effect, own_name(driver));
         break;
     case MU_EFFECT_JOBS_APPLIED:
+        mu_api_count_jobs(driver->api, effect->jobs_applied.finished);
         break;
     case MU_EFFECT_GUARD_ORDER:
         mu_guard_link_send(driver->guard, effect->guard_order);
@@ -1218,6 +1221,14 @@ on_deadline(void *user)
 }
 
 static void
+on_job_check(void *user)
+{
+    struct mu_driver *driver = user;
+
+    arm_by(&driver->job_check, mu_alerts_check_jobs(driver->alerts, driver->core, &driver->zone));
+}
+
+static void
 on_stand(void *user)
 {
     struct mu_driver *driver = user;
@@ -1311,6 +1322,7 @@ mu_driver_new(const struct mu_driver_config *config,
     driver->next_request = 1;
     mu_loop_timer_init(&driver->deadline, config->loop, on_deadline, driver);
     mu_loop_timer_init(&driver->changed, config->loop, on_changed, driver);
+    mu_loop_timer_init(&driver->job_check, config->loop, on_job_check, driver);
     mu_loop_timer_init(&driver->stand, config->loop, on_stand, driver);
     mu_loop_timer_init(&driver->work, config->loop, on_work, driver);
     mu_loop_timer_init(&driver->trim, config->loop, on_trim, driver);
@@ -1421,6 +1433,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_notify_done(&driver->notify);
     mu_loop_timer_disarm(&driver->deadline);
     mu_loop_timer_disarm(&driver->changed);
+    mu_loop_timer_disarm(&driver->job_check);
     mu_loop_timer_disarm(&driver->stand);
     mu_loop_timer_disarm(&driver->work);
     mu_loop_timer_disarm(&driver->trim);

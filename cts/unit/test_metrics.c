@@ -49,6 +49,25 @@ START_TEST(moving_is_not_broken)
 }
 END_TEST
 
+START_TEST(an_unknown_result_of_a_schedule_has_no_sample)
+{
+    json_t *status = json_loads(
+        "{\"jobs\": null, \"schedules\": [{\"name\": \"new\", \"overdue\": \"late\"},"
+        "{\"name\": \"old\", \"last_outcome\": \"lost\","
+        "\"last_success\": \"1970-01-01T00:01:00.000Z\"}]}",
+        0, NULL);
+
+    mu_metrics_live_add_status(status, &text);
+    json_decref(status);
+    has("muster_job_tasks{state=\"waiting\"} 0\n");
+    has("muster_schedule_overdue{schedule=\"new\"} 1\n");
+    has("muster_schedule_overdue{schedule=\"old\"} 0\n");
+    has("muster_schedule_last_run_failed{schedule=\"old\"} 1\n");
+    has("muster_schedule_last_success_timestamp_seconds{schedule=\"old\"} 60\n");
+    ck_assert_ptr_null(strstr(text.data, "failed{schedule=\"new\"}"));
+}
+END_TEST
+
 START_TEST(steps_add_up)
 {
     static struct mu_counts counts;
@@ -87,6 +106,7 @@ main(void)
 
     tcase_add_checked_fixture(all, setup, teardown);
     tcase_add_test(all, moving_is_not_broken);
+    tcase_add_test(all, an_unknown_result_of_a_schedule_has_no_sample);
     tcase_add_test(all, steps_add_up);
     suite_add_tcase(suite, all);
     runner = srunner_create(suite);

@@ -225,3 +225,30 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: 'a reports no cluster state, so most rules cannot fire; give muster-web a role with "read xpath:/cib".'
+  - name: a schedule fails and then is overdue
+    interval: 1m
+    input_series:
+      - {series: 'muster_schedule_overdue{instance="a",schedule="backup"}', values: '0x5 1x5'}
+      - {series: 'muster_schedule_last_run_failed{instance="a",schedule="backup"}', values: '0 1x9'}
+      - {series: 'muster_job_seconds_count{instance="a",outcome="failed"}', values: '0 1x9'}
+      - {series: 'muster_job_seconds_count{instance="a",outcome="ok"}', values: '0+1x10'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: MusterScheduleOverdue}
+      - eval_time: 3m
+        alertname: MusterScheduleFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: backup}
+            exp_annotations:
+              summary: 'The last run of schedule backup failed; run "muster schedule list".'
+      - eval_time: 3m
+        alertname: MusterJobFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, outcome: failed}
+            exp_annotations:
+              summary: 'A job finished with the outcome failed in the last hour; run "muster job list --all".'
+      - eval_time: 8m
+        alertname: MusterScheduleOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: backup}
+            exp_annotations:
+              summary: 'Schedule backup is overdue; run "muster status".'

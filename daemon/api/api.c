@@ -363,6 +363,12 @@ tell_subscribers(struct mu_api *api, json_t *notes)
 }
 
 void
+mu_api_count_jobs(struct mu_api *api, const struct mu_job_finish *first)
+{
+    mu_counts_add_jobs(&api->counts, first);
+}
+
+void
 mu_api_changed(struct mu_api *api)
 {
     /* The plan costs more than all else here, and most steps change nothing

@@ -127,6 +127,9 @@ void mu_api_alert_tested(struct mu_api *api, uint64_t number,
  * for each batch of steps. */
 void mu_api_changed(struct mu_api *api);
 
+/* Counts finished jobs for the metrics. */
+void mu_api_count_jobs(struct mu_api *api, const struct mu_job_finish *first);
+
 /* Finds out how things stand. What is returned is the api's until the next call of any
  * function here. */
 struct mu_alert_stand mu_api_stand(struct mu_api *api);

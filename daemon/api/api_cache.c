@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "daemon/api/api_private.h"
+#include "replica/job_trouble.h"
 
 enum { SECONDS_LENGTH = 10 }; /* Digits of the seconds since 1970. */
 
@@ -31,7 +32,7 @@ is_good(const struct mu_api *api, const struct mu_api_cache *cache)
     const struct mu_sight *sight = &api->sight;
 
     return cache->text && !sight->trouble && api->has_plan &&
-           cache->is_deaf == sight->is_deaf &&
+           sight->wall_ms < cache->expiry_ms && cache->is_deaf == sight->is_deaf &&
            cache->has_verdict == has_verdict(sight) &&
            cache->readings_version == sight->readings.version &&
            cache->plans_count == api->plans_count &&
@@ -62,6 +63,10 @@ fill(struct mu_api *api, struct mu_api_cache *cache, char *text, const char *hea
     cache->is_deaf = api->sight.is_deaf;
     cache->has_verdict = has_verdict(&api->sight);
     cache->readings_version = api->sight.readings.version;
+    cache->expiry_ms = api->sight.state ? mu_job_trouble_list_schedules(
+                                              api->sight.state, api->sight.wall_ms, &api->scratch)
+                                              .next_change_ms
+                                        : INT64_MAX;
     return cache->text;
 }
 

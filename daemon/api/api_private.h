@@ -66,6 +66,7 @@ struct mu_api_cache {
     bool is_deaf;
     bool has_verdict;
     uint64_t readings_version;
+    int64_t expiry_ms; /* Wall clock: a schedule becomes overdue then. */
 };
 
 struct mu_api_access;

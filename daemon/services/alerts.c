@@ -24,6 +24,7 @@ enum {
     SEEN_DELAY_MS = 1000, /* What nobody wants to hear of can wait: if it is seen
                              again, nobody is told again. */
     WAIT_CHECK_MS = 5000, /* While the node cannot start the cluster. */
+    JOB_CHECK_MS = 1000,
     BOOK_SLACK = 1 << 20, /* Bytes of dead rows before they are swept out. */
     BOOK_SIZE_MAX = 64 << 20,
 };
@@ -276,6 +277,29 @@ mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
     keep_seen(alerts, alerts->book.runs_count > before);
     return mu_instant_min(mu_alert_next(&alerts->book.seen),
                           mu_alert_incident_next(&alerts->book.incidents, moment.now));
+}
+
+struct mu_instant
+mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
+                     const struct mu_zone *zone)
+{
+    const struct mu_alert_moment moment = moment_make(core, zone);
+    const struct mu_state *state = mu_core_get_state(core);
+    uint32_t before = alerts->book.runs_count;
+    bool is_changed = false;
+
+    if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
+        return MU_INSTANT_NEVER;
+    }
+    mu_arena_reset(&alerts->scratch);
+    lost_tell(alerts,
+              mu_alert_queue_jobs(&alerts->book, state, &moment, &alerts->scratch, &is_changed));
+    if (is_changed) {
+        keep_seen(alerts, alerts->book.runs_count > before);
+    }
+    return state->config && state->config->alerts_count > 0
+               ? mu_instant_after(moment.now, JOB_CHECK_MS)
+               : MU_INSTANT_NEVER;
 }
 
 struct mu_instant

@@ -59,6 +59,10 @@ struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_co
                                     const struct mu_zone *zone,
                                     const struct mu_alert_stand *stand);
 
+/* Reports failed jobs and overdue schedules. Returns when to call it again. */
+struct mu_instant mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
+                                       const struct mu_zone *zone);
+
 /* Replaces mu_alerts_compare() while the node is not active. */
 struct mu_instant mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
                                  const struct mu_zone *zone);

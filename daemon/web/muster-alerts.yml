@@ -78,6 +78,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} has reset itself; run "muster why {{ $labels.node }}".'
+      - alert: MusterScheduleOverdue
+        expr: max without (instance) (muster_schedule_overdue) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'Schedule {{ $labels.schedule }} is overdue; run "muster status".'
+      - alert: MusterScheduleFailed
+        expr: max without (instance) (muster_schedule_last_run_failed) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last run of schedule {{ $labels.schedule }} failed; run "muster schedule list".'
+      - alert: MusterJobFailed
+        expr: max without (instance) (increase(muster_job_seconds_count{outcome=~"failed|lost"}[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'A job finished with the outcome {{ $labels.outcome }} in the last hour; run "muster job list --all".'
       - alert: MusterLinkFaulty
         expr: ha_cluster_corosync_ring_errors > 0
         for: 5m

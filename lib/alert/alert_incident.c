@@ -126,6 +126,13 @@ has_active_member(const struct mu_state *state)
     return choose_owner(state, true) != 0;
 }
 
+/* A stop can fail while all members are leaving. */
+uint32_t
+mu_alert_incident_owner(const struct mu_state *state)
+{
+    return choose_owner(state, has_active_member(state));
+}
+
 /* Returns the fault if it is new and needs its text and facts, otherwise null. */
 static struct mu_alert_fault *
 raise_fault(struct update *update, enum mu_alert_fault_type type, const char *subject)
@@ -617,10 +624,8 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
         mu_text_buffer_add(&text, "; and %u more", count - NAMED_FAULTS_MAX);
     }
     lead->summary = mu_arena_strdup(update->arena, text.data);
-    /* A stop can fail while all members are leaving. */
-    lead->owner = is_start(lead) ? update->input->node_id
-                                 : choose_owner(update->input->state,
-                                                has_active_member(update->input->state));
+    lead->owner =
+        is_start(lead) ? update->input->node_id : mu_alert_incident_owner(update->input->state);
     report(update, lead, false,
            mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
 }

@@ -59,6 +59,9 @@ struct mu_alert_incident_input {
     struct mu_instant now; /* Of the boot-time clock. */
 };
 
+/* Returns the id of the node that reports new incidents; 0: none. */
+uint32_t mu_alert_incident_owner(const struct mu_state *state);
+
 /* Records lost nodes and a lost quorum, which might be back before the next update.
  * Call it after each change of the state. */
 void mu_alert_incident_record(struct mu_alert_incidents *incidents,

@@ -325,6 +325,20 @@ mu_alert_queue_compare(struct mu_alert_queue *book, const struct mu_state *state
 }
 
 uint32_t
+mu_alert_queue_jobs(struct mu_alert_queue *book, const struct mu_state *state,
+                    const struct mu_alert_moment *moment, struct mu_arena *scratch,
+                    bool *ret_is_changed)
+{
+    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+                                                  moment->now};
+    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+
+    return events_tell(
+        &telling, state,
+        mu_alert_job_update(&book->jobs, &input, moment->wall_ms, scratch, ret_is_changed));
+}
+
+uint32_t
 mu_alert_queue_wait(struct mu_alert_queue *book, const struct mu_state *state,
                     const char *awaited, const struct mu_alert_moment *moment,
                     struct mu_arena *scratch)
@@ -437,6 +451,9 @@ visit_book(struct mu_archive *archive, struct mu_alert_queue *book)
     }
     if (mu_archive_more(archive, true)) {
         mu_alert_incident_visit(archive, &book->incidents);
+    }
+    if (mu_archive_more(archive, true)) {
+        mu_alert_job_visit(archive, &book->jobs);
     }
 }
 

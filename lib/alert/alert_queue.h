@@ -14,6 +14,7 @@
 
 #include "alert/alert.h"
 #include "alert/alert_incident.h"
+#include "alert/alert_job.h"
 
 /* One call of an alert program. */
 struct mu_alert_run {
@@ -29,6 +30,7 @@ struct mu_alert_run {
 struct mu_alert_queue {
     struct mu_alert_seen seen;
     struct mu_alert_incidents incidents;
+    struct mu_alert_jobs jobs;
     uint64_t sequence;    /* Of the newest event on this node. */
     uint64_t next_number; /* Of a run. */
     struct mu_alert_run *runs;
@@ -63,6 +65,11 @@ uint32_t mu_alert_queue_compare(struct mu_alert_queue *book,
                                 const struct mu_alert_stand *stand,
                                 const struct mu_alert_moment *moment,
                                 struct mu_arena *scratch);
+
+/* The same for jobs and schedules; see mu_alert_job_update(). */
+uint32_t mu_alert_queue_jobs(struct mu_alert_queue *book, const struct mu_state *state,
+                             const struct mu_alert_moment *moment, struct mu_arena *scratch,
+                             bool *ret_is_changed);
 
 /* The same for a node that cannot start the cluster; see mu_alert_incident_wait(). */
 uint32_t mu_alert_queue_wait(struct mu_alert_queue *book, const struct mu_state *state,

@@ -83,6 +83,19 @@ mu_counts_add_failovers(struct mu_counts *counts, const json_t *failovers)
 }
 
 void
+mu_counts_add_jobs(struct mu_counts *counts, const struct mu_job_finish *first)
+{
+    for (const struct mu_job_finish *one = first; one; one = one->next) {
+        int64_t ms = one->job.ended_ms - one->job.submitted_ms;
+
+        if (!one->end) {
+            counts->jobs[mu_job_outcome(&one->job)].count++;
+            counts->jobs[mu_job_outcome(&one->job)].sum_ms += ms > 0 ? (uint64_t)ms : 0;
+        }
+    }
+}
+
+void
 mu_counts_add_plan(struct mu_counts *counts, int64_t ms)
 {
     add(row_get(counts, "plan", "", true), ms);
@@ -93,7 +106,14 @@ mu_counts_build(const struct mu_counts *counts)
 {
     json_t *limits = json_array();
     json_t *rows = json_array();
+    json_t *jobs = json_object();
 
+    for (unsigned i = MU_JOB_OUTCOME_OK; i <= MU_JOB_OUTCOME_CANCELLED; i++) {
+        (void)json_object_set_new(jobs, mu_job_outcome_name((enum mu_job_outcome)i),
+                                  json_pack("{s:I, s:I}", "count",
+                                            (json_int_t)counts->jobs[i].count, "sum_ms",
+                                            (json_int_t)counts->jobs[i].sum_ms));
+    }
     for (unsigned i = 0; i < MU_COUNTS_STEPS_COUNT; i++) {
         (void)json_array_append_new(limits, json_integer(steps_ms[i]));
     }
@@ -109,5 +129,5 @@ mu_counts_build(const struct mu_counts *counts)
                             row->task, "result", row->result, "steps", steps, "count",
                             (json_int_t)row->count, "sum_ms", (json_int_t)row->sum_ms));
     }
-    return json_pack("{s:o, s:o}", "steps_ms", limits, "rows", rows);
+    return json_pack("{s:o, s:o, s:o}", "steps_ms", limits, "rows", rows, "jobs", jobs);
 }

@@ -11,6 +11,8 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "job/finish.h"
+
 enum {
     MU_COUNTS_STEPS_COUNT = 12,
     MU_COUNTS_ROWS_COUNT = 32,
@@ -29,6 +31,10 @@ struct mu_counts_row {
 struct mu_counts {
     struct mu_counts_row rows[MU_COUNTS_ROWS_COUNT];
     uint32_t rows_count;
+    struct {
+        uint64_t count;
+        uint64_t sum_ms;
+    } jobs[MU_JOB_OUTCOME_CANCELLED + 1]; /* Finished ones, by outcome. */
 };
 
 /* Counts the operations and fencings among new notes of the history. */
@@ -37,10 +43,13 @@ void mu_counts_add_notes(struct mu_counts *counts, const json_t *notes);
 /* Counts failovers that have ended. */
 void mu_counts_add_failovers(struct mu_counts *counts, const json_t *failovers);
 
+/* Counts the jobs in a list of finishes. */
+void mu_counts_add_jobs(struct mu_counts *counts, const struct mu_job_finish *first);
+
 /* Counts the making of one plan. */
 void mu_counts_add_plan(struct mu_counts *counts, int64_t ms);
 
-/* Builds the answer: {"steps_ms": [...], "rows": [...]}; a new reference. */
+/* Builds the answer: {"steps_ms": [...], "rows": [...], "jobs": {...}}; a new reference. */
 json_t *mu_counts_build(const struct mu_counts *counts);
 
 #endif /* MU_SHOW_COUNTS_H */

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/lease.h"
+#include "replica/job_trouble.h"
 #include "show/notes.h"
 #include "show/show.h"
 #include "show/timeline.h"
@@ -727,49 +728,21 @@ has_note(const json_t *notes, const char *id)
     return false;
 }
 
-/* A job that has ended without success, after the run that 'end' tells of. */
 static void
-note_job(struct pass *pass, const struct mu_job *job, const struct mu_job_end *end)
+note_job(struct pass *pass, const struct mu_job *job)
 {
-    static const char *const words[] = {
-        [MU_JOB_EXITED] = "exited with status",
-        [MU_JOB_SIGNALLED] = "was killed by signal",
-        [MU_JOB_LATE] = "exceeded its time limit",
-        [MU_JOB_REFUSED] = "could not start",
-        [MU_JOB_STOPPED] = "was stopped",
-        [MU_JOB_LOST] = "was lost in a node failure"};
-    const char *node = mu_show_node(pass->state, end->node_id);
-    bool has_code = end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED;
-    struct link link =
-        link_make(NULL, "j%" PRIu64 ".%" PRId64, job->id, job->ended_ms);
-    char schedule[MU_NAME_SIZE_MAX];
-    char code[16] = "";
-    char parts[64] = "";
-    char text[768];
+    struct link link = link_make(NULL, "j%" PRIu64 ".%" PRId64, job->id, job->ended_ms);
+    struct mu_job_failure failure;
+    struct mu_arena arena;
 
     if (has_note(pass->notes, link.id) || has_note(pass->history->notes, link.id)) {
         return;
     }
-    if (has_code) {
-        mu_text_format(code, sizeof(code), " %" PRId32, end->rc);
-    }
-    if (job->parts > 1) {
-        mu_text_format(parts, sizeof(parts),
-                       " in %" PRIu32 " of %" PRIu32 " tasks",
-                       job->counts.failed + job->counts.lost, job->parts);
-    }
-    mu_text_format(schedule, sizeof(schedule), "%.*s", (int)strcspn(job->series, "@"),
-                   job->series);
-    mu_text_format(text, sizeof(text),
-                   "job %" PRIu64 " (%s) failed%s: %s%s on "
-                   "%s%s%s",
-                   job->id, job->name, parts, words[end->how], code,
-                   node ? node : "?", *end->text ? ": " : "", end->text);
-    mu_phrase_translate_in(text, sizeof(text));
-    note(pass,
-         &(struct about){
-             .kind = "job", .node = node, .resource = *schedule ? schedule : NULL},
-         &link, text);
+    mu_arena_init(&arena, 1 << 20);
+    failure = mu_job_trouble_describe(pass->state, job, &arena);
+    note(pass, &(struct about){.kind = "job", .node = failure.node, .resource = failure.resource},
+         &link, failure.text);
+    mu_arena_done(&arena);
 }
 
 /* Jobs that have ended without success; that they succeed is no news. */
@@ -785,11 +758,9 @@ compare_jobs(struct pass *pass)
          i > 0 && jobs->ends[i - 1].ended_ms >= pass->history->job_ended_ms; i--) {
         const struct mu_job_end *end = &jobs->ends[i - 1];
         const struct mu_job *job = mu_job_table_find(jobs, end->job);
-        bool has_failed = end->is_final && (end->how != MU_JOB_EXITED || end->rc != 0);
 
-        if (has_failed && job && job->ended_ms != 0 &&
-            job->counts.failed + job->counts.lost > 0) {
-            note_job(pass, job, end);
+        if (job && job->ended_ms == end->ended_ms && mu_job_trouble_has_failed(job)) {
+            note_job(pass, job);
         }
     }
 }

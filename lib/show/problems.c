@@ -16,6 +16,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/fence.h"
+#include "replica/job_trouble.h"
 #include "replica/safety.h"
 #include "show/hazard.h"
 #include "show/self_fencing.h"
@@ -604,6 +605,54 @@ add_jobs(struct report *report)
     }
 }
 
+static void
+add_schedule(struct report *report, const struct mu_schedule_health *one)
+{
+    const struct mu_job_series *series = one->series;
+    struct mu_arena *arena = report->arena;
+
+    if (one->overdue) {
+        add(report,
+            &(struct problem){
+                .severity = WARNING,
+                .what = one->resource,
+                .node = one->node,
+                .text = mu_text_make(arena, "schedule is overdue: %s", one->overdue),
+                .next = one->job ? mu_text_make(arena, "for the cause, run: muster job show %" PRIu64,
+                                                one->job)
+                                 : mu_text_make(arena, "for the cause, run: muster why %s",
+                                                one->resource),
+                .since_ms = one->since_ms});
+    }
+    if (one->is_enabled && (series->last_outcome == MU_JOB_OUTCOME_FAILED ||
+                            series->last_outcome == MU_JOB_OUTCOME_LOST)) {
+        add(report,
+            &(struct problem){
+                .severity = NOTICE,
+                .what = one->resource,
+                .node = one->node,
+                .text = mu_text_make(arena, "the last run %s",
+                                     series->last_outcome == MU_JOB_OUTCOME_LOST
+                                         ? "was lost in a node failure"
+                                         : "failed"),
+                .next = mu_text_make(arena, "for details, run: muster job show %" PRIu64,
+                                     series->last_job),
+                .clear = mu_text_make(arena, "muster schedule run %s", one->resource),
+                .since_ms = series->last_ended_ms});
+    }
+}
+
+static void
+add_schedules(struct report *report)
+{
+    struct mu_schedule_healths schedules = mu_job_trouble_list_schedules(
+        report->sight->state, report->sight->wall_ms, report->arena);
+
+    for (uint32_t i = 0; i < schedules.count; i++) {
+        add_schedule(report, &schedules.items[i]);
+    }
+}
+
 static const char *
 failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
 {
@@ -1157,6 +1206,7 @@ mu_show_problems(const struct mu_sight *sight,
         add_fencing(&report);
         add_hazards(&report);
         add_jobs(&report);
+        add_schedules(&report);
     }
     if (sight->snapshot) {
         add_failures(&report);

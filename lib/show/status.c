@@ -12,10 +12,9 @@
 #include "model/params.h"
 #include "show/hazard.h"
 #include "show/health.h"
+#include "show/job_status.h"
 #include "show/self_fencing.h"
 #include "whatif/verdict.h"
-
-enum { DAY_MS = 24 * 3600 * 1000 };
 
 struct build {
     const struct mu_sight *sight;
@@ -24,32 +23,6 @@ struct build {
     json_t *down; /* See show/health.h. */
     const struct mu_leases *leases; /* Null: self-fencing is off. */
 };
-
-/* Parts of jobs that run and wait, and jobs of the last day that have failed or were
- * lost; null when there is nothing to tell. */
-static json_t *
-jobs_build(const struct mu_sight *sight)
-{
-    const struct mu_jobs *jobs = sight->state ? &sight->state->jobs : NULL;
-    json_int_t running = 0;
-    json_int_t waiting = 0;
-    json_int_t failed = 0;
-    json_int_t lost = 0;
-
-    for (uint32_t i = 0; jobs && i < jobs->jobs_count; i++) {
-        const struct mu_job *job = &jobs->jobs[i];
-        bool is_news = job->ended_ms == 0 || sight->wall_ms - job->ended_ms < DAY_MS;
-
-        running += job->running;
-        waiting += job->ended_ms == 0 ? mu_job_waiting(job) : 0;
-        failed += is_news && job->counts.failed > 0;
-        lost += is_news && job->counts.lost > 0;
-    }
-    return running + waiting + failed + lost > 0
-               ? json_pack("{s:I, s:I, s:I, s:I}", "running", running, "waiting", waiting,
-                           "failed", failed, "lost", lost)
-               : json_null();
-}
 
 /* When an instance became what it is: of the newest result that is not a recurring one,
  * where it is active or else anywhere; 0: nothing is known of it. */
@@ -546,11 +519,12 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
                      mu_show_time(sight->wall_ms), "health",
                      health_of(&build, is_degraded), "down", build.down, "cluster",
                      cluster_build(sight, build.leases, scratch), "nodes",
                      nodes_build(&build), "resources", resources_build(&build), "problems",
                      problems, "fencing", mu_show_fencing(sight, scratch), "overrides",
-                     mu_show_overrides(sight, scratch), "jobs", jobs_build(sight));
+                     mu_show_overrides(sight, scratch), "jobs", mu_job_status_count(sight),
+                     "schedules", mu_job_status_list_schedules(sight, scratch));
 }

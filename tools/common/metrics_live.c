@@ -6,6 +6,8 @@
 
 #include "base/time.h"
 #include "tools/common/field.h"
+#include "tools/common/metric.h"
+#include "tools/common/metrics_job.h"
 #include "tools/common/muster_status.h"
 
 void
@@ -22,17 +24,10 @@ mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value)
 }
 
 static void
-add_head(struct mu_text_buffer *text, const char *name, const char *type,
-         const char *help)
-{
-    mu_text_buffer_add(text, "# TYPE %s %s\n# HELP %s %s\n", name, type, name, help);
-}
-
-static void
 add_gauge(struct mu_text_buffer *text, const char *name, const char *help,
           int64_t value)
 {
-    add_head(text, name, "gauge", help);
+    mu_metric_head(text, name, "gauge", help);
     mu_text_buffer_add(text, "%s %" PRId64 "\n", name, value);
 }
 
@@ -64,8 +59,8 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
     const json_t *resource;
     size_t i;
 
-    add_head(text, "muster_resources", "gauge",
-             "Number of resources in each state");
+    mu_metric_head(text, "muster_resources", "gauge",
+                   "Number of resources in each state");
     for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
         unsigned count = 0;
 
@@ -89,9 +84,9 @@ add_down(const json_t *status, struct mu_text_buffer *text)
     const json_t *id;
     size_t i;
 
-    add_head(text, "muster_resource_down", "gauge",
-             "Resources that should be running but are down, with no recovery "
-             "in progress");
+    mu_metric_head(text, "muster_resource_down", "gauge",
+                   "Resources that should be running but are down, with no recovery "
+                   "in progress");
     json_array_foreach(json_object_get(status, "down"), i, id)
     {
         mu_text_buffer_add(text, "muster_resource_down{resource=\"");
@@ -111,9 +106,9 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
     if (!now || mu_time_parse(now, &now_ms) < 0) {
         return;
     }
-    add_head(text, "muster_override_age_seconds", "gauge",
-             "Age of each manual override, such as a ban, standby or "
-             "maintenance");
+    mu_metric_head(text, "muster_override_age_seconds", "gauge",
+                   "Age of each manual override, such as a ban, standby or "
+                   "maintenance");
     json_array_foreach(json_object_get(status, "overrides"), i, one)
     {
         static const char *const labels[] = {"id", "kind", "resource", "node"};
@@ -134,23 +129,14 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
 }
 
 static void
-add_sample(struct mu_text_buffer *text, const char *name, const char *label, const char *value,
-           bool holds)
-{
-    mu_text_buffer_add(text, "%s{%s=\"", name, label);
-    mu_metrics_live_add_value(text, value);
-    mu_text_buffer_add(text, "\"} %d\n", holds);
-}
-
-static void
 add_leases(const json_t *nodes, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"armed", "degraded", "no-lease", "unarmed", "unknown"};
     const json_t *node;
     size_t i;
 
-    add_head(text, "muster_lease_state", "gauge",
-             "Whether the self-fencing of an online node is in the given state (1) or not (0)");
+    mu_metric_head(text, "muster_lease_state", "gauge",
+                   "Whether the self-fencing of an online node is in the given state (1) or not (0)");
     json_array_foreach(nodes, i, node)
     {
         const json_t *lease = json_object_get(node, "lease");
@@ -164,15 +150,15 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
                                mu_field_is(lease, "state", states[k]));
         }
     }
-    add_head(text, "muster_node_self_reset", "gauge",
-             "Whether the previous boot of a node was ended by its own muster-guard");
+    mu_metric_head(text, "muster_node_self_reset", "gauge",
+                   "Whether the previous boot of a node was ended by its own muster-guard");
     json_array_foreach(nodes, i, node)
     {
         const json_t *lease = json_object_get(node, "lease");
 
         if (json_is_object(lease) && !mu_field_is(lease, "state", "unknown")) {
-            add_sample(text, "muster_node_self_reset", "node", mu_field_text(node, "name"),
-                       mu_field_text(lease, "last_reset") != NULL);
+            mu_metric_sample(text, "muster_node_self_reset", "node", mu_field_text(node, "name"),
+                             mu_field_text(lease, "last_reset") != NULL);
         }
     }
 }
@@ -181,7 +167,7 @@ static void
 add_seconds(struct mu_text_buffer *text, const char *name, const char *help, int64_t ms)
 {
     if (ms > 0) {
-        add_head(text, name, "gauge", help);
+        mu_metric_head(text, name, "gauge", help);
         mu_text_buffer_add(text, "%s %" PRId64 ".%03" PRId64 "\n", name, ms / 1000, ms % 1000);
     }
 }
@@ -209,13 +195,13 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
         add_gauge(text, "muster_witness_granting",
                   "Whether the witness grants leases to all online nodes", json_is_true(witness));
     }
-    add_head(text, "muster_sbd_disk_granting", "gauge",
-             "Whether an SBD disk grants leases to all online nodes");
+    mu_metric_head(text, "muster_sbd_disk_granting", "gauge",
+                   "Whether an SBD disk grants leases to all online nodes");
     json_array_foreach(json_object_get(summary, "disks"), i, disk)
     {
         if (json_is_boolean(json_object_get(disk, "granting"))) {
-            add_sample(text, "muster_sbd_disk_granting", "path", mu_field_text(disk, "path"),
-                       mu_field_is_true(disk, "granting"));
+            mu_metric_sample(text, "muster_sbd_disk_granting", "path", mu_field_text(disk, "path"),
+                             mu_field_is_true(disk, "granting"));
         }
     }
 }
@@ -245,8 +231,9 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     add_resources(status, text);
     add_down(status, text);
     add_overrides(status, text);
-    add_head(text, "muster_revision_info", "gauge",
-             "Current configuration revision");
+    mu_metrics_job_add_status(status, text);
+    mu_metric_head(text, "muster_revision_info", "gauge",
+                   "Current configuration revision");
     mu_text_buffer_add(text, "muster_revision_info{revision=\"");
     mu_metrics_live_add_value(text, revision);
     mu_text_buffer_add(text, "\"} 1\n");
@@ -369,7 +356,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
     size_t i;
 
     for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
-        add_head(text, families[j].name, "histogram", families[j].help);
+        mu_metric_head(text, families[j].name, "histogram", families[j].help);
         json_array_foreach(json_object_get(counts, "rows"), i, row)
         {
             const char *kind = mu_field_text(row, "kind");
@@ -381,6 +368,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         }
         add_zeros(families[j].name, families[j].kind, counts, text);
     }
+    mu_metrics_job_add_counts(counts, text);
     if (outlook) {
         add_gauge(text, "muster_nodes_needed",
                   "Nodes whose failure would cause a "
@@ -418,8 +406,8 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
     unsigned faulty_count = 0;
     size_t i;
 
-    add_head(text, "ha_cluster_corosync_rings", "gauge",
-             "Whether each Corosync link reaches all members (1) or not (0)");
+    mu_metric_head(text, "ha_cluster_corosync_rings", "gauge",
+                   "Whether each Corosync link reaches all members (1) or not (0)");
     json_array_foreach(json_object_get(ring, "links"), i, link)
     {
         bool is_faulty = mu_field_is_true(link, "is_faulty");
@@ -450,14 +438,14 @@ mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
     if (!json_is_object(votes)) {
         return;
     }
-    add_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
-             "Expected votes, total votes and votes required for quorum");
+    mu_metric_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
+                   "Expected votes, total votes and votes required for quorum");
     for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
         mu_text_buffer_add(text,
                            "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",
                            types[i], number(votes, types[i]));
     }
-    add_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
+    mu_metric_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
     json_array_foreach(json_object_get(ring, "members"), i, member)
     {
         int64_t id = number(member, "id");

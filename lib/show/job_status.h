@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SHOW_JOB_STATUS_H
+#define MU_SHOW_JOB_STATUS_H
+
+/* Job status: builds the fields "jobs" and "schedules" of the status; see muster-api(7). */
+
+#include "show/sight.h"
+
+/* Returns the numbers of tasks and of recent failures; JSON's null if all are zero. */
+json_t *mu_job_status_count(const struct mu_sight *sight);
+
+/* Returns an array with the next run, the last result and the lateness of each schedule. */
+json_t *mu_job_status_list_schedules(const struct mu_sight *sight, struct mu_arena *arena);
+
+#endif /* MU_SHOW_JOB_STATUS_H */
