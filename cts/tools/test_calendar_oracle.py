@@ -161,7 +161,8 @@ class Oracle(OnFile):
 
     def compare(self, event, is_hourly, zone, after):
         what = f"'{event} {zone}' after @{after}"
-        walls = systemd(event, after + offset(zone, after))
+        start = after + offset(zone, after)
+        walls = systemd(event, start)
         if walls is None:
             return 0
         found = self.muster(f"{event} {zone}", after, 2 * COUNT)
@@ -169,8 +170,10 @@ class Oracle(OnFile):
         end = walls[-1] - max(offset(zone, walls[-1] + shift) for shift in (-DAY_S, DAY_S)) \
             if len(walls) == COUNT else float("inf")
         expected = sorted({one for wall in walls for one in instants(zone, wall, is_hourly)})
-        self.same([one for one in found if one <= end], [one for one in expected if one <= end],
-                  what)
+        end = min(end, found[-1]) if len(found) == 2 * COUNT else end
+        # So is a wall clock time before the start, to which the clock is set back.
+        self.same([one for one in found if one <= end and one + offset(zone, one) > start],
+                  [one for one in expected if one <= end], what)
         zoned = systemd(f"{event} {zone}", after)
         if zoned and all(offset(zone, one - DAY_S) == offset(zone, one + DAY_S)
                          for one in zoned + found[:COUNT]):

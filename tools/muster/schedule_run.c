@@ -157,7 +157,7 @@ run_init(struct run *run, const char *argument)
     struct mu_tool *tool = run->tool;
     const char *at = strchr(argument, '@');
     const char *node = mu_arguments_text(tool, "--node");
-    int code = tool->file ? mu_error_needs_cluster(tool) : mu_snapshot_get(tool, &run->snapshot);
+    int code = mu_snapshot_get(tool, &run->snapshot);
 
     if (!code && at && node) {
         code = mu_tool_usage(tool, "\"%s\" already names a node; omit --node", argument);
@@ -182,9 +182,14 @@ run_init(struct run *run, const char *argument)
 int
 mu_muster_schedule_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct run run = {.tool = tool, .requests = json_array()};
-    int code = run_init(&run, argv[0]);
+    struct run run = {.tool = tool};
+    int code;
 
+    if (tool->file) {
+        return mu_error_needs_cluster(tool);
+    }
+    run.requests = json_array();
+    code = run_init(&run, argv[0]);
     code = code ? code : requests_make(&run);
     if (!code) {
         code = tool->is_dry_run ? mu_job_preview_show(tool, run.requests)

@@ -8,7 +8,7 @@
 #include "tools/common/error.h"
 #include "tools/muster/schedule_unit.h"
 
-typedef MU_VEC(const struct mu_unit_setting *) setting_list;
+typedef MU_VEC(struct mu_unit_setting) setting_list;
 
 /* The settings that make up the command, in its order. */
 static const char *const command_keys[] = {"EnvironmentFile", "ExecStartPre", "ExecStart",
@@ -76,7 +76,7 @@ static void
 list_add(const struct timer *timer, setting_list *list, const struct mu_unit_setting *setting)
 {
     if (setting->value[0]) {
-        *mu_vec_add(timer->arena, list) = setting;
+        *mu_vec_add(timer->arena, list) = *setting;
     } else {
         list->count = 0;
     }
@@ -197,7 +197,8 @@ service_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
                                  : is_key(setting, "Service", "RuntimeMaxSec")) {
         duration_set(timer, setting, "limit");
     } else if (is_key(setting, "Service", "Type")) {
-        if (strcmp(value, "oneshot") && strcmp(value, "simple") && strcmp(value, "exec")) {
+        if (strcmp(value, "oneshot") != 0 && strcmp(value, "simple") != 0 &&
+            strcmp(value, "exec") != 0) {
             omit(timer, setting, "a job ends when its command exits");
         }
     } else if (is_key(setting, "Service", "MemoryMax") || is_key(setting, "Service", "CPUQuota")) {
@@ -310,7 +311,7 @@ command_make(struct timer *timer)
         for (size_t k = 0; k < timer->commands[i].count; k++) {
             mu_text_buffer_add(&text, "%s", text.length > 0 ? " && " : "");
             (i == ENVIRONMENT_FILE ? environment_file_append
-                                   : exec_append)(timer, timer->commands[i].items[k], &text);
+                                   : exec_append)(timer, &timer->commands[i].items[k], &text);
         }
     }
     /* systemd does not expand the patterns in a variable. */
@@ -357,7 +358,7 @@ schedules_add(struct timer *timer, const struct mu_import_line *whole)
                                       "its own, and their runs can overlap");
     }
     for (size_t i = 0; i < timer->calendars.count && !timer->is_refused; i++) {
-        const struct mu_unit_setting *calendar = timer->calendars.items[i];
+        const struct mu_unit_setting *calendar = &timer->calendars.items[i];
         const char *when = mu_unit_expand(timer->arena, &timer->timer, calendar->value);
 
         mu_import_set(import, &timer->entry.params, "when", when ? when : calendar->value);
