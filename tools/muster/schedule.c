@@ -82,7 +82,8 @@ mu_schedule_find_instance(const json_t *status, const char *id, const char *node
     json_array_foreach(json_object_get(status, "resources"), i, instance)
     {
         const char *name = mu_field_text(instance, "id");
-        const char *place = json_string_value(json_array_get(json_object_get(instance, "nodes"), 0));
+        const json_t *nodes = json_object_get(instance, "nodes");
+        const char *place = json_string_value(json_array_get(nodes, 0));
 
         if (name && mu_text_is_instance(name, id) &&
             (!node || mu_text_equal_or_null(place, node))) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/muster/schedule_unit.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
@@ -201,8 +202,7 @@ mu_unit_expand(struct mu_arena *arena, const struct mu_unit *unit, const char *t
 
     mu_text_buffer_init(&result, arena);
     for (; *text; text++) {
-        bool is_specifier = text[0] == '%' && text[1] &&
-                            (text[1] == '%' || ((text[1] | 0x20) >= 'a' && (text[1] | 0x20) <= 'z'));
+        bool is_specifier = text[0] == '%' && (text[1] == '%' || isalpha((unsigned char)text[1]));
         const char *piece = is_specifier ? specifier_expand(arena, unit->name, *++text) : text;
 
         if (!piece) {
