@@ -98,6 +98,15 @@ class Commands(LabTest):
         self.assertIn("expected an absolute path", done.stdout + done.stderr)
         self.assertEqual(self.good("resource", "param", "report", "show", "directory"), "/usr\n")
 
+    def test_an_earlier_configuration_is_restored_as_it_was(self):
+        self.lab.run("node1", "env", "MUSTER_RESTORE=1", "muster", "configure", "load", "update",
+                     "-", text=f"primitive old {RARE} command=true where=there"
+                               " meta target-role=Stopped\n")
+        revision = self.document("configure", "property", "batch-limit=7")["revision"]
+        self.good("configure", "delete", "old")
+        self.good("rollback", revision, "--yes")
+        self.assertIn("expected here or best", self.row("old")["reason"])
+
 
 if __name__ == "__main__":
     run_tests()

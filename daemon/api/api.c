@@ -85,7 +85,8 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
     client = mu_api_access_client(api, call->credentials);
     rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
-    if (rc == 0 && wish.type == MU_REQUEST_CONFIG) {
+    if (rc == 0 && wish.type == MU_REQUEST_CONFIG &&
+        !json_is_true(json_object_get(call->request, "restore"))) {
         const struct mu_schedule_reader reader = {
             .arena = &api->scratch, .zones = &mu_zone_database, .err = &err};
 

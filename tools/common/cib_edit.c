@@ -2,6 +2,7 @@
 #include "tools/common/cib_edit.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/digest.h"
@@ -540,12 +541,21 @@ request_make(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
                      "digest", digest);
 }
 
+static bool
+is_restore(const struct mu_cib_edit *edit)
+{
+    return edit->is_restore || mu_text_equal_or_null(getenv("MUSTER_RESTORE"), "1");
+}
+
 static int
 change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_span text,
            bool is_whole, struct mu_client_answer *answer)
 {
     json_t *request = request_make(edit, text, is_whole);
 
+    if (is_restore(edit)) {
+        (void)json_object_set_new(request, "restore", json_true());
+    }
     mu_client_sign(edit->tool, request);
     *answer = (struct mu_client_answer){.takes_refusal = true};
     return mu_client_ask_on(edit->tool, ipc, request, COMMIT_MS, answer);
@@ -604,7 +614,8 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     struct mu_tool *tool = edit->tool;
     int code;
 
-    code = mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
+    code = is_restore(edit) ? MU_TOOL_OK
+                            : mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
     if (code) {
         return code;
     }

@@ -37,6 +37,7 @@ struct mu_cib_edit {
     bool was_refused; /* The last commit found that somebody was
                          faster. */
     bool is_silent;   /* Commit without a word on success. */
+    bool is_restore;  /* It was in force before: see "restore" in muster-api(7). */
     const char *revision; /* That a commit to the cluster has made, or null. */
     struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
     /* For a preview: the cluster returns to this configuration by itself once the plan

@@ -262,6 +262,7 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
                             "revision %s; nothing was changed; use --yes",
                             told->name);
     }
+    edit->is_restore = true;
     code = mu_cib_edit_commit(edit);
     if (!code && !tool->is_dry_run && !edit->was_refused) {
         mu_tool_say(tool, "rolled back to revision %s", told->name);

@@ -269,6 +269,7 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
     int fd = mkstemp(path);
     int rc = fd < 0 || close(fd) < 0 ||
              mu_tool_write_file(path, restore->cib->data, restore->cib->size) ||
+             setenv("MUSTER_RESTORE", "1", 1) < 0 ||
              mu_setup_machine_run((const char *[]){"muster", "--force", message,
                                                    "configure", "load",
                                                    "replace", path, NULL},
