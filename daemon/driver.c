@@ -24,6 +24,7 @@
 #include "daemon/corosync/ring_unblock.h"
 #include "daemon/exec/exec.h"
 #include "daemon/job/job_link.h"
+#include "daemon/job/job_lookup.h"
 #include "daemon/job/job_transfer.h"
 #include "daemon/load/sampler.h"
 #include "daemon/services/alerts.h"
@@ -77,6 +78,8 @@ struct mu_driver {
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
     struct mu_job_transfers *transfers;
+    struct mu_job_archiver *archiver;
+    struct mu_job_lookups *lookups;
     struct mu_notify notify;
     struct mu_watchdog watchdog;
     struct mu_guard_link *guard;
@@ -249,6 +252,7 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *q
         .api = driver->api,
         .jobs = driver->jobs,
         .transfers = driver->transfers,
+        .lookups = driver->lookups,
         .fence_checks = driver->fence_checks,
         .fence_watch = driver->fence_watch,
         .has_cluster_shutdown = &driver->has_cluster_shutdown,
@@ -308,6 +312,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
                             effect->node_query.facts);
         mu_readings_hear(driver->readings, effect->node_query.node, effect->node_query.facts);
         if (effect->node_query.is_for_us &&
+            !mu_job_lookups_take_reply(driver->lookups, &effect->node_query) &&
             !mu_job_transfers_take_reply(driver->transfers, &effect->node_query)) {
             mu_api_node_reply(driver->api, &effect->node_query);
         }
@@ -316,6 +321,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_resilience_changed(driver->outlook);
         mu_balancer_changed(driver->balancer);
         mu_fence_watch_changed(driver->fence_watch);
+        mu_job_archiver_changed(driver->archiver);
         mu_readings_update(driver->readings);
         arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
         arm_once(&driver->changed, CHANGED_DELAY_MS);
@@ -338,6 +344,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         break;
     case MU_EFFECT_JOBS_APPLIED:
         mu_api_count_jobs(driver->api, effect->jobs_applied.finished);
+        mu_job_archiver_applied(driver->archiver, &effect->jobs_applied);
         break;
     case MU_EFFECT_GUARD_ORDER:
         mu_guard_link_send(driver->guard, effect->guard_order);
@@ -584,6 +591,14 @@ api_job_output(void *context, uint64_t client, const struct mu_node_query *query
                : node_query_send(driver, client, query);
 }
 
+static bool
+api_job_search(void *context, const struct mu_job_search *search)
+{
+    const struct mu_driver *driver = context;
+
+    return mu_job_lookups_start(driver->lookups, search);
+}
+
 static const struct mu_core *
 api_core(void *context)
 {
@@ -789,6 +804,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .submit = api_submit,
         .job = api_job,
         .job_output = api_job_output,
+        .job_search = api_job_search,
         .core = api_core,
         .wall_ms = api_wall_ms,
         .cluster_name = api_cluster_name,
@@ -925,6 +941,40 @@ open_transfers(struct mu_driver *driver, struct mu_errbuf *err)
         transfer_query_send, node_reply_send, transfer_deliver, driver});
     if (!driver->transfers) {
         mu_errbuf_set(err, "out of memory");
+        return -ENOMEM;
+    }
+    return 0;
+}
+
+static uint64_t
+lookup_query_send(void *user, const struct mu_node_query *query)
+{
+    return node_query_send(user, 0, query);
+}
+
+static void
+lookup_deliver(void *user, struct mu_job_search *search)
+{
+    const struct mu_driver *driver = user;
+
+    mu_api_job_found(driver->api, search);
+}
+
+static int
+open_archive(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    char directory[MU_SETTINGS_VALUE_SIZE + 16];
+
+    mu_text_format(directory, sizeof(directory), "%s/results",
+                   driver->config.settings->state_folder);
+    driver->archiver = mu_job_archiver_new(driver->config.loop, driver->core, directory);
+    if (driver->archiver) {
+        driver->lookups = mu_job_lookups_new(&(struct mu_job_lookup_config){
+            driver->config.loop, driver->core, driver->archiver, lookup_query_send,
+            node_reply_send, lookup_deliver, driver});
+    }
+    if (!driver->lookups) {
+        mu_errbuf_set(err, "cannot start the archive of job results: %s", strerror(errno));
         return -ENOMEM;
     }
     return 0;
@@ -1355,6 +1405,9 @@ mu_driver_new(const struct mu_driver_config *config,
         error = open_sampler(driver, err);
     }
     if (!error) {
+        error = open_archive(driver, err);
+    }
+    if (!error) {
         error = open_ring(driver, err);
     }
     if (error) {
@@ -1416,6 +1469,8 @@ mu_driver_free(struct mu_driver *driver)
     mu_resilience_free(driver->outlook);
     mu_balancer_free(driver->balancer);
     mu_alerts_free(driver->alerts);
+    mu_job_archiver_free(driver->archiver);
+    mu_job_lookups_free(driver->lookups);
     mu_job_transfers_free(driver->transfers);
     mu_job_link_free(driver->jobs);
     if (driver->exec) {

@@ -34,6 +34,9 @@ static const struct {
     {"job-output direct 7 0 n2",
      {.type = MU_NODE_QUERY_JOB_TRANSFER, .node = "n2", .run = 7},
      MU_NODE_PERMISSION_ROOT},
+    {"job-output results n2 0 7 0 0 0 0 ;",
+     {.type = MU_NODE_QUERY_JOB_RESULTS, .node = "n2", .text = "0 7 0 0 0 0 ;"},
+     MU_NODE_PERMISSION_ROOT},
 };
 
 static const char *const denied[] = {

@@ -25,6 +25,8 @@
 #include "node/effect.h"
 #include "node/event.h"
 
+struct mu_job_search;
+
 /* What the api may ask of the daemon around it. */
 struct mu_api_host {
     void *context; /* First argument of the functions below. */
@@ -47,6 +49,10 @@ struct mu_api_host {
 
     /* The same for a query JOB_OUTPUT; mu_api_node_reply() brings the chunk. */
     uint64_t (*job_output)(void *context, uint64_t client, const struct mu_node_query *query);
+
+    /* Searches the job archives; mu_api_job_found() brings the answer. Returns false if too
+     * many searches are in progress. May be left out. */
+    bool (*job_search)(void *context, const struct mu_job_search *search);
 
     /* The node's core, for reading. */
     const struct mu_core *(*core)(void *context);
@@ -115,6 +121,9 @@ void mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply);
 
 /* A node has answered a survey that was submitted: its client is told. */
 void mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts);
+
+/* A search of the job archives has finished. */
+void mu_api_job_found(struct mu_api *api, struct mu_job_search *search);
 
 /* Returns the reply to the query HISTORY as JSON text on the heap, or null. */
 char *mu_api_missed(const struct mu_api *api, const char *since);

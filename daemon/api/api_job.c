@@ -6,44 +6,10 @@
 #include <string.h>
 
 #include "api/job_request.h"
-#include "api/node_query.h"
 #include "base/text.h"
+#include "daemon/api/api_job_find.h"
 #include "job/job.h"
 #include "node/core.h"
-
-static const char unknown_job[] = "job not found; run \"muster job list "
-                                  "--all\" to list the jobs";
-
-/* Answers with what is about jobs; takes the reference. */
-static void
-jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
-{
-    /* Who sees nothing but its own jobs sees nothing that could be hidden. */
-    if (call->credentials->is_job_only) {
-        mu_api_access_tell(api, call->client, result);
-    } else {
-        mu_api_respond(api, call->client, result);
-    }
-}
-
-/* Returns whether the client's roles remove the job from the answer to "jobs". A request
- * for such a job is answered as if it did not exist. */
-static bool
-is_hidden(struct mu_api *api, const struct mu_api_call *call, json_int_t id)
-{
-    const struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
-    json_t *answer;
-    bool result;
-
-    if (!view || call->credentials->is_job_only || id <= 0) {
-        return false;
-    }
-    answer = mu_show_jobs(mu_api_state(api), &(struct mu_show_jobs_call){.id = id},
-                          api->host.wall_ms(api->host.context), &api->scratch);
-    result = mu_acl_view_hides(view, json_array_get(json_object_get(answer, "jobs"), 0));
-    json_decref(answer);
-    return result;
-}
 
 static void
 refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
@@ -54,23 +20,6 @@ refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
                          trouble ? trouble
                                  : "this node has not received the cluster "
                                    "state yet; try again later");
-}
-
-/* Returns the state, or null if it cannot answer for job 'id' (0: for all jobs). Until
- * this node is active, its job table may be empty or old: a missing job proves nothing. */
-static const struct mu_state *
-state_for_job(struct mu_api *api, json_int_t id)
-{
-    const struct mu_core *core = api->host.core(api->host.context);
-    const struct mu_state *state = mu_api_state(api);
-
-    if (!state || mu_core_get_phase(core) == MU_CORE_ACTIVE) {
-        return state;
-    }
-    if (id > 0) {
-        return mu_job_table_find(&state->jobs, (uint64_t)id) ? state : NULL;
-    }
-    return state->config ? state : NULL;
 }
 
 /* Whether this client may change anything of jobs, and jobs can be changed. */
@@ -98,8 +47,7 @@ submit(struct mu_api *api, const struct mu_api_call *call,
     uint64_t number = api->host.job(api->host.context, call->client, entry);
 
     if (number == 0 || !mu_api_wait(api, call->client, number)) {
-        mu_api_access_refuse(api, call->client, -EAGAIN,
-                             "too many requests are pending; try again later");
+        mu_api_job_refuse_busy(api, call);
         return;
     }
     api->waiters[api->waiters_count - 1].is_job = true;
@@ -113,7 +61,7 @@ is_unknown(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
     const struct mu_job *job = mu_job_table_find(&mu_api_state(api)->jobs, id);
 
     return !job || (!mu_authorize_is_job_owner(call->credentials, job) &&
-                    is_hidden(api, call, (json_int_t)id));
+                    mu_api_job_is_hidden(api, call, job));
 }
 
 /* Returns whether the client's roles hide anything, and 'entry' refers to an unknown job. */
@@ -134,6 +82,64 @@ names_unknown_job(struct mu_api *api, const struct mu_api_call *call,
     return entry->type == MU_JOB_ENTRY_WORD && is_unknown(api, call, entry->id);
 }
 
+static bool
+was_dropped(struct mu_api *api, json_int_t id)
+{
+    const struct mu_jobs *jobs = &mu_api_state(api)->jobs;
+
+    return id > 0 && (uint64_t)id < jobs->next_job && !mu_job_table_find(jobs, (uint64_t)id);
+}
+
+/* Removes from the field 'name' of a submission the dependencies that only the archives can
+ * show to be met. Returns false if the request has been refused, or will be handled again. */
+static bool
+dependencies_settle(struct mu_api *api, const struct mu_api_call *call, const char *name,
+                    enum mu_job_after kind)
+{
+    json_t *ids = json_object_get(json_object_get(call->request, "job"), name);
+
+    for (size_t i = json_array_size(ids); i-- > 0;) {
+        json_int_t id = json_integer_value(json_array_get(ids, i));
+        struct mu_api_job found = {.query.id = (uint64_t)id};
+
+        if (i >= MU_JOB_AFTER_MAX) {
+            break; /* The request is invalid. */
+        }
+        if (!was_dropped(api, id)) {
+            continue;
+        }
+        if (!mu_api_job_find(api, call, &found)) {
+            return false;
+        }
+        if (kind != MU_JOB_AFTER_ANY && found.results->is_ok != (kind == MU_JOB_AFTER_SUCCESS)) {
+            mu_api_access_refuse(api, call->client, -EPROTO,
+                                 mu_text_make(&api->scratch,
+                                              "cannot depend on job %lld: it %s; submit the job "
+                                              "without this dependency",
+                                              (long long)id,
+                                              found.results->is_ok ? "has succeeded"
+                                                                   : "did not succeed"));
+            return false;
+        }
+        (void)json_array_remove(ids, i);
+    }
+    return true;
+}
+
+/* The table would refuse the request as if the job had never existed. */
+static void
+refuse_dropped(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
+{
+    if (mu_api_job_find(api, call, &(struct mu_api_job){.query.id = id})) {
+        mu_api_access_refuse(api, call->client, -ENOENT,
+                             mu_text_make(&api->scratch,
+                                          "cannot change job %" PRIu64 ": it has finished, and "
+                                          "only its result is still kept; to run it again, "
+                                          "submit a new job",
+                                          id));
+    }
+}
+
 /* A submission, or a word about a job. */
 void
 mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
@@ -142,7 +148,9 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
     struct mu_job_entry entry;
     int rc;
 
-    if (!is_admitted(api, call)) {
+    if (!is_admitted(api, call) || !dependencies_settle(api, call, "after", MU_JOB_AFTER_SUCCESS) ||
+        !dependencies_settle(api, call, "after_failure", MU_JOB_AFTER_FAILURE) ||
+        !dependencies_settle(api, call, "after_any", MU_JOB_AFTER_ANY)) {
         return;
     }
     rc = mu_job_request_read(call->request, call->credentials, &api->scratch, &entry, &err);
@@ -152,149 +160,43 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
     }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
+    } else if (entry.type == MU_JOB_ENTRY_WORD && was_dropped(api, (json_int_t)entry.id)) {
+        refuse_dropped(api, call, entry.id);
     } else if (names_unknown_job(api, call, &entry)) {
-        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
+        mu_api_job_refuse_unknown(api, call);
     } else {
         submit(api, call, &entry);
-    }
-}
-
-/* The newest run of a part, with the node where it was; 0: none is known. */
-static uint64_t
-run_find(const struct mu_jobs *jobs, uint64_t id, uint32_t part, uint32_t *ret_node_id)
-{
-    for (uint32_t i = jobs->runs_count; i > 0; i--) {
-        const struct mu_job_run *run = &jobs->runs[i - 1];
-
-        if (run->job == id && run->part == part) {
-            *ret_node_id = run->node_id;
-            return run->number;
-        }
-    }
-    for (uint32_t i = jobs->ends_count; i > 0; i--) {
-        const struct mu_job_end *end = &jobs->ends[i - 1];
-
-        if (end->job == id && end->part == part) {
-            *ret_node_id = end->node_id;
-            return end->number;
-        }
-    }
-    return 0;
-}
-
-/* Authorizes the client; the host gets the chunk from the node that has it. */
-void
-mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
-{
-    json_int_t id = json_integer_value(json_object_get(call->request, "id"));
-    json_int_t part = json_integer_value(json_object_get(call->request, "part"));
-    json_int_t offset = json_integer_value(json_object_get(call->request, "offset"));
-    struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
-                                  .offset = offset > 0 ? (uint64_t)offset : 0};
-    const struct mu_state *state = state_for_job(api, id);
-    const struct mu_job *job = state && id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id)
-                                               : NULL;
-    const struct mu_state_node *node;
-    uint32_t node_id = 0;
-    uint64_t number;
-
-    part = part > 0 ? part : 1;
-    if (!state) {
-        mu_api_respond_not_ready(api, call->client);
-        return;
-    }
-    if (!job || !mu_authorize_is_job_owner(call->credentials, job)) {
-        bool is_known = job && !is_hidden(api, call, id);
-
-        mu_api_access_refuse(api, call->client, is_known ? -EACCES : -ENOENT,
-                             is_known ? "permission denied: only the job's "
-                                        "owner and root can read its output"
-                                      : unknown_job);
-        return;
-    }
-    number = part <= UINT32_MAX ? run_find(&state->jobs, job->id, (uint32_t)part, &node_id)
-                                : 0;
-    node = number ? mu_state_find_node(state, node_id) : NULL;
-    if (!node || node->state != MU_NODE_STATE_ACTIVE) {
-        mu_api_access_refuse(
-            api, call->client, node ? -EHOSTDOWN : -ENODATA,
-            node ? mu_text_make(&api->scratch,
-                                "the job's output is stored on node \"%s\", "
-                                "which is offline; try again when the node is "
-                                "online",
-                                node->name)
-                 : "no output is available: the task has not run yet, or its "
-                   "output has expired");
-        return;
-    }
-    query.run = number;
-    mu_text_format(query.node, sizeof(query.node), "%s", node->name);
-    number = api->host.job_output(api->host.context, call->client, &query);
-    if (number == 0 || !mu_api_wait(api, call->client, number)) {
-        mu_api_access_refuse(api, call->client, -EAGAIN,
-                             "too many requests are pending; try again later");
-        return;
-    }
-    api->waiters[api->waiters_count - 1].is_for_facts = true;
-}
-
-void
-mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
-{
-    const struct mu_api_credentials *who = call->credentials;
-    const json_t *request = call->request;
-    const struct mu_show_jobs_call jobs = {
-        .id = json_integer_value(json_object_get(request, "id")),
-        .schedule = json_string_value(json_object_get(request, "schedule")),
-        .user = who->uid == 0 ? NULL : who->user,
-        .is_own_only = who->is_job_only,
-        .loads = &mu_api_sight_facts(api)->loads,
-        .is_all = json_is_true(json_object_get(request, "all"))};
-    const struct mu_state *state = state_for_job(api, jobs.id);
-    json_t *answer;
-
-    if (!state) {
-        mu_api_respond_not_ready(api, call->client);
-        return;
-    }
-    answer = is_hidden(api, call, jobs.id)
-                 ? NULL
-                 : mu_show_jobs(state, &jobs, api->host.wall_ms(api->host.context),
-                                &api->scratch);
-    if (answer) {
-        jobs_respond(api, call, answer);
-    } else {
-        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
     }
 }
 
 /* Answers "job-wait" if the job has ended or the client cannot see it. Returns false if the
  * client has to wait. */
 static bool
-answer_wait(struct mu_api *api, const struct mu_api_call *call, const struct mu_job *job)
+answer_wait(struct mu_api *api, const struct mu_api_call *call)
 {
-    if (!job || is_hidden(api, call, (json_int_t)job->id) ||
-        (call->credentials->is_job_only && !mu_authorize_is_job_owner(call->credentials, job))) {
-        mu_api_access_refuse(api, call->client, -ENOENT, unknown_job);
+    struct mu_api_job found = {
+        .query.id = (uint64_t)json_integer_value(json_object_get(call->request, "id"))};
+
+    if (!mu_api_job_find(api, call, &found)) {
         return true;
     }
-    if (job->ended_ms) {
-        mu_api_access_tell(api, call->client, json_object());
+    if (found.outcome) {
+        mu_api_access_tell(api, call->client, json_pack("{s:s}", "outcome", found.outcome));
     }
-    return job->ended_ms != 0;
+    return found.outcome != NULL;
 }
 
 void
 mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
 {
     json_int_t id = json_integer_value(json_object_get(call->request, "id"));
-    const struct mu_state *state = state_for_job(api, id);
+    const struct mu_state *state = mu_api_job_state(api, id);
 
     if (!state) {
         refuse_not_ready(api, call);
         return;
     }
-    if (answer_wait(api, call, id > 0 ? mu_job_table_find(&state->jobs, (uint64_t)id) : NULL)) {
+    if (answer_wait(api, call)) {
         return;
     }
     for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
@@ -305,8 +207,7 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
         }
     }
     mu_api_access_refuse(api, call->client, -EBUSY,
-                         "too many clients are waiting for jobs; instead of "
-                         "waiting, poll with the API request \"jobs\"");
+                         "too many clients are waiting for jobs; repeat the request later");
 }
 
 /* Returns false, and refuses the request, if a waiting client may no longer send it. */
@@ -336,15 +237,18 @@ mu_api_job_changed(struct mu_api *api)
             call.client ? mu_job_table_find(&state->jobs, waiter->job) : NULL;
 
         /* Evaluating roles is expensive, and only a new configuration changes them. */
-        if (call.client == 0 || !state_for_job(api, (json_int_t)waiter->job) ||
+        if (call.client == 0 || !mu_api_job_state(api, (json_int_t)waiter->job) ||
             (job && !job->ended_ms && waiter->config_index == state->config_index)) {
             continue;
         }
         waiter->config_index = state->config_index;
         call.credentials = mu_api_access_find(api->access, call.client);
-        if (!call.credentials || !is_still_authorized(api, &call) || answer_wait(api, &call, job)) {
+        call.request =
+            json_pack("{s:s, s:I}", "request", "job-wait", "id", (json_int_t)waiter->job);
+        if (!call.credentials || !is_still_authorized(api, &call) || answer_wait(api, &call)) {
             waiter->client = 0;
         }
+        json_decref(call.request);
     }
 }
 

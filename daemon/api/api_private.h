@@ -93,6 +93,7 @@ struct mu_api {
     uint32_t waiters_count;
     uint32_t waiters_capacity;
     struct mu_api_job_waiter job_waiters[MU_API_JOB_WAITERS_COUNT];
+    struct mu_job_search *job_search; /* For the request that is being handled again. */
     uint64_t *subscribers; /* Clients that get events; on the heap. */
     uint32_t subscribers_count;
     uint32_t subscribers_capacity;

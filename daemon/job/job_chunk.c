@@ -6,6 +6,17 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "daemon/job/job_record.h"
+
+int64_t
+mu_job_chunk_read(const char *path, uint64_t *offset, unsigned char *bytes, size_t size)
+{
+    if (!(*offset & MU_JOB_CHUNK_MAY_SKIP)) {
+        return mu_job_record_output_abridged(path, *offset, bytes, size);
+    }
+    *offset &= ~MU_JOB_CHUNK_MAY_SKIP;
+    return mu_job_record_output(path, offset, bytes, size);
+}
 
 char *
 mu_job_chunk_format(uint64_t offset, const unsigned char *bytes, int64_t size)

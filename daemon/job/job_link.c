@@ -190,14 +190,16 @@ char *
 mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset)
 {
     unsigned char *bytes = malloc(MU_JOB_CHUNK_RING_SIZE);
+    char path[MU_JOB_RUN_PATH_SIZE];
+    int64_t size;
     char *text;
 
     if (!bytes) {
         return NULL;
     }
-    text = mu_job_chunk_format(
-        offset, bytes,
-        mu_job_run_output(link->runner, number, offset, bytes, MU_JOB_CHUNK_RING_SIZE));
+    mu_job_run_output_path(link->runner, number, path);
+    size = mu_job_chunk_read(path, &offset, bytes, MU_JOB_CHUNK_RING_SIZE);
+    text = mu_job_chunk_format(offset, bytes, size);
     free(bytes);
     return text;
 }

@@ -9,11 +9,11 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
+#include "daemon/job/job_record.h"
 #include "replica/feature.h"
 #include "replica/state.h"
 #include "sys/clock.h"
@@ -137,7 +137,7 @@ helper_start(struct transfer *transfer, int64_t port, const char *path, int stdi
 {
     char numbers[3][24];
     const char *argv[] = {MU_TRANSFER_PROGRAM, path ? "send" : "receive", numbers[0],
-                          numbers[1], numbers[2], path, NULL};
+                          numbers[1], path ? numbers[2] : NULL, path, NULL};
     struct mu_spawn spawn = {.argv = argv,
                              .options = {.resets_signals = true,
                                          .stdin_fd = stdin_fd,
@@ -385,11 +385,12 @@ mu_job_transfers_offer(struct mu_job_transfers *transfers, const struct mu_effec
 {
     struct transfer *transfer = unused_find(transfers);
     char path[MU_JOB_RUN_PATH_SIZE];
-    struct stat file;
+    int64_t size;
 
     mu_job_link_output_path(transfers->config.jobs, query->run, path);
-    if (!transfer || !is_direct_usable(transfers, own_id) || stat(path, &file) < 0 ||
-        file.st_size <= SMALL_SIZE || (uint64_t)(file.st_size - SMALL_SIZE) <= query->offset) {
+    size = mu_job_record_output_size(path);
+    if (!transfer || !is_direct_usable(transfers, own_id) || size <= SMALL_SIZE ||
+        (uint64_t)(size - SMALL_SIZE) <= (query->offset & ~MU_JOB_CHUNK_MAY_SKIP)) {
         return mu_job_link_output(transfers->config.jobs, query->run, query->offset);
     }
     transfer->fetch = (struct mu_job_fetch){.request = effect->request, .query = *query};

@@ -5,18 +5,17 @@
  *       Listens on the ring address of NODE_ID, which is this node, and prints the offer:
  *       one line of JSON with the port and a random key. Sends the chunk to the first
  *       client that has the key.
- *   muster-transfer receive NODE_ID PORT OFFSET
+ *   muster-transfer receive NODE_ID PORT
  *       Reads the key from standard input, fetches the chunk from the ring address of
  *       NODE_ID and prints it; see job_chunk.h.
  *
- * On the connection, a chunk is its size as 32 bits in network order, then its bytes.
+ * On the connection, a chunk is its offset and size as 64 bits in network order, then its bytes.
  * On failure the cause is printed and the exit status is 1. musterd enforces the overall
  * deadline; see job_transfer.h. */
 
-#include <arpa/inet.h>
 #include <corosync/cfg.h>
+#include <endian.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <netdb.h>
@@ -28,7 +27,6 @@
 
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
-#include "daemon/job/job_record.h"
 #include "sys/clock.h"
 #include "sys/tls.h"
 
@@ -95,17 +93,11 @@ client_accept(int listener, const struct mu_tls_key *key)
     return NULL;
 }
 
-static ssize_t
-chunk_read(const char *path, int64_t offset)
-{
-    return (ssize_t)mu_job_record_output_abridged(path, (uint64_t)offset, chunk, sizeof(chunk));
-}
-
 static int
-chunk_send(const struct endpoint *endpoint, int64_t offset, const char *path)
+chunk_send(const struct endpoint *endpoint, uint64_t offset, const char *path)
 {
-    ssize_t size = chunk_read(path, offset);
-    uint32_t header = htonl((uint32_t)size);
+    int64_t size = mu_job_chunk_read(path, &offset, chunk, sizeof(chunk));
+    const uint64_t header[] = {htobe64(offset), htobe64((uint64_t)size)};
     char text[KEY_TEXT_SIZE];
     struct mu_tls_key key;
     struct mu_tls *tls;
@@ -131,7 +123,7 @@ chunk_send(const struct endpoint *endpoint, int64_t offset, const char *path)
     if (!tls) {
         return fail("cannot accept a connection", -ETIMEDOUT);
     }
-    error = mu_tls_send(tls, &header, sizeof(header));
+    error = mu_tls_send(tls, header, sizeof(header));
     error = error ? error : mu_tls_send(tls, chunk, (size_t)size);
     mu_tls_free(tls);
     return error ? fail("cannot send", error) : EXIT_SUCCESS;
@@ -152,12 +144,13 @@ receive_all(struct mu_tls *tls, void *buffer, size_t size)
 }
 
 static int
-chunk_receive(const struct endpoint *endpoint, int64_t offset)
+chunk_receive(const struct endpoint *endpoint)
 {
     char text[KEY_TEXT_SIZE] = "";
     struct mu_tls_key key = {0};
     struct mu_tls *tls = NULL;
-    uint32_t size = 0;
+    uint64_t header[2] = {0};
+    uint64_t size;
     char *reply;
     int error;
     int fd;
@@ -171,13 +164,13 @@ chunk_receive(const struct endpoint *endpoint, int64_t offset)
     if (error) {
         return fail("cannot connect", error);
     }
-    error = receive_all(tls, &size, sizeof(size));
-    size = ntohl(size);
+    error = receive_all(tls, header, sizeof(header));
+    size = be64toh(header[1]);
     if (!error) {
-        error = size > sizeof(chunk) ? -EMSGSIZE : receive_all(tls, chunk, size);
+        error = size > sizeof(chunk) ? -EMSGSIZE : receive_all(tls, chunk, (size_t)size);
     }
     mu_tls_free(tls);
-    reply = error ? NULL : mu_job_chunk_format((uint64_t)offset, chunk, size);
+    reply = error ? NULL : mu_job_chunk_format(be64toh(header[0]), chunk, (int64_t)size);
     if (!reply) {
         return fail("cannot receive", error ? error : -ENOMEM);
     }
@@ -190,16 +183,16 @@ int
 main(int argc, char **argv)
 {
     bool is_sender = argc == 6 && strcmp(argv[1], "send") == 0;
-    bool is_receiver = argc == 5 && strcmp(argv[1], "receive") == 0;
+    bool is_receiver = argc == 4 && strcmp(argv[1], "receive") == 0;
     struct endpoint endpoint;
     int64_t node_id;
     int64_t port;
-    int64_t offset;
+    int64_t offset = 0;
     int error;
 
     if ((!is_sender && !is_receiver) || mu_text_parse_int64(argv[2], &node_id) < 0 ||
         mu_text_parse_int64(argv[3], &port) < 0 || port < 1 || port > UINT16_MAX ||
-        mu_text_parse_int64(argv[4], &offset) < 0) {
+        (is_sender && mu_text_parse_int64(argv[4], &offset) < 0)) {
         return fail("muster-transfer is run by musterd only", -EINVAL);
     }
     endpoint.port = (uint16_t)port;
@@ -207,5 +200,5 @@ main(int argc, char **argv)
     if (error) {
         return fail("cannot get the ring address from Corosync", error);
     }
-    return is_sender ? chunk_send(&endpoint, offset, argv[5]) : chunk_receive(&endpoint, offset);
+    return is_sender ? chunk_send(&endpoint, (uint64_t)offset, argv[5]) : chunk_receive(&endpoint);
 }

@@ -73,6 +73,13 @@ job_transfer_reply(const struct call *call)
                                   call->context->host.node_id);
 }
 
+static char *
+job_results_reply(const struct call *call)
+{
+    mu_job_lookups_serve(call->context->lookups, call->effect, call->query.text);
+    return NULL;
+}
+
 static char *(*const handlers[])(const struct call *call) = {
 #define QUERY(type, handler, name, argument, permission) handler##_reply,
 #include "api/node_query.def"

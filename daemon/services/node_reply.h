@@ -11,6 +11,7 @@
 
 #include "daemon/api/api.h"
 #include "daemon/job/job_link.h"
+#include "daemon/job/job_lookup.h"
 #include "daemon/job/job_transfer.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
@@ -25,6 +26,7 @@ struct mu_node_reply_context {
     const struct mu_api *api;
     struct mu_job_link *jobs;
     struct mu_job_transfers *transfers;
+    struct mu_job_lookups *lookups;
     struct mu_fence_checks *fence_checks;
     struct mu_fence_watch *fence_watch;
     bool *has_cluster_shutdown; /* Set if the query shuts all daemons down. */

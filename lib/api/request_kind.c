@@ -72,6 +72,10 @@ static const struct mu_request_kind kinds[] = {
      .is_job = true,
      .fields = {{"id", MU_API_NUMBER, false},
                  {"all", MU_API_FLAG, false},
+                 {"task", MU_API_NUMBER, false},
+                 {"last_task", MU_API_NUMBER, false},
+                 {"above", MU_API_NUMBER, false},
+                 {"archive", MU_API_NUMBER, false},
                  {"schedule", MU_API_TEXT, false}}},
     {.name = "job-submit",
      .is_job = true,
@@ -88,6 +92,7 @@ static const struct mu_request_kind kinds[] = {
      .is_job = true,
      .fields = {{"id", MU_API_NUMBER, true},
                  {"part", MU_API_NUMBER, false},
+                 {"run", MU_API_NUMBER, false},
                  {"offset", MU_API_NUMBER, false}}},
 };
 

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What there is to see of jobs: in short for all, at length for one. */
+/* Renders the answer to the request "jobs": a list of jobs, or all details of one. */
 
+#include <stdlib.h>
 #include <string.h>
 
-#include "base/phrase.h"
 #include "base/text.h"
-#include "job/spec.h"
+#include "load/load.h"
 #include "replica/job_scene.h"
+#include "show/job_row.h"
 #include "show/show.h"
+
+/* So many rows take a few milliseconds, during which the daemon does nothing else. */
+enum { PAGE_SIZE = 500 };
 
 /* What all rows of an answer need. */
 struct view {
@@ -17,174 +21,282 @@ struct view {
     struct mu_job_scene scene;
 };
 
-/* Whether who asks may see what only the owner of 'job' may. */
-static bool
-is_own(const struct mu_show_jobs_call *call, const struct mu_job *job)
-{
-    return !call->user || strcmp(job->user, call->user) == 0;
-}
-
-/* Text as one line of JSON, null when it is empty. */
-static json_t *
-text_json(const struct view *view, const char *text)
-{
-    return text[0] ? json_string(mu_text_clean(view->scratch, text, MU_TEXT_LINE))
-                   : json_null();
-}
-
-static json_t *
-parts_json(const struct mu_job *job)
-{
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "all", (json_int_t)job->parts,
-                     "waiting", (json_int_t)mu_job_waiting(job), "running",
-                     (json_int_t)job->running, "ok", (json_int_t)job->counts.ok, "failed",
-                     (json_int_t)job->counts.failed, "lost", (json_int_t)job->counts.lost,
-                     "cancelled", (json_int_t)job->counts.cancelled);
-}
-
-static json_t *
-runs_json(const struct view *view, const struct mu_job *job)
-{
-    const struct mu_jobs *jobs = &view->state->jobs;
-    json_t *runs = json_array();
-
-    for (uint32_t i = 0; job->running > 0 && i < jobs->runs_count; i++) {
-        const struct mu_job_run *run = &jobs->runs[i];
-
-        if (run->job == job->id) {
-            (void)json_array_append_new(
-                runs, json_pack("{s:I, s:s?, s:o, s:I, s:b}", "part",
-                                (json_int_t)run->part, "node",
-                                mu_show_node(view->state, run->node_id), "since",
-                                mu_show_time(run->granted_ms), "tries",
-                                (json_int_t)run->tries, "stopping",
-                                run->stop != MU_JOB_STOP_NONE));
-        }
-    }
-    return runs;
-}
-
-static const char *
-how_word(enum mu_job_how how)
-{
-    static const char *const words[] = {
-        [MU_JOB_EXITED] = "exited",   [MU_JOB_SIGNALLED] = "signalled",
-        [MU_JOB_LATE] = "late",       [MU_JOB_REFUSED] = "refused",
-        [MU_JOB_STOPPED] = "stopped", [MU_JOB_LOST] = "lost"};
-
-    return words[how];
-}
-
-/* How runs of a job have ended, the newest last. */
-static json_t *
-ends_json(const struct view *view, const struct mu_job *job)
-{
-    const struct mu_jobs *jobs = &view->state->jobs;
-    json_t *ends = json_array();
-
-    for (uint32_t i = 0; i < jobs->ends_count; i++) {
-        const struct mu_job_end *end = &jobs->ends[i];
-
-        if (end->job == job->id) {
-            (void)json_array_append_new(
-                ends,
-                json_pack("{s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}",
-                          "part", (json_int_t)end->part, "node",
-                          mu_show_node(view->state, end->node_id), "how",
-                          how_word(end->how), "code", (int)end->rc, "text",
-                          text_json(view, mu_phrase_translate(view->scratch,
-                                                              end->text)),
-                          "tries", (json_int_t)end->tries, "final",
-                          end->is_final, "since", mu_show_time(end->granted_ms),
-                          "ended", mu_show_time(end->ended_ms)));
-        }
-    }
-    return ends;
-}
-
-static const char *
-state_word(const struct mu_job *job)
-{
-    return job->ended_ms ? "ended" : job->running > 0 ? "running" : "waiting";
-}
-
-static json_t *
-job_json(const struct view *view, const struct mu_job *job)
-{
-    const char *why = job->ended_ms ? NULL
-                                    : mu_job_why(&view->scene, job, view->scratch);
-
-    return json_pack("{s:I, s:o, s:o, s:s, s:b, s:o, s:o, s:i, s:o, s:o, s:o, s:o, s:o,"
-                     " s:o, s:o, s:b}",
-                     "id", (json_int_t)job->id, "name", text_json(view, job->name), "user",
-                     text_json(view, job->user), "state", state_word(job), "held",
-                     job->is_held, "reason", text_json(view, why ? why : ""), "queue",
-                     text_json(view, job->queue), "priority", (int)job->priority,
-                     "schedule", text_json(view, job->series), "submitted",
-                     mu_show_time(job->submitted_ms), "ended",
-                     mu_show_time(job->ended_ms), "parts", parts_json(job), "runs",
-                     runs_json(view, job), "node", text_json(view, job->node), "resource",
-                     text_json(view, job->resource), "once", job->is_once);
-}
-
 static void
 put(json_t *object, const char *name, json_t *value)
 {
     (void)json_object_set_new(object, name, value);
 }
 
-/* The command is its owner's, and what is in the environment nobody's. */
-static void
-spec_put(const struct view *view, const struct mu_job *job, json_t *one)
-{
-    struct mu_job_spec spec;
-    json_t *words = json_array();
-    json_t *names = json_array();
-
-    if (is_own(view->call, job) &&
-        mu_job_spec_read(job->spec, view->scratch, &spec) == 0) {
-        for (uint32_t i = 0; i < spec.words_count; i++) {
-            (void)json_array_append_new(
-                words, json_string(mu_show_clean(
-                           mu_arena_strdup(view->scratch, spec.words[i]))));
-        }
-        for (uint32_t i = 0; i < spec.environment_count; i++) {
-            (void)json_array_append_new(names,
-                                        text_json(view, spec.environment[i].name));
-        }
-        put(one, "folder", text_json(view, spec.folder));
-        put(one, "output", text_json(view, spec.output));
-    }
-    put(one, "command", words);
-    put(one, "environment", names);
-}
-
-/* All there is to know of one job. */
 static json_t *
-job_json_full(const struct view *view, const struct mu_job *job)
+number_json(int64_t number, bool is_known)
 {
-    json_t *one = job_json(view, job);
-    json_t *needs = json_object();
-    json_t *after = json_array();
-
-    for (uint32_t i = 0; i < job->needs_count; i++) {
-        put(needs, job->needs[i].name, json_integer(job->needs[i].amount));
-    }
-    for (uint32_t i = 0; i < job->after_count; i++) {
-        (void)json_array_append_new(after, json_integer((json_int_t)job->after[i]));
-    }
-    spec_put(view, job, one);
-    put(one, "needs", needs);
-    put(one, "after", after);
-    put(one, "at_once", json_integer(job->at_once));
-    put(one, "retries", json_integer(job->retries));
-    put(one, "limit_ms", json_integer(job->limit_ms));
-    put(one, "not_before", mu_show_time(job->not_before_ms));
-    put(one, "begin_by", mu_show_time(job->begin_by_ms));
-    put(one, "due", mu_show_time(job->due_ms));
-    put(one, "ends", ends_json(view, job));
-    return one;
+    return is_known ? json_integer(number) : json_null();
 }
+
+static bool
+is_own(const struct mu_show_jobs_call *call, const struct mu_job_results *results)
+{
+    return !call->user || results->owner == mu_job_results_owner(call->user);
+}
+
+static bool
+ranges_have(const struct mu_job_ranges *ranges, uint32_t part)
+{
+    for (uint32_t i = 0; i < ranges->count && ranges->items[i].first <= part; i++) {
+        if (part - ranges->items[i].first < ranges->items[i].count) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the running tasks with indexes from 'first' to 'last'. */
+static void
+runs_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_t first,
+         uint32_t last)
+{
+    const struct mu_jobs *jobs = &view->state->jobs;
+
+    for (uint32_t i = 0; job->running > 0 && i < jobs->runs_count; i++) {
+        const struct mu_job_run *run = &jobs->runs[i];
+        uint32_t index = run->job == job->id ? mu_job_task_index(job, run->part) : 0;
+
+        if (run->job == job->id && index >= first && index <= last) {
+            (void)json_array_append_new(
+                json_object_get(row, "runs"),
+                json_pack("{s:I, s:I, s:s?, s:o, s:I, s:b}", "part", (json_int_t)index, "run",
+                          (json_int_t)run->number, "node", mu_show_node(view->state, run->node_id),
+                          "since", mu_show_time(run->granted_ms), "tries", (json_int_t)run->tries,
+                          "stopping", run->stop != MU_JOB_STOP_NONE));
+        }
+    }
+}
+
+static void
+reason_put(const struct view *view, const struct mu_job *job, json_t *row)
+{
+    const char *why = job->ended_ms ? NULL : mu_job_why(&view->scene, job, view->scratch);
+
+    if (why) {
+        put(row, "reason", mu_show_job_text(why, view->scratch));
+    }
+}
+
+/* ---- A list --------------------------------------------------------------------------- */
+
+/* Returns for each job of the table the newest run that has failed it, or null. */
+static const struct mu_job_end **
+failures_find(const struct view *view)
+{
+    const struct mu_jobs *jobs = &view->state->jobs;
+    const struct mu_job_end **failures =
+        mu_arena_new(view->scratch, const struct mu_job_end *, jobs->jobs_count + 1);
+
+    for (uint32_t i = view->call->is_all ? jobs->ends_count : 0; i-- > 0;) {
+        const struct mu_job_end *end = &jobs->ends[i];
+        const struct mu_job *job =
+            mu_job_end_is_failure(end) ? mu_job_table_find(jobs, end->job) : NULL;
+
+        if (job && mu_job_outcome(job) == MU_JOB_OUTCOME_FAILED && !failures[job - jobs->jobs] &&
+            ranges_have(&job->failed, end->part)) {
+            failures[job - jobs->jobs] = end;
+        }
+    }
+    return failures;
+}
+
+/* Returns the 'above' of the next page, or 0. */
+static uint64_t
+table_list(const struct view *view, json_t *rows)
+{
+    const struct mu_show_jobs_call *call = view->call;
+    const struct mu_job_end **failures = failures_find(view);
+
+    for (uint32_t i = 0; i < view->state->jobs.jobs_count; i++) {
+        const struct mu_job *job = &view->state->jobs.jobs[i];
+        json_t *row;
+
+        if (job->id <= call->above || (job->ended_ms != 0 && !call->is_all) ||
+            (call->is_own_only && call->user && strcmp(job->user, call->user) != 0) ||
+            (call->schedule && strcmp(call->schedule, job->series) != 0)) {
+            continue;
+        }
+        if (call->is_paged && json_array_size(rows) == PAGE_SIZE) {
+            return job->id - 1;
+        }
+        row = mu_show_job_row(job, false, view->scratch);
+        reason_put(view, job, row);
+        runs_add(view, job, row, 0, UINT32_MAX);
+        if (failures[i]) {
+            struct mu_job_end end = *failures[i];
+
+            end.part = mu_job_task_index(job, end.part);
+            put(row, "failure", mu_show_job_end(view->state, &end, view->scratch));
+        }
+        (void)json_array_append_new(rows, row);
+    }
+    return 0;
+}
+
+/* The jobs that the table has dropped, and those whose failure it might have dropped. */
+static void
+archive_list(const struct view *view, json_t *rows)
+{
+    const struct mu_show_jobs_call *call = view->call;
+
+    for (uint64_t id = mu_job_results_page_start(call->query); id <= call->query->id; id++) {
+        const struct mu_job *job = mu_job_table_find(&view->state->jobs, id);
+        const struct mu_job_results *results =
+            mu_job_results_find(call->found, id, job ? job->submitted_ms : 0);
+        const struct mu_job_end *failure;
+        const char *schedule;
+        json_t *row;
+
+        if (!results || (job && mu_job_outcome(job) != MU_JOB_OUTCOME_FAILED) ||
+            (call->is_own_only && !is_own(call, results))) {
+            continue;
+        }
+        row = job ? mu_show_job_row(job, false, view->scratch) : mu_show_job_load(results);
+        schedule = json_string_value(json_object_get(row, "schedule"));
+        if (!row || (call->schedule && !mu_text_equal_or_null(call->schedule, schedule))) {
+            json_decref(row);
+            continue;
+        }
+        failure = mu_show_job_failure(row, results);
+        if (failure) {
+            put(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
+        }
+        (void)json_array_append_new(rows, row);
+    }
+}
+
+/* ---- One job -------------------------------------------------------------------------- */
+
+static void
+ends_put(const struct view *view, const struct mu_job_results *results, json_t *row)
+{
+    size_t count = results->ends.count;
+    const struct mu_job_end **by_age =
+        mu_arena_new(view->scratch, const struct mu_job_end *, count + 1);
+    json_t *ends = json_array();
+
+    for (size_t i = 0; i < count; i++) {
+        by_age[i] = &results->ends.items[i];
+    }
+    qsort((void *)by_age, count, sizeof(const struct mu_job_end *), mu_job_results_compare_age);
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(ends, mu_show_job_end(view->state, by_age[i], view->scratch));
+    }
+    put(row, "ends", ends);
+    put(row, "ends_omitted", json_integer((json_int_t)(results->ends_total - count)));
+}
+
+/* The exit status is null while the job has not finished, and if the run that failed is unknown. */
+static void
+status_put(const struct view *view, const struct mu_job_results *results, json_t *row)
+{
+    const char *outcome = json_string_value(json_object_get(row, "outcome"));
+    const struct mu_job_end *failure = mu_show_job_failure(row, results);
+    json_t *status = json_null();
+
+    if (mu_text_equal_or_null(outcome, mu_job_outcome_name(MU_JOB_OUTCOME_OK))) {
+        status = json_integer(0);
+    } else if (mu_text_equal_or_null(outcome, mu_job_outcome_name(MU_JOB_OUTCOME_FAILED))) {
+        status = failure ? json_integer(mu_job_end_status(failure->how, failure->rc)) : status;
+    } else if (outcome) {
+        status = json_integer(MU_JOB_STATUS_NO_OUTCOME);
+    }
+    put(row, "exit_status", status);
+    if (failure) {
+        put(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
+    }
+}
+
+static bool
+is_running_on(const struct view *view, const struct mu_job *job, uint32_t node_id)
+{
+    const struct mu_jobs *jobs = &view->state->jobs;
+
+    for (uint32_t i = 0; job->running > 0 && i < jobs->runs_count; i++) {
+        if (jobs->runs[i].job == job->id && jobs->runs[i].node_id == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One entry for each node that runs a task of 'job', which may be null. */
+static json_t *
+usage_json(const struct view *view, const struct mu_job *job)
+{
+    json_t *nodes = json_array();
+
+    for (uint32_t i = 0; job && i < view->state->nodes_count; i++) {
+        const struct mu_state_node *node = &view->state->nodes[i];
+        const struct mu_load *load = mu_loads_find_id(view->call->loads, node->id);
+        const struct mu_load_job *used = mu_load_find_job(load, job->id);
+        int32_t cpu = used ? used->cpu_milli : MU_LOAD_UNKNOWN;
+        int32_t memory = used ? used->memory_mib : MU_LOAD_UNKNOWN;
+
+        if (is_running_on(view, job, node->id)) {
+            (void)json_array_append_new(
+                nodes, json_pack("{s:s, s:o, s:o, s:s?}", "node", node->name, "cpu_milli",
+                                 number_json(cpu, cpu != MU_LOAD_UNKNOWN), "memory_mib",
+                                 number_json(memory, memory != MU_LOAD_UNKNOWN), "containment",
+                                 load ? load->containment : NULL));
+        }
+    }
+    return nodes;
+}
+
+static json_t *
+task_json(const struct mu_job *job, const json_t *row, uint32_t index)
+{
+    uint32_t part = job ? mu_job_task_part(job, index) : 0;
+    const char *state = "ended";
+
+    if (json_array_size(json_object_get(row, "runs")) > 0) {
+        state = "running";
+    } else if (part > 0 && (part >= job->next || ranges_have(&job->again, part))) {
+        state = "waiting";
+    }
+    return json_pack("{s:I, s:s}", "index", (json_int_t)index, "state", state);
+}
+
+static void
+one_add(const struct view *view, json_t *rows)
+{
+    const struct mu_show_jobs_call *call = view->call;
+    const struct mu_job_results_query *query = call->query;
+    const struct mu_job *job = mu_job_table_find(&view->state->jobs, query->id);
+    const struct mu_job_results *results =
+        mu_job_results_find(call->found, query->id, job ? job->submitted_ms : 0);
+    json_t *row = job ? mu_show_job_row(job, true, view->scratch) : mu_show_job_load(results);
+    uint32_t last;
+
+    if (!row || !results) {
+        json_decref(row);
+        return;
+    }
+    last = query->last > results->first_index ? query->last : results->first_index;
+    if (job) {
+        reason_put(view, job, row);
+        runs_add(view, job, row, query->first, last);
+    }
+    if (!is_own(call, results)) {
+        mu_show_job_redact(row);
+    }
+    put(row, "usage", usage_json(view, job));
+    if (query->first == query->last) {
+        put(row, "task", task_json(job, row, last));
+    } else if (query->first == 0 && query->last == UINT32_MAX) {
+        status_put(view, results, row);
+    }
+    ends_put(view, results, row);
+    (void)json_array_append_new(rows, row);
+}
+
+/* ---- Queues and schedules ------------------------------------------------------------- */
 
 static json_t *
 queues_json(const struct view *view)
@@ -205,7 +317,7 @@ queues_json(const struct view *view)
         }
         (void)json_array_append_new(
             queues, json_pack("{s:o, s:I, s:I, s:I, s:I}", "name",
-                              text_json(view, queue->name), "at_once",
+                              mu_show_job_text(queue->name, view->scratch), "at_once",
                               (json_int_t)queue->at_once, "per_node",
                               (json_int_t)queue->per_node, "waiting", waiting, "running",
                               running));
@@ -213,18 +325,43 @@ queues_json(const struct view *view)
     return queues;
 }
 
-/* Null before the first. */
 static json_t *
-newest_due_json(const struct view *view, const char *schedule)
+series_json(const struct view *view, const struct mu_job_series *series)
+{
+    json_t *one = json_object();
+
+    put(one, "name", mu_show_job_text(series->name, view->scratch));
+    put(one, "newest_due_ms",
+        number_json(series->newest_due_ms, series->newest_due_ms != INT64_MIN));
+    put(one, "next_due_ms", number_json(series->next_due_ms, series->next_due_ms != 0));
+    put(one, "calendar", mu_show_job_text(series->calendar ? series->calendar : "", view->scratch));
+    put(one, "last_job", number_json((int64_t)series->last_job, series->last_job != 0));
+    put(one, "last_outcome", json_pack("s?", mu_job_outcome_name(series->last_outcome)));
+    put(one, "last_status", number_json(series->last_status, series->last_job != 0));
+    put(one, "last_ended_ms", number_json(series->last_ended_ms, series->last_ended_ms != 0));
+    put(one, "last_success_ms", number_json(series->last_success_ms, series->last_success_ms != 0));
+    return one;
+}
+
+static void
+series_put(const struct view *view, json_t *answer)
 {
     const struct mu_jobs *jobs = &view->state->jobs;
+    const char *name = view->call->schedule;
+    const struct mu_job_series *named = name ? mu_job_table_find_series(jobs, name) : NULL;
+    json_t *all = json_array();
 
-    for (uint32_t i = 0; i < jobs->series_count; i++) {
-        if (strcmp(jobs->series[i].name, schedule) == 0) {
-            return json_integer(jobs->series[i].newest_due_ms);
+    for (uint32_t i = 0; !view->call->is_own_only && i < jobs->series_count; i++) {
+        if (!name || named == &jobs->series[i]) {
+            (void)json_array_append_new(all, series_json(view, &jobs->series[i]));
         }
     }
-    return json_null();
+    put(answer, "series", all);
+    if (name) {
+        put(answer, "newest_due_ms",
+            named ? number_json(named->newest_due_ms, named->newest_due_ms != INT64_MIN)
+                  : json_null());
+    }
 }
 
 json_t *
@@ -236,28 +373,18 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
                               .scratch = scratch,
                               .scene = mu_job_scene_make(state, call->loads, wall_ms, scratch)};
     json_t *rows = json_array();
-    json_t *answer;
+    json_t *answer = json_pack("{s:O, s:o}", "jobs", rows, "queues", queues_json(&view));
 
-    for (uint32_t i = 0; i < state->jobs.jobs_count; i++) {
-        const struct mu_job *job = &state->jobs.jobs[i];
-
-        if ((call->is_own_only && !is_own(call, job)) ||
-            (call->schedule && strcmp(call->schedule, job->series) != 0)) {
-            continue;
-        }
-        if (call->id > 0 ? job->id == (uint64_t)call->id
-                         : call->is_all || job->ended_ms == 0) {
-            (void)json_array_append_new(rows, call->id > 0 ? job_json_full(&view, job)
-                                                           : job_json(&view, job));
-        }
+    if (!call->query) {
+        put(answer, "above", json_integer((json_int_t)table_list(&view, rows)));
+    } else if (call->query->is_page) {
+        archive_list(&view, rows);
+    } else {
+        one_add(&view, rows);
     }
-    if (call->id != 0 && json_array_size(rows) == 0) {
-        json_decref(rows);
-        return NULL;
+    if (!call->query || call->schedule) {
+        series_put(&view, answer);
     }
-    answer = json_pack("{s:o, s:o}", "jobs", rows, "queues", queues_json(&view));
-    if (call->schedule) {
-        put(answer, "newest_due_ms", newest_due_json(&view, call->schedule));
-    }
+    json_decref(rows);
     return answer;
 }

@@ -34,17 +34,25 @@ json_t *mu_show_cib_apart(const struct mu_sight *sight, bool with_status,
 json_t *mu_show_actions(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
                         struct mu_arena *scratch);
 
+struct mu_job_results_list;
+struct mu_job_results_query;
+
 /* What somebody wants to know of jobs. */
 struct mu_show_jobs_call {
-    int64_t id;           /* All of this one; 0: in short of several. */
+    /* One job or a page of the archive, and what mu_job_results_select() has left of their
+     * results. Null: list the job table. */
+    const struct mu_job_results_query *query;
+    const struct mu_job_results_list *found;
     const char *schedule; /* Only of this one; or null. */
     const char *user;     /* Who asks: commands are for their owner; null: for all. */
+    bool is_paged;        /* List only a few hundred jobs, whose IDs are over 'above'. */
+    uint64_t above;
     bool is_own_only;     /* Nothing of the jobs of others. */
     bool is_all;          /* Of those that have ended, too. */
-    const struct mu_loads *loads; /* For the reasons for waiting; may be null. */
+    const struct mu_loads *loads; /* For reasons for waiting and usage; may be null. */
 };
 
-/* Jobs and queues; null when there is no job 'id'. */
+/* Jobs, queues and schedules. The caller checks that the user may see a single job. */
 json_t *mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
                      int64_t wall_ms, struct mu_arena *scratch);
 

@@ -11,8 +11,20 @@
 #include "base/attr.h"
 #include "tools/common/tool.h"
 
-/* Reads "4711", and "4711.17" unless 'ret_part' is null; a part of 0: none was named. */
-bool mu_job_look_id(const char *text, uint64_t *ret_id, uint32_t *ret_part);
+struct mu_job_task {
+    uint64_t id;
+    int64_t index; /* Negative: no task was named. */
+};
+
+/* Reads "4711", and "4711.17" unless 'ret_task' is null; the task is -1 if none was named. */
+bool mu_job_look_id(const char *text, uint64_t *ret_id, int64_t *ret_task);
+
+/* Reads the only argument of a command, JOB[.TASK]. Returns an exit code. */
+MU_NODISCARD int mu_job_look_argument(struct mu_tool *tool, int argc, char **argv,
+                                      struct mu_job_task *ret_task);
+
+/* Returns a new request 'name' about job 'id'. */
+json_t *mu_job_look_request(const char *name, uint64_t id);
 
 /* Prints a table of 'jobs', an array of muster-api(7); 'heading' is above their states. */
 void mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading);

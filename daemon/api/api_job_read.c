@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The requests of api_job.h that read: "jobs" and "job-output". */
+
+#include <errno.h>
+#include <inttypes.h>
+
+#include "daemon/api/api_job.h"
+#include "daemon/api/api_job_find.h"
+#include "daemon/job/job_chunk.h"
+#include "replica/feature.h"
+#include "sys/clock.h"
+
+static json_int_t
+number_of(const struct mu_api_call *call, const char *name)
+{
+    return json_integer_value(json_object_get(call->request, name));
+}
+
+static bool
+has_number(const struct mu_api_call *call, const char *name)
+{
+    return json_is_integer(json_object_get(call->request, name));
+}
+
+/* Returns the task index in the field 'name'. No task has the index that stands for a value out
+ * of range. */
+static uint32_t
+index_of(const struct mu_api_call *call, const char *name)
+{
+    json_int_t index = number_of(call, name);
+
+    return index >= 0 && index <= MU_JOB_INDEX_MAX ? (uint32_t)index : UINT32_MAX - 1;
+}
+
+/* Refuses the request unless the job has the task that it names. 'is_exact': 0 is an index,
+ * and does not stand for the first task. */
+static bool
+task_check(struct mu_api *api, const struct mu_api_call *call, const struct mu_api_job *found,
+           bool is_exact)
+{
+    const struct mu_job_results *results = found->results;
+    uint32_t index = found->query.first;
+    uint32_t last = results->first_index + (results->tasks - 1) * results->index_step;
+    const char *step = results->index_step > 1
+                           ? mu_text_make(&api->scratch, " in steps of %u", results->index_step)
+                           : "";
+
+    if ((index == 0 && !is_exact) || (index >= results->first_index &&
+                                      mu_job_results_count_tasks(results, &found->query) > 0)) {
+        return true;
+    }
+    mu_api_access_refuse(
+        api, call->client, -ENODATA,
+        results->tasks == 1
+            ? mu_text_make(&api->scratch, "task not found: job %" PRIu64 " has only task %u",
+                           results->id, last)
+            : mu_text_make(&api->scratch,
+                           "task not found: job %" PRIu64 " has the tasks %u to %u%s", results->id,
+                           results->first_index, last, step));
+    return false;
+}
+
+/* ---- jobs ----------------------------------------------------------------------------- */
+
+static json_t *
+jobs_render(struct mu_api *api, const struct mu_api_call *call,
+            const struct mu_job_results_query *query, const struct mu_job_results_list *found)
+{
+    const struct mu_api_credentials *who = call->credentials;
+    const struct mu_loads loads =
+        mu_core_loads(api->host.core(api->host.context), &api->scratch, mu_clock_now());
+    const struct mu_show_jobs_call jobs = {
+        .query = query,
+        .found = found,
+        .loads = &loads,
+        .is_paged = has_number(call, "above"),
+        .above = number_of(call, "above") > 0 ? (uint64_t)number_of(call, "above") : 0,
+        .schedule = json_string_value(json_object_get(call->request, "schedule")),
+        .user = who->uid == 0 ? NULL : who->user,
+        .is_own_only = who->is_job_only,
+        .is_all = json_is_true(json_object_get(call->request, "all"))};
+
+    return mu_show_jobs(mu_api_state(api), &jobs, api->host.wall_ms(api->host.context),
+                        &api->scratch);
+}
+
+/* Takes the reference. */
+static void
+jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
+{
+    /* A client that sees only its own jobs sees nothing that could be hidden. */
+    if (call->credentials->is_job_only) {
+        mu_api_access_tell(api, call->client, result);
+    } else {
+        mu_api_respond(api, call->client, result);
+    }
+}
+
+static void
+one_respond(struct mu_api *api, const struct mu_api_call *call)
+{
+    struct mu_api_job found = {.query = {.id = (uint64_t)number_of(call, "id"), .last = UINT32_MAX},
+                               .needs_runs = true};
+    bool has_task = has_number(call, "task");
+    bool has_last = has_number(call, "last_task");
+
+    if (has_task || has_last) {
+        found.query.first = index_of(call, "task");
+        found.query.last = has_last ? index_of(call, "last_task") : found.query.first;
+    }
+    if (mu_api_job_find(api, call, &found) &&
+        (!has_task || has_last || task_check(api, call, &found, true))) {
+        jobs_respond(api, call, jobs_render(api, call, &found.query, &found.list));
+    }
+}
+
+static void
+page_respond(struct mu_api *api, const struct mu_api_call *call, const struct mu_state *state)
+{
+    uint64_t wanted = (uint64_t)number_of(call, "archive");
+    const struct mu_job_results_query query = {
+        .is_page = true, .id = wanted < state->jobs.next_job ? wanted : state->jobs.next_job - 1};
+    const struct mu_job_search *search = mu_api_job_search(api, call, &query);
+    json_t *answer;
+
+    if (!search) {
+        return;
+    }
+    answer = jobs_render(api, call, &query, &search->list);
+    (void)json_object_set_new(answer, "archive", json_integer((json_int_t)search->list.older));
+    (void)json_object_set_new(answer, "unanswered", json_pack("s?", search->unasked));
+    jobs_respond(api, call, answer);
+}
+
+/* Whether the archives can add anything to a list of the table. */
+static bool
+has_dropped_any(const struct mu_jobs *jobs)
+{
+    return jobs->jobs_count + 1 < jobs->next_job || jobs->ends_count >= MU_JOB_ENDS_MAX;
+}
+
+void
+mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
+{
+    const struct mu_state *state = mu_api_job_state(api, 0);
+    json_t *answer;
+
+    if (number_of(call, "id") != 0) {
+        one_respond(api, call);
+    } else if (!state) {
+        mu_api_respond_not_ready(api, call->client);
+    } else if (has_number(call, "archive")) {
+        page_respond(api, call, state);
+    } else {
+        answer = jobs_render(api, call, NULL, NULL);
+        if (json_is_true(json_object_get(call->request, "all")) && has_dropped_any(&state->jobs)) {
+            (void)json_object_set_new(answer, "archive",
+                                      json_integer((json_int_t)state->jobs.next_job - 1));
+        }
+        jobs_respond(api, call, answer);
+    }
+}
+
+/* ---- job-output ----------------------------------------------------------------------- */
+
+/* Where the output of a run is. */
+struct source {
+    uint64_t run; /* 0: none was found. */
+    uint32_t node_id;
+};
+
+/* Finds the run 'number' (0: the newest) of a task (0: the first) in the table. */
+static struct source
+table_find(const struct mu_jobs *jobs, const struct mu_job_results_query *query, uint64_t number)
+{
+    const struct mu_job *job = mu_job_table_find(jobs, query->id);
+    uint32_t part = job && query->first > 0 ? mu_job_task_part(job, query->first) : 1;
+
+    for (uint32_t i = jobs->runs_count; i-- > 0;) {
+        const struct mu_job_run *run = &jobs->runs[i];
+
+        if (run->job == query->id && run->part == part && (number == 0 || run->number == number)) {
+            return (struct source){run->number, run->node_id};
+        }
+    }
+    for (uint32_t i = job ? jobs->ends_count : 0; i-- > 0;) {
+        const struct mu_job_end *end = &jobs->ends[i];
+
+        if (end->job == query->id && end->part == part && (number == 0 || end->number == number)) {
+            return (struct source){end->number, end->node_id};
+        }
+    }
+    return (struct source){0};
+}
+
+static struct source
+results_find(const struct mu_job_results *results, uint64_t number)
+{
+    for (size_t i = results->ends.count; i-- > 0;) {
+        const struct mu_job_end *end = &results->ends.items[i];
+
+        if (number == 0 || end->number == number) {
+            return (struct source){end->number, end->node_id};
+        }
+    }
+    return (struct source){0};
+}
+
+/* The host gets the chunk from the node that has it. */
+static void
+chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source source)
+{
+    const struct mu_state_node *node = mu_state_find_node(mu_api_state(api), source.node_id);
+    const struct mu_state_member *member = mu_state_find_member(mu_api_state(api), source.node_id);
+    json_int_t offset = number_of(call, "offset");
+    struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
+                                  .run = source.run,
+                                  .offset = offset > 0 ? (uint64_t)offset : 0};
+    uint64_t number;
+
+    if (!node) {
+        mu_api_access_refuse(api, call->client, -ENODATA,
+                             "no output is available: the node that ran the task has been "
+                             "removed from the cluster");
+        return;
+    }
+    if (node->state != MU_NODE_STATE_ACTIVE || !member) {
+        mu_api_access_refuse(api, call->client, -EHOSTDOWN,
+                             mu_text_make(&api->scratch,
+                                          "the job's output is stored on node \"%s\", which is "
+                                          "offline; try again when the node is online",
+                                          node->name));
+        return;
+    }
+    if (number_of(call, "run") != 0 && member->feature_level >= MU_FEATURE_JOB_OPTIONS) {
+        query.offset |= MU_JOB_CHUNK_MAY_SKIP;
+    }
+    mu_text_format(query.node, sizeof(query.node), "%s", node->name);
+    number = api->host.job_output(api->host.context, call->client, &query);
+    if (number == 0 || !mu_api_wait(api, call->client, number)) {
+        mu_api_job_refuse_busy(api, call);
+        return;
+    }
+    api->waiters[api->waiters_count - 1].is_for_facts = true;
+}
+
+void
+mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
+{
+    const struct mu_api_credentials *who = call->credentials;
+    const struct mu_state *state = mu_api_state(api);
+    uint32_t index = number_of(call, "part") > 0 ? index_of(call, "part") : 0;
+    struct mu_api_job found = {
+        .query = {.id = (uint64_t)number_of(call, "id"), .first = index, .last = index}};
+    uint64_t run = (uint64_t)number_of(call, "run");
+    struct source source = state ? table_find(&state->jobs, &found.query, run) : (struct source){0};
+
+    found.needs_runs = source.run == 0;
+    if (!mu_api_job_find(api, call, &found)) {
+        return;
+    }
+    if (who->uid != 0 && found.results->owner != mu_job_results_owner(who->user)) {
+        mu_api_access_refuse(api, call->client, -EACCES,
+                             "permission denied: only the job's owner and root can read its "
+                             "output");
+        return;
+    }
+    if (!task_check(api, call, &found, false)) {
+        return;
+    }
+    source = source.run != 0 ? source : results_find(found.results, run);
+    if (source.run != 0) {
+        chunk_fetch(api, call, source);
+    } else if (found.unasked) {
+        mu_api_job_refuse_expired(api, call, -ENODATA, "the result of the task", found.unasked);
+    } else {
+        mu_api_access_refuse(api, call->client, -ENODATA,
+                             "no output is available: the task has not run yet, or its "
+                             "output has expired");
+    }
+}

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/job_row.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/phrase.h"
+#include "job/spec.h"
+#include "show/show.h"
+
+enum { RANGES_COUNT_MAX = 1000 };
+
+static void
+put(json_t *object, const char *name, json_t *value)
+{
+    (void)json_object_set_new(object, name, value);
+}
+
+json_t *
+mu_show_job_text(const char *text, struct mu_arena *scratch)
+{
+    return text[0] ? json_string(mu_text_clean(scratch, text, MU_TEXT_LINE)) : json_null();
+}
+
+static json_t *
+parts_json(const struct mu_job *job)
+{
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "all", (json_int_t)job->parts,
+                     "waiting", (json_int_t)mu_job_waiting(job), "running",
+                     (json_int_t)job->running, "ok", (json_int_t)job->counts.ok, "failed",
+                     (json_int_t)job->counts.failed, "lost", (json_int_t)job->counts.lost,
+                     "cancelled", (json_int_t)job->counts.cancelled);
+}
+
+static json_t *
+summary_json(const struct mu_job *job, struct mu_arena *scratch)
+{
+    const char *state = job->running > 0 ? "running" : "waiting";
+    json_t *row = json_object();
+
+    put(row, "id", json_integer((json_int_t)job->id));
+    put(row, "name", mu_show_job_text(job->name, scratch));
+    put(row, "user", mu_show_job_text(job->user, scratch));
+    put(row, "state", json_string(job->ended_ms ? "ended" : state));
+    put(row, "outcome", json_pack("s?", mu_job_outcome_name(mu_job_outcome(job))));
+    put(row, "held", json_boolean(job->is_held));
+    put(row, "reason", json_null());
+    put(row, "queue", mu_show_job_text(job->queue, scratch));
+    put(row, "priority", json_integer(job->priority));
+    put(row, "schedule", mu_show_job_text(job->series, scratch));
+    put(row, "submitted", mu_show_time(job->submitted_ms));
+    put(row, "ended", mu_show_time(job->ended_ms));
+    put(row, "parts", parts_json(job));
+    put(row, "runs", json_array());
+    put(row, "node", mu_show_job_text(job->node, scratch));
+    put(row, "resource", mu_show_job_text(job->resource, scratch));
+    put(row, "once", json_boolean(job->is_once));
+    if (job->unmet != 0 && job->ended_ms != 0) {
+        put(row, "unmet", json_integer((json_int_t)job->unmet));
+    }
+    if (job->has_expired && job->ended_ms != 0) {
+        put(row, "expired", json_true());
+    }
+    return row;
+}
+
+static void
+spec_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
+{
+    json_t *words = json_array();
+    json_t *names = json_array();
+    struct mu_job_spec spec;
+
+    if (mu_job_spec_read(job->spec, scratch, &spec) == 0) {
+        for (uint32_t i = 0; i < spec.words_count; i++) {
+            (void)json_array_append_new(
+                words, json_string(mu_show_clean(mu_arena_strdup(scratch, spec.words[i]))));
+        }
+        for (uint32_t i = 0; i < spec.environment_count; i++) {
+            (void)json_array_append_new(names, mu_show_job_text(spec.environment[i].name, scratch));
+        }
+        put(row, "folder", mu_show_job_text(spec.folder, scratch));
+        put(row, "output", mu_show_job_text(spec.output, scratch));
+        put(row, "script_size", json_integer((json_int_t)strlen(spec.script)));
+    }
+    put(row, "command", words);
+    put(row, "environment", names);
+}
+
+static void
+after_put(json_t *row, const struct mu_job *job)
+{
+    static const char *const keys[] = {[MU_JOB_AFTER_SUCCESS] = "after",
+                                       [MU_JOB_AFTER_FAILURE] = "after_failure",
+                                       [MU_JOB_AFTER_ANY] = "after_any"};
+
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        put(row, keys[i], json_array());
+    }
+    for (uint32_t i = 0; i < job->after_count; i++) {
+        (void)json_array_append_new(json_object_get(row, keys[job->after_kinds[i]]),
+                                    json_integer((json_int_t)job->after[i]));
+    }
+}
+
+/* The table keeps ranges apart that differ in their number of tries. */
+static void
+unsuccessful_put(json_t *row, const struct mu_job *job)
+{
+    const struct mu_job_ranges *failed = &job->failed;
+    json_t *ranges = json_array();
+    uint32_t at = 0;
+
+    while (at < failed->count && json_array_size(ranges) < RANGES_COUNT_MAX) {
+        uint32_t first = failed->items[at].first;
+        uint32_t end = first;
+
+        for (; at < failed->count && failed->items[at].first == end; at++) {
+            end += failed->items[at].count;
+        }
+        (void)json_array_append_new(ranges,
+                                    json_pack("[I, I]", (json_int_t)mu_job_task_index(job, first),
+                                              (json_int_t)mu_job_task_index(job, end - 1)));
+    }
+    put(row, "unsuccessful", ranges);
+    put(row, "unsuccessful_truncated", json_boolean(at < failed->count));
+}
+
+static void
+details_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
+{
+    json_t *needs = json_object();
+
+    for (uint32_t i = 0; i < job->needs_count; i++) {
+        put(needs, mu_text_clean(scratch, job->needs[i].name, MU_TEXT_LINE),
+            json_integer(job->needs[i].amount));
+    }
+    spec_put(row, job, scratch);
+    put(row, "needs", needs);
+    after_put(row, job);
+    put(row, "first_index", json_integer(mu_job_task_index(job, 1)));
+    put(row, "index_step", json_integer(job->index_step > 0 ? job->index_step : 1));
+    put(row, "at_once", json_integer(job->at_once));
+    put(row, "retries", json_integer(job->retries));
+    put(row, "retry_delay_ms", json_integer(job->retry_delay_ms));
+    put(row, "limit_ms", json_integer(job->limit_ms));
+    put(row, "not_before", mu_show_time(job->not_before_ms));
+    put(row, "begin_by", mu_show_time(job->begin_by_ms));
+    put(row, "due", mu_show_time(job->due_ms));
+    put(row, "manual", json_boolean(job->is_manual));
+    unsuccessful_put(row, job);
+}
+
+json_t *
+mu_show_job_row(const struct mu_job *job, bool has_details, struct mu_arena *scratch)
+{
+    json_t *row = summary_json(job, scratch);
+
+    if (has_details) {
+        details_put(row, job, scratch);
+    }
+    return row;
+}
+
+/* Takes the reference. */
+static const char *
+dump(json_t *json, struct mu_arena *arena)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+    const char *copy = mu_arena_strdup(arena, text ? text : "");
+
+    free(text);
+    json_decref(json);
+    return copy;
+}
+
+void
+mu_show_job_store(struct mu_job_results *results, const struct mu_job *job, struct mu_arena *arena)
+{
+    json_t *details = json_object();
+
+    details_put(details, job, arena);
+    results->ended_ms = job->ended_ms;
+    results->is_ok = mu_job_outcome(job) == MU_JOB_OUTCOME_OK;
+    results->summary = dump(summary_json(job, arena), arena);
+    results->details = dump(details, arena);
+}
+
+json_t *
+mu_show_job_load(const struct mu_job_results *results)
+{
+    json_t *row = results && results->ended_ms != 0
+                      ? json_loadb(results->summary, strlen(results->summary), 0, NULL)
+                      : NULL;
+    json_t *details;
+
+    if (!json_is_object(row)) {
+        json_decref(row);
+        return NULL;
+    }
+    details = json_loadb(results->details, strlen(results->details), 0, NULL);
+    (void)json_object_update(row, details);
+    json_decref(details);
+    return row;
+}
+
+void
+mu_show_job_redact(json_t *row)
+{
+    (void)json_object_del(row, "folder");
+    (void)json_object_del(row, "output");
+    (void)json_object_del(row, "script_size");
+    put(row, "command", json_array());
+    put(row, "environment", json_array());
+}
+
+json_t *
+mu_show_job_end(const struct mu_state *state, const struct mu_job_end *end,
+                struct mu_arena *scratch)
+{
+    static const char *const hows[] = {
+        [MU_JOB_EXITED] = "exited",   [MU_JOB_SIGNALLED] = "signalled", [MU_JOB_LATE] = "late",
+        [MU_JOB_REFUSED] = "refused", [MU_JOB_STOPPED] = "stopped",     [MU_JOB_LOST] = "lost"};
+
+    return json_pack("{s:I, s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}", "part",
+                     (json_int_t)end->part, "run", (json_int_t)end->number, "node",
+                     mu_show_node(state, end->node_id), "how", hows[end->how], "code", (int)end->rc,
+                     "text", mu_show_job_text(mu_phrase_translate(scratch, end->text), scratch),
+                     "tries", (json_int_t)end->tries, "final", end->is_final, "since",
+                     mu_show_time(end->granted_ms), "ended", mu_show_time(end->ended_ms));
+}
+
+/* A node that was away can hold a failure of a task that has succeeded since. */
+static bool
+might_be_unsuccessful(const json_t *row, uint32_t index)
+{
+    const json_t *ranges = json_object_get(row, "unsuccessful");
+
+    for (size_t i = 0; i < json_array_size(ranges); i++) {
+        const json_t *range = json_array_get(ranges, i);
+
+        if (index <= json_integer_value(json_array_get(range, 1))) {
+            return index >= json_integer_value(json_array_get(range, 0));
+        }
+    }
+    return !ranges || json_is_true(json_object_get(row, "unsuccessful_truncated"));
+}
+
+const struct mu_job_end *
+mu_show_job_failure(const json_t *row, const struct mu_job_results *results)
+{
+    const struct mu_job_end *first = NULL;
+
+    if (json_integer_value(json_object_get(json_object_get(row, "parts"), "failed")) == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < results->ends.count; i++) {
+        const struct mu_job_end *end = &results->ends.items[i];
+
+        if (mu_job_results_is_failure(results, i) &&
+            (!first || mu_job_results_compare_age(&end, &first) < 0) &&
+            might_be_unsuccessful(row, end->part)) {
+            first = end;
+        }
+    }
+    return first;
+}

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/muster/job_text.h"
+
+#include "base/text.h"
+#include "tools/common/field.h"
+
+const char *
+mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
+{
+    const json_t *parts = json_object_get(job, "parts");
+
+    *ret_color = MU_TABLE_PLAIN;
+    if (!mu_field_is(job, "state", "ended")) {
+        const char *state = mu_field_text(job, "state");
+
+        return mu_field_is_true(job, "held") && mu_field_is(job, "state", "waiting")
+                   ? "held"
+                   : state;
+    }
+    *ret_color = MU_TABLE_RED;
+    if (mu_field_number(parts, "failed") > 0) {
+        return "failed";
+    }
+    if (mu_field_number(parts, "lost") > 0) {
+        return "lost";
+    }
+    *ret_color = MU_TABLE_DIM;
+    return mu_field_number(parts, "cancelled") > 0 ? "cancelled" : "done";
+}
+
+const char *
+mu_job_text_progress(struct mu_tool *tool, const json_t *job)
+{
+    static const char *const names[] = {"running", "waiting", "ok",
+                                        "failed",  "lost",    "cancelled"};
+    const json_t *parts = json_object_get(job, "parts");
+    struct mu_text_buffer text;
+    const char *between = "";
+
+    if (mu_field_number(parts, "all") == 1) {
+        return "";
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        int64_t count = mu_field_number(parts, names[i]);
+
+        if (count > 0) {
+            mu_text_buffer_add(&text, "%s%lld %s", between, (long long)count, names[i]);
+            between = ", ";
+        }
+    }
+    return text.data;
+}
+
+const char *
+mu_job_text_end(struct mu_tool *tool, const json_t *end)
+{
+    const char *text = mu_field_text(end, "text");
+    long long code = mu_field_number(end, "code");
+    const char *how = "lost when its node failed";
+
+    if (mu_field_is(end, "how", "exited")) {
+        how = code == 0 ? "done"
+                        : mu_text_make(&tool->arena,
+                                       "failed with exit status %lld", code);
+    } else if (mu_field_is(end, "how", "signalled")) {
+        how = mu_text_make(&tool->arena, "killed by signal %lld", code);
+    } else if (mu_field_is(end, "how", "late")) {
+        how = "killed at its time limit";
+    } else if (mu_field_is(end, "how", "refused")) {
+        how = "could not start";
+    } else if (mu_field_is(end, "how", "stopped")) {
+        how = "stopped";
+    }
+    return mu_text_make(
+        &tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
+        mu_field_is_true(end, "final")       ? ""
+        : mu_field_is(end, "how", "refused") ? "; trying other nodes"
+                                             : "; will be restarted");
+}
+
+const char *
+mu_job_text_reason(struct mu_tool *tool, const json_t *job)
+{
+    const json_t *failure = json_object_get(job, "failure");
+    long long unmet = mu_field_number(job, "unmet");
+
+    if (unmet > 0) {
+        return mu_text_make(&tool->arena,
+                            "cancelled because its dependency on job %lld cannot be met", unmet);
+    }
+    if (!failure && mu_field_is_true(job, "expired")) {
+        return "cancelled because it had not started by its deadline";
+    }
+    if (!failure || !mu_field_is(job, "state", "ended")) {
+        return mu_field_text(job, "reason");
+    }
+    if (mu_field_number(json_object_get(job, "parts"), "all") == 1) {
+        return mu_job_text_end(tool, failure);
+    }
+    return mu_text_make(&tool->arena, "task %lld %s", (long long)mu_field_number(failure, "part"),
+                        mu_job_text_end(tool, failure));
+}
