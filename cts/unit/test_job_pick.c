@@ -356,6 +356,48 @@ START_TEST(wide_jobs_share_one_reservation)
 }
 END_TEST
 
+START_TEST(a_reservation_avoids_a_long_task)
+{
+    uint64_t small;
+
+    world_add_node(4);
+    world_add_node(4);
+    (void)submit_on("node1", 1);
+    (void)world_pick();
+    world.scene.wall_ms += 60000;
+    (void)submit_on("node2", 3);
+    (void)world_pick();
+    (void)submit_need("ann", 1, "cpu", 4);
+    small = submit_plain("ann", 100);
+    ck_assert_uint_eq(world_pick(), 3);
+    ck_assert_str_eq(world_why(small), "the free capacity of node2 is reserved for job 3 (older)");
+}
+END_TEST
+
+/* With tasks of an hour, a node is not idle for the first hour, and the job starts by the third. */
+START_TEST(no_node_stays_idle_behind_a_long_task)
+{
+    uint64_t small;
+    uint64_t wide;
+
+    world_add_node(2);
+    (void)submit_plain("ann", 1);
+    (void)world_pick();
+    wide = submit_need("ann", 1, "cpu", 2);
+    small = submit_plain("ann", 100);
+    for (int minute = 0; world_find(wide)->running == 0; minute++) {
+        ck_assert_int_le(minute, 180);
+        ck_assert(minute != 20 || world_find(small)->running == 0);
+        ck_assert(minute != 25 || world_find(small)->running == 1);
+        if (world.scene.wall_ms - world.jobs.runs[0].granted_ms >= 3600000) {
+            world_end(world.jobs.runs[0].number, MU_JOB_EXITED, 0);
+        }
+        (void)world_pick();
+        world.scene.wall_ms += 60000;
+    }
+}
+END_TEST
+
 START_TEST(a_job_that_cannot_fit_reserves_nothing)
 {
     world_add_node(4);
@@ -479,6 +521,8 @@ main(void)
     tcase_add_test(tcase, tasks_without_needs_leave_rows_for_others);
     tcase_add_test(tcase, a_low_priority_gets_one_slot_in_the_end);
     tcase_add_test(tcase, wide_jobs_share_one_reservation);
+    tcase_add_test(tcase, a_reservation_avoids_a_long_task);
+    tcase_add_test(tcase, no_node_stays_idle_behind_a_long_task);
     tcase_add_test(tcase, a_job_that_cannot_fit_reserves_nothing);
     tcase_add_test(tcase, expired_jobs_delay_no_grant);
     tcase_add_test(tcase, reasons_name_the_obstacle);

@@ -111,14 +111,6 @@ can_fit(const struct mu_job *job)
     return false;
 }
 
-/* Such a job fits on node1 only, and has to wait for the endless task. No bound holds for it, nor
- * for the jobs that its reservation keeps off node1, so it is not submitted. */
-static bool
-is_behind_endless(const struct mu_job *job)
-{
-    return endless && !can_fit(job);
-}
-
 static void
 streams_feed(void)
 {
@@ -129,16 +121,12 @@ streams_feed(void)
             open += world.jobs.jobs[k].ended_ms == 0 &&
                     strcmp(world.jobs.jobs[k].name, streams[i].job.name) == 0;
         }
-        for (; open < streams[i].backlog && !is_behind_endless(&streams[i].job); open++) {
+        for (; open < streams[i].backlog; open++) {
             (void)world_submit(streams[i].job);
         }
     }
     if (draw(0, 30) == 0) {
-        struct mu_job job = job_draw("single");
-
-        if (!is_behind_endless(&job)) {
-            (void)world_submit(job);
-        }
+        (void)world_submit(job_draw("single"));
     }
 }
 
@@ -252,6 +240,7 @@ START_TEST(waiting_is_bounded)
     endless = draw(0, 3) ? 0 : world_submit(job);
     oldest = 0;
     (void)world_pick();
+    world.scene.wall_ms += AGING_MS; /* From then on, nothing is reserved behind that task. */
     for (int i = 0; i < STREAMS; i++) {
         streams[i] = (struct stream){.job = job_draw(names[i]), .backlog = (uint32_t)draw(0, 6)};
     }

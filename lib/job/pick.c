@@ -43,7 +43,7 @@ is_covered(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
         return false;
     }
     for (uint32_t i = 0; i < one->needs_count; i++) {
-        if (one->needs[i].amount != other->needs[i].amount ||
+        if (one->needs[i].amount > other->needs[i].amount ||
             strcmp(one->needs[i].name, other->needs[i].name) != 0) {
             return false;
         }
@@ -52,7 +52,7 @@ is_covered(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
            strcmp(one->resource, other->resource) == 0;
 }
 
-/* Jobs with equal needs share one reservation, and ten thousand cost little more than one. */
+/* Jobs with equal or larger needs share the reservation, so ten thousand cost little. */
 static bool
 is_refused_already(const struct mu_pick *pick, const struct mu_pick_turn *turn)
 {
@@ -122,9 +122,8 @@ task_defer(struct mu_pick *pick, struct mu_pick_turn *turn)
     }
 }
 
-/* Grants one task, or ends the turn with a verdict. Returns false if that changed nothing
- * for the other jobs. */
-static bool
+/* Grants one task, or ends the turn with a verdict. */
+static void
 turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
 {
     struct mu_pick_host *host;
@@ -135,7 +134,7 @@ turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
         turn->verdict = MU_PICK_NO_NODE;
     }
     if (turn->verdict != MU_PICK_OPEN) {
-        return false;
+        return;
     }
     host = mu_pick_choose(pick, turn);
     if (host) {
@@ -143,7 +142,6 @@ turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
     } else {
         task_defer(pick, turn);
     }
-    return true;
 }
 
 static void
@@ -156,27 +154,23 @@ flow_advance(struct mu_pick_flow *flow)
 
 /* Serves 'count' flows of one priority until none has a turn left. */
 static void
-level_serve(struct mu_pick *pick, struct mu_pick_flow *const *flows, size_t count)
+level_serve(struct mu_pick *pick, struct mu_pick_flow **flows, size_t count)
 {
-    struct mu_pick_flow *flow;
-
-    for (size_t i = 0; i < count; i++) {
-        flow_advance(flows[i]);
+    for (size_t i = count; i > 0; i--) {
+        flow_advance(flows[i - 1]);
+        mu_pick_flows_sift(pick, flows, count, i - 1);
     }
-    while (!is_full(pick) && (flow = mu_pick_flow_next(pick, flows, count)) != NULL) {
-        bool is_changed;
-
-        do {
-            is_changed = turn_take(pick, flow->head);
-            flow_advance(flow);
-        } while (!is_changed && flow->head);
+    while (!is_full(pick) && flows[0]->head) {
+        turn_take(pick, flows[0]->head);
+        flow_advance(flows[0]);
+        mu_pick_flows_sift(pick, flows, count, 0);
     }
 }
 
 static void
 levels_serve(struct mu_pick *pick, size_t from, size_t to)
 {
-    struct mu_pick_flow *const *flows = pick->flows.items;
+    struct mu_pick_flow **flows = pick->flows.items;
 
     while (from < to) {
         size_t end = from + 1;
@@ -198,7 +192,7 @@ aged_serve(struct mu_pick *pick)
 
         turn->is_aged = turn->is_aged && turn->flow->served == 0;
         if (turn->is_aged) {
-            (void)turn_take(pick, turn);
+            turn_take(pick, turn);
         }
     }
 }

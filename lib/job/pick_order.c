@@ -245,7 +245,7 @@ job_read(struct reading *reading, const struct mu_job *job)
     }
 }
 
-/* mu_pick_flow_next() orders the flows that compare equal here. */
+/* is_before() orders the flows that compare equal here. */
 static int
 flow_cmp(const void *a, const void *b)
 {
@@ -288,24 +288,31 @@ standing(const struct mu_pick *pick, const struct mu_pick_user *user)
 static bool
 is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct mu_pick_flow *b)
 {
-    uint64_t a_run = a->served ? a->served : a->head->last_run;
-    uint64_t b_run = b->served ? b->served : b->head->last_run;
+    uint64_t a_run;
+    uint64_t b_run;
 
+    if (!a->head || !b->head) {
+        return a->head != NULL;
+    }
+    a_run = a->served ? a->served : a->head->last_run;
+    b_run = b->served ? b->served : b->head->last_run;
     if (standing(pick, a->user) != standing(pick, b->user)) {
         return standing(pick, a->user) < standing(pick, b->user);
     }
     return a_run != b_run ? a_run < b_run : a->head->job->id < b->head->job->id;
 }
 
-struct mu_pick_flow *
-mu_pick_flow_next(const struct mu_pick *pick, struct mu_pick_flow *const *flows, size_t count)
+void
+mu_pick_flows_sift(const struct mu_pick *pick, struct mu_pick_flow **flows, size_t count, size_t at)
 {
-    struct mu_pick_flow *next = NULL;
+    for (size_t child = 2 * at + 1; child < count; at = child, child = 2 * at + 1) {
+        struct mu_pick_flow *parent = flows[at];
 
-    for (size_t i = 0; i < count; i++) {
-        if (flows[i]->head && (!next || is_before(pick, flows[i], next))) {
-            next = flows[i];
+        child += child + 1 < count && is_before(pick, flows[child + 1], flows[child]);
+        if (!is_before(pick, flows[child], parent)) {
+            return;
         }
+        flows[at] = flows[child];
+        flows[child] = parent;
     }
-    return next;
 }

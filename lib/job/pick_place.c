@@ -204,16 +204,16 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
     return best.host;
 }
 
-/* How much of 'pool' the tasks hold that started after 'since_ms'. */
+/* How much of 'pool' the tasks hold that started before 'time_ms'. */
 static int64_t
-held_since(const struct mu_pick_host *host, const struct mu_pick_pool *pool, int64_t since_ms)
+held_before(const struct mu_pick_host *host, const struct mu_pick_pool *pool, int64_t time_ms)
 {
     int64_t held = 0;
 
-    for (size_t i = host->tasks.count;
-         i > 0 && host->tasks.items[i - 1].run->granted_ms > since_ms; i--) {
+    for (size_t i = 0; i < host->tasks.count && host->tasks.items[i].run->granted_ms < time_ms;
+         i++) {
         struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-        uint32_t count = mu_pick_demands(host, host->tasks.items[i - 1].job, demands);
+        uint32_t count = mu_pick_demands(host, host->tasks.items[i].job, demands);
 
         for (uint32_t k = 0; k < count; k++) {
             held += demands[k].pool == pool ? demands[k].amount : 0;
@@ -227,14 +227,18 @@ held_since(const struct mu_pick_host *host, const struct mu_pick_pool *pool, int
  * The node that lacks the least is best. It lacks ever less while it is reserved, so the choice
  * is stable. But the last task there might run for days, so a node is worse than all others if
  * a task must finish that has run for half as long as the job has waited. After twice the
- * duration of the usual tasks, only the nodes with unusual ones are rated like that. */
+ * duration of the usual tasks, only the nodes with unusual ones are rated like that.
+ *
+ * If that task is older still by job-aging-time, the node is not kept idle at all. Tasks that
+ * start meanwhile delay the job by at most twice their duration, for the same reason. */
 static int64_t
 reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
                  const struct mu_pick_turn *turn)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count = mu_pick_demands(host, turn->job, demands);
-    int64_t young_ms = YOUNG_MS + (pick->scene->wall_ms - turn->since_ms) / 2;
+    int64_t aging_ms = pick->scene->aging_ms;
+    int64_t halfway_ms = turn->since_ms + (pick->scene->wall_ms - turn->since_ms) / 2;
     int64_t cost = 0;
     bool is_first = false;
     bool is_stuck = false;
@@ -248,11 +252,16 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
     for (uint32_t i = 0; is_first && i < count; i++) {
         const struct mu_pick_pool *pool = demands[i].pool;
         int64_t lack = demands[i].amount - available_to(turn, host, pool);
+        int64_t rest = pool->usable - demands[i].amount;
 
-        if (lack > 0) {
-            cost += lack * SHARE_ALL / demands[i].amount;
-            is_stuck |= held_since(host, pool, pick->scene->wall_ms - young_ms) < lack;
+        if (lack <= 0) {
+            continue;
         }
+        if (aging_ms > 0 && held_before(host, pool, halfway_ms - aging_ms) > rest) {
+            return -1;
+        }
+        cost += lack * SHARE_ALL / demands[i].amount;
+        is_stuck |= held_before(host, pool, halfway_ms - YOUNG_MS) > rest;
     }
     return !is_first ? -1 : is_stuck ? INT64_MAX / 2 + cost : cost;
 }

@@ -124,9 +124,10 @@ struct mu_job_entry *mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type ty
 
 /* Fills 'turns' and 'flows', and ends the jobs that can no longer start. */
 void mu_pick_turns_make(struct mu_pick *pick);
-/* Of 'count' flows of one priority, returns the one that is next; null if all are done. */
-struct mu_pick_flow *mu_pick_flow_next(const struct mu_pick *pick,
-                                       struct mu_pick_flow *const *flows, size_t count);
+/* Sifts the flow 'at' down a binary heap of flows of one priority. The flow whose turn is next
+ * is on top; flows without a turn come last. */
+void mu_pick_flows_sift(const struct mu_pick *pick, struct mu_pick_flow **flows, size_t count,
+                        size_t at);
 
 /* pick_host.c: the accounts of the nodes. */
 
