@@ -303,6 +303,33 @@ START_TEST(a_user_has_a_limit)
 }
 END_TEST
 
+START_TEST(a_reservation_counts_for_the_limits)
+{
+    struct mu_job job = world_job("ann", 1);
+    uint64_t other = submit_plain("bob", 1);
+    uint64_t wide;
+
+    world_add_node(2);
+    (void)world_pick();
+    world_add_node(1);
+    world.scene.user_limit = _i == 0;
+    world.queue.at_once = _i == 1;
+    job.queue = "night";
+    world_add_need(&job, "cpu", 2);
+    wide = world_submit(job);
+    job.needs_count = 0;
+    ck_assert_str_eq(world_why(world_submit(job)),
+                     _i == 0 ? "user \"ann\" has reached job-user-limit (1 running tasks, counting "
+                               "reservations)"
+                             : "queue night has reached its limit of running tasks, counting "
+                               "reservations");
+    ck_assert_uint_eq(world_pick(), 0);
+    world_finish(other, 1);
+    ck_assert_uint_eq(world_pick(), 1);
+    ck_assert_uint_eq(world.entries[0].id, wide);
+}
+END_TEST
+
 START_TEST(tasks_without_needs_leave_rows_for_others)
 {
     world_add_node(1);
@@ -518,6 +545,7 @@ main(void)
     tcase_add_test(tcase, users_get_equal_shares);
     tcase_add_test(tcase, one_job_passes_the_backlog_of_another_user);
     tcase_add_test(tcase, a_user_has_a_limit);
+    tcase_add_loop_test(tcase, a_reservation_counts_for_the_limits, 0, 2);
     tcase_add_test(tcase, tasks_without_needs_leave_rows_for_others);
     tcase_add_test(tcase, a_low_priority_gets_one_slot_in_the_end);
     tcase_add_test(tcase, wide_jobs_share_one_reservation);

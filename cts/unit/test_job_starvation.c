@@ -41,7 +41,7 @@ static int64_t oldest_since_ms;
 static int32_t
 draw(int32_t low, int32_t high)
 {
-    return low + (int32_t)mu_prng_below(&prng, (uint64_t)(high - low + 1));
+    return low + (int32_t)mu_prng_below(&prng, (uint64_t)high - (uint64_t)low + 1);
 }
 
 static void

@@ -200,7 +200,7 @@ services_count(const struct making *making, const struct mu_state_node *node,
     struct names names = {0};
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < history->count; i++) {
+    for (uint32_t i = 0; state->config && i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
         uint32_t primitive;
 
