@@ -457,6 +457,11 @@ START_TEST(expired_jobs_delay_no_grant)
     }
     id = submit_plain("bob", 1);
     world.scene.wall_ms++;
+    world.scene.table_lag_ms = 1;
+    ck_assert_uint_eq(world_pick(), 1);
+    world_finish(id, 1);
+    id = submit_plain("bob", 1);
+    world.scene.table_lag_ms = 0;
     ck_assert_uint_le(world_pick(), world.pick_max);
     ck_assert_uint_eq(world_find(id)->running, 1);
     while (world_pick() > 0) {

@@ -62,6 +62,7 @@ struct mu_job_scene {
     int64_t aging_ms;     /* job-aging-time; 0: waiting does not help a job. */
     const char *obstacle; /* Why no task starts anywhere, or null. */
     int64_t wall_ms;
+    int64_t table_lag_ms; /* By how much the time of new entries is behind 'wall_ms'. */
     struct mu_job_memo *memo; /* May be null. */
 };
 

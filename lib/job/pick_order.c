@@ -14,9 +14,10 @@
 enum {
     /* The number of finished runs that count as recent. */
     ENDS_READ = 512,
-    /* The tasks of a job are short if one took less than SHORT_MS, and none has been running
-     * for LONG_MS. */
-    SHORT_MS = 1000,
+    /* The table's clock advances once a second, so only a shorter task can start and finish at
+     * the same time. The tasks of a job are short if one in SHORT_SHARE did, and if none has
+     * been running for LONG_MS. */
+    SHORT_SHARE = 8,
     LONG_MS = 10000,
 };
 
@@ -26,7 +27,7 @@ struct activity {
     int64_t last_start_ms;
     int64_t running_since_ms; /* Of the newest running task. */
     int64_t last_end_ms;
-    bool has_short_end;
+    uint32_t ends, short_ends;
     bool has_long_run;
 };
 
@@ -89,8 +90,9 @@ activities_read(struct reading *reading)
         struct activity *activity = activity_note(reading, end->job, end->number, end->granted_ms);
 
         activity->last_end_ms = end->ended_ms;
-        activity->has_short_end |=
-            end->how == MU_JOB_EXITED && end->rc == 0 && end->ended_ms - end->granted_ms < SHORT_MS;
+        activity->ends++;
+        activity->short_ends +=
+            end->how == MU_JOB_EXITED && end->rc == 0 && end->ended_ms == end->granted_ms;
     }
 }
 
@@ -172,7 +174,9 @@ job_review(struct mu_pick *pick, const struct mu_job *job)
         return 0;
     }
     if (job->begin_by_ms != 0 && job->begin_by_ms <= scene->wall_ms && mu_job_has_unstarted(job)) {
-        job_end(pick, job, MU_JOB_ENTRY_EXPIRE);
+        if (job->begin_by_ms <= scene->wall_ms - scene->table_lag_ms) {
+            job_end(pick, job, MU_JOB_ENTRY_EXPIRE); /* Earlier, the table would ignore it. */
+        }
         return 0;
     }
     if (job->is_held || job->after_count > 0 || job->not_before_ms > scene->wall_ms ||
@@ -208,7 +212,8 @@ turn_add(struct reading *reading, const struct mu_job *job, const struct activit
         .ready = ready,
         .is_aged = flow->user && scene->aging_ms > 0 && flow->running_since_ms < ready_ms &&
                    scene->wall_ms - later(ready_ms, flow->last_end_ms) >= scene->aging_ms,
-        .is_short = flow->user && activity->has_short_end && !activity->has_long_run};
+        .is_short = flow->user && activity->short_ends * SHORT_SHARE > activity->ends &&
+                    !activity->has_long_run};
     *(flow->tail ? &flow->tail->next : &flow->head) = turn;
     flow->tail = turn;
 }

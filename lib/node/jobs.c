@@ -513,7 +513,9 @@ pick_due(const struct mu_core *core)
 
     if (stamp.decided != core->jobs.pick_seen.decided) {
         pause_ms = pick_pause_ms(core);
-    } else if (!stamp_is_equal(&stamp, &core->jobs.pick_seen)) {
+    } else if (!stamp_is_equal(&stamp, &core->jobs.pick_seen) ||
+               (core->state.jobs.totals.open > 0 &&
+                core->state.wall_ms != core->jobs.pick_wall_ms)) {
         pause_ms = PICK_MS;
     }
     return mu_instant_after(core->jobs.pick_sent, pause_ms);
@@ -535,6 +537,7 @@ pick_consider(struct mu_core *core)
     }
     core->jobs.pick_sent = core->now;
     core->jobs.pick_seen = stamp_make(core);
+    core->jobs.pick_wall_ms = core->state.wall_ms;
     core->jobs.pick_ends = ends_count(&core->state.jobs);
     loads = mu_core_loads(core, &core->scratch, core->now);
     scene = mu_job_scene_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);

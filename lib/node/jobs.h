@@ -56,6 +56,7 @@ struct mu_core_jobs {
     MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
+    int64_t pick_wall_ms;      /* The time of the state at the last pick. */
     uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
     struct mu_instant pick_sent;
     struct mu_core_drain drains[MU_NODES_COUNT_MAX];

@@ -378,6 +378,7 @@ mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, in
     if (state->config) {
         mu_config_options_at(state->config, wall_ms, &options, NULL);
     }
+    scene.table_lag_ms = wall_ms - state->wall_ms;
     scene.user_limit = (uint32_t)options.job_user_limit;
     scene.aging_ms = options.job_aging_ms;
     scene.memo = mu_arena_new(arena, struct mu_job_memo, 1);
