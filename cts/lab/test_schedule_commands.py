@@ -45,8 +45,7 @@ class Commands(LabTest):
         self.assertEqual(done.returncode, 3, done.stderr)
         job = done.stdout.strip()
         self.assertIn("two words /usr /bin/bash\n", self.good("job", "output", job))
-        shown = json.loads(self.good("api", json.dumps({"request": "jobs", "id": int(job)})))
-        shown = shown.get("result", shown)["jobs"][0]
+        shown = json.loads(self.good("api", "jobs", f"id={job}"))["jobs"][0]
         self.assertEqual([shown[key] for key in ("user", "priority", "retry_delay_ms")],
                          ["nobody", 7, 1000])
         row = self.row("report")
@@ -74,8 +73,7 @@ class Commands(LabTest):
 
     def test_a_changed_calendar_applies_from_now_on(self):
         def series():
-            answer = json.loads(self.good("api", '{"request": "jobs", "schedule": "moved"}'))
-            return (answer.get("result", answer)["series"] or [{}])[0]
+            return (json.loads(self.good("api", "jobs", "schedule=moved"))["series"] or [{}])[0]
 
         self.lab.wait(lambda: series().get("calendar"), "the announcement")
         # The first second after the start has passed when the change is made.
@@ -85,7 +83,7 @@ class Commands(LabTest):
         self.lab.wait(lambda: series()["calendar"] == f"@{due}", "the new announcement")
         self.assertEqual([self.row("moved")[key] for key in ("state", "job", "last")],
                          ["finished", None, None])
-        self.good("configure", "set", "moved.random_delay", "1")
+        self.good("resource", "param", "moved", "set", "random_delay", "1")
         self.good("configure", "set", "moved.when", "*:*:*")
         self.lab.wait(lambda: self.row("moved")["last_success"], "a due run")
         self.good("resource", "stop", "moved")
@@ -93,8 +91,7 @@ class Commands(LabTest):
     def test_the_daemon_refuses_an_invalid_value(self):
         xml = self.good("configure", "show", "xml")
         xml = xml[xml.index("<configuration"):xml.index("</configuration>")] + "</configuration>"
-        done = self.tool("api", json.dumps({
-            "request": "config", "xml": xml.replace('value="/usr"', 'value="usr"')}))
+        done = self.tool("api", "config", "xml=" + xml.replace('value="/usr"', 'value="usr"'))
         self.assertIn("expected an absolute path", done.stdout + done.stderr)
         self.assertEqual(self.good("resource", "param", "report", "show", "directory"), "/usr\n")
 

@@ -553,7 +553,9 @@ change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_
 {
     json_t *request = request_make(edit, text, is_whole);
 
-    if (is_restore(edit)) {
+    /* Only if it is needed: release 0.2 refuses the field. */
+    if (is_restore(edit) &&
+        mu_validate_find_schedule_fault(edit->tool, mu_cib_edit_before(edit), edit->doc)) {
         (void)json_object_set_new(request, "restore", json_true());
     }
     mu_client_sign(edit->tool, request);

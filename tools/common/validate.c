@@ -169,8 +169,9 @@ has_schedule(const struct mu_doc *doc)
     return false;
 }
 
-int
-mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
+const char *
+mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
+                                const struct mu_doc *after)
 {
     struct mu_errbuf err = {.text = ""};
     const struct mu_schedule_reader reader = {
@@ -182,7 +183,7 @@ mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct 
     if (!has_schedule(after) ||
         mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
         mu_schedule_config_check_change(&reader, config, NULL, false) == 0) {
-        return MU_TOOL_OK;
+        return NULL;
     }
     if (mu_doc_parse(before, &doc, NULL) < 0 ||
         mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
@@ -190,6 +191,14 @@ mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct 
     }
     mu_doc_free(doc);
     return mu_schedule_config_check_change(&reader, config, former, false) < 0
-               ? mu_tool_fail(tool, "%s; nothing was changed", err.text)
-               : MU_TOOL_OK;
+               ? mu_arena_strdup(&tool->arena, err.text)
+               : NULL;
+}
+
+int
+mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
+{
+    const char *fault = mu_validate_find_schedule_fault(tool, before, after);
+
+    return fault ? mu_tool_fail(tool, "%s; nothing was changed", fault) : MU_TOOL_OK;
 }

@@ -57,4 +57,8 @@ void mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
 MU_NODISCARD int mu_validate_schedules(struct mu_tool *tool, struct mu_span before,
                                        const struct mu_doc *after);
 
+/* The same without a message: returns the reason for the refusal, or null. */
+const char *mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
+                                            const struct mu_doc *after);
+
 #endif /* MU_TOOLS_COMMON_VALIDATE_H */
