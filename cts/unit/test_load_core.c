@@ -145,6 +145,7 @@ START_TEST(a_report_changes_no_state_and_wakes_nobody)
 
     changes_count = 0;
     measure(900);
+    pass(1000);
     ck_assert_int_eq(mu_core_loads(core, &arena, now).items[0].cpu_used_milli, 900);
     ck_assert_uint_eq(mu_core_get_state(core)->position, position);
     pass(30000);

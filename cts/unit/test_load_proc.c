@@ -51,7 +51,8 @@ setup(void)
     mu_arena_init(&arena, 1 << 26);
     mu_load_census_init(&census, stage.folder);
     ck_assert_int_eq(mu_doc_parse(xml, &doc, &err), 0);
-    ck_assert_msg(mu_config_read(&arena, doc, MU_CONFIG_STRICT, &config, &err) == 0, "%s", err.text);
+    ck_assert_msg(mu_config_read(&arena, doc, MU_CONFIG_STRICT, &config, &err) == 0, "%s",
+                  err.text);
     mu_doc_free(doc);
     for (size_t i = 0; i < TARGETS_COUNT; i++) {
         targets[i] = mu_load_target_make(config, ids[i], &arena);

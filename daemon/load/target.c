@@ -27,8 +27,9 @@ static const struct {
     {"mysql mariadb galera", "mysqld_safe mariadbd-safe mysqld mariadbd", "datadir"},
     {"redis", "redis-server", NULL},
     {"podman", "conmon", "name"},
-    {"VirtualDomain", "qemu-system-x86 qemu-system-aar qemu-system-ppc qemu-system-s39 qemu-kvm kvm",
-     "config"},
+    /* The kernel keeps 15 characters of a name. */
+    {"VirtualDomain",
+     "qemu-system-x86 qemu-system-aar qemu-system-ppc qemu-system-s39 qemu-kvm kvm", "config"},
 };
 
 /* Ignores rules about nodes, which rarely choose such a parameter. */

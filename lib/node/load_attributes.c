@@ -47,6 +47,7 @@ static const char *
 level_update(struct mu_core *core, enum mu_load_level_kind kind, const char *published)
 {
     struct mu_load_level *level = &core->load_attributes.levels[kind];
+    const struct mu_load *load = &core->loads.own.load;
     int64_t value;
 
     if (!core->load_attributes.is_mentioned[kind]) {
@@ -58,8 +59,7 @@ level_update(struct mu_core *core, enum mu_load_level_kind kind, const char *pub
         mu_text_parse_int64(published, &value) == 0 && value >= 0 && value <= 100) {
         *level = (struct mu_load_level){.is_set = true, .value = (int32_t)value};
     }
-    mu_load_level_take(level, mu_load_level_figure(&core->loads.own.load, kind), core->now,
-                       delay_ms(core));
+    mu_load_level_take(level, mu_load_level_figure(load, kind), core->now, delay_ms(core));
     return level->is_set ? mu_text_make(&core->scratch, "%d", (int)level->value) : NULL;
 }
 

@@ -98,23 +98,30 @@ own_send(struct mu_core *core)
 
     (void)mu_outbox_send(core, MU_MSG_LOAD, MU_LANE_BULK, mu_load_encode(&load, &core->scratch));
     loads->sent_members = members_sum(&core->state);
+    loads->is_unsent = false;
 }
 
 void
 mu_loads_measured(struct mu_core *core, const struct mu_load *load)
 {
     slot_fill(core, &core->loads.own, core->node_id, mu_load_encode(load, &core->scratch));
-    core->loads.sent_members = 0;
+    core->loads.is_unsent = true;
 }
 
 void
 mu_loads_consider(struct mu_core *core)
 {
-    /* A node that has just joined has missed the last report. */
-    if (!may_send(core)) {
-        core->loads.sent_members = 0;
-    } else if (core->loads.sent_members != members_sum(&core->state) &&
-               core->now.ms - core->loads.own.arrived.ms < MU_LOAD_STALE_MS) {
+    struct mu_core_loads *loads = &core->loads;
+
+    if (!may_send(core) || core->now.ms - loads->own.arrived.ms >= MU_LOAD_STALE_MS) {
+        loads->sent_members = 0;
+        return;
+    }
+    /* A node that has just joined has missed the last report. Otherwise a report waits for the
+     * next TICK: every message makes an idle token circle for some time, which costs all nodes
+     * more than the measuring does. */
+    if (loads->sent_members != members_sum(&core->state) ||
+        (loads->is_unsent && core->lease.renewed.ms == core->now.ms)) {
         own_send(core);
     }
 }

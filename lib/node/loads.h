@@ -27,6 +27,7 @@ struct mu_core_loads {
     uint64_t serial; /* Grows with every report that arrives. */
 
     struct mu_core_load own; /* The newest measurement of this node. */
+    bool is_unsent;
     uint64_t sent_members; /* Checksum of the members that were sent it; or 0. */
 };
 
