@@ -287,6 +287,21 @@ START_TEST(many_processes_are_read_less_often_unless_the_hold_time_is_short)
 }
 END_TEST
 
+START_TEST(a_restless_load_is_reported_less_often_after_a_burst)
+{
+    struct mu_instant paid_until = {0};
+    unsigned count = 0;
+
+    for (struct mu_instant now = {0}; now.ms < 9 * MINUTE_MS; now.ms += MU_LOAD_SAMPLE_MS) {
+        bool is_admitted = mu_load_pace_admit(&paid_until, now, 10 * MINUTE_MS, 3);
+
+        ck_assert(is_admitted || now.ms >= 10000);
+        count += is_admitted;
+    }
+    ck_assert(count >= 60 && count <= 65);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -309,6 +324,7 @@ main(void)
     tcase_add_test(tcase, a_stored_history_is_read_only_if_it_is_intact);
     tcase_add_test(tcase, a_level_follows_only_a_clear_and_lasting_change);
     tcase_add_test(tcase, many_processes_are_read_less_often_unless_the_hold_time_is_short);
+    tcase_add_test(tcase, a_restless_load_is_reported_less_often_after_a_burst);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -141,13 +141,13 @@ END_TEST
 
 START_TEST(a_report_changes_no_state_and_wakes_nobody)
 {
-    uint64_t position = mu_core_get_state(core)->position;
+    uint64_t version = mu_core_get_state(core)->version;
 
     changes_count = 0;
     measure(900);
     pass(1000);
     ck_assert_int_eq(mu_core_loads(core, &arena, now).items[0].cpu_used_milli, 900);
-    ck_assert_uint_eq(mu_core_get_state(core)->position, position);
+    ck_assert_uint_eq(mu_core_get_state(core)->version, version);
     pass(30000);
     ck_assert_uint_eq(changes_count, 0);
     ck_assert_ptr_null(published());

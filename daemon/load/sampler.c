@@ -32,11 +32,23 @@ struct mu_load_sampler {
     struct mu_arena sent_arena;
     struct mu_load sent;
     struct mu_instant heartbeat_due;
+    struct mu_instant paid_until; /* See mu_load_pace_admit(). */
     struct mu_load_usage *usage;
     struct resources resources;
     struct mu_load_jobs jobs;
     struct mu_load_host host;
 };
+
+static bool
+is_report_due(struct mu_load_sampler *sampler, const struct mu_load *load, struct mu_instant now)
+{
+    const struct mu_core *core = sampler->config.core;
+
+    return mu_instant_is_due(sampler->heartbeat_due, now) ||
+           (mu_load_is_news(&sampler->sent, load) &&
+            mu_load_pace_admit(&sampler->paid_until, now, mu_core_get_load_policy(core).hold_ms,
+                               mu_core_get_state(core)->members_count));
+}
 
 static void
 report(struct mu_load_sampler *sampler, struct mu_instant now)
@@ -48,8 +60,7 @@ report(struct mu_load_sampler *sampler, struct mu_instant now)
     load.resources_count = sampler->resources.count;
     load.jobs = sampler->jobs.items;
     load.jobs_count = sampler->jobs.count;
-    if (!mu_instant_is_due(sampler->heartbeat_due, now) &&
-        !mu_load_is_news(&sampler->sent, &load)) {
+    if (!is_report_due(sampler, &load, now)) {
         return;
     }
     mu_arena_reset(&sampler->sent_arena);

@@ -8,6 +8,9 @@ enum {
     /* Reading takes about 15 us per process and 50 us per job. */
     PROCESS_MS = 30,
     JOB_MS = 250,
+    BURST_COUNT = 4,
+    /* On average, the whole cluster sends one report in this time. */
+    REPORT_MS = 3000,
 };
 
 static int64_t
@@ -37,4 +40,18 @@ int64_t
 mu_load_pace_smooth_ms(const struct mu_load_pace *pace)
 {
     return smaller(CALM_MS, pace->hold_ms / 10);
+}
+
+bool
+mu_load_pace_admit(struct mu_instant *paid_until, struct mu_instant now, int64_t hold_ms,
+                   uint32_t members_count)
+{
+    int64_t price_ms = smaller((int64_t)members_count * REPORT_MS, hold_ms / 20);
+    int64_t debt_ms = paid_until->ms > now.ms ? paid_until->ms - now.ms : 0;
+
+    if (debt_ms > price_ms * BURST_COUNT && price_ms > MU_LOAD_SAMPLE_MS) {
+        return false;
+    }
+    *paid_until = mu_instant_after(now, smaller(debt_ms, price_ms * BURST_COUNT) + price_ms);
+    return true;
 }
