@@ -435,8 +435,7 @@ class Systemd(unittest.TestCase):
         run, wait = self.machine.run, self.machine.wait
         run("touch /run/job.go")
         self.assertEqual(run(f"muster job wait {job} >/dev/null 2>&1; echo $?"), "7")
-        self.assertEqual(run("grep -c name=systemd: /run/job.cgroup || grep -c ^0: /run/job.cgroup"
-                             ).split()[-1], "1", "it has started once")
+        self.assertEqual(run("sort /run/job.cgroup | uniq -d"), "", "it has started once")
         wait("! systemctl list-units --all 'muster-job-*' | grep scope", "the scope is gone")
 
     def test_shutdown_of_the_machine_stops_services_first(self):
@@ -470,15 +469,16 @@ class Systemd(unittest.TestCase):
                     "op monitor interval=600s")
         machine.wait("muster wait --timeout 1 && "
                      "systemctl is-active test-good", "it runs")
-        job = machine.run("muster job submit -- sh -c 'touch /run/job.began; exec sleep 100000'")
+        # The node waits for this job, which leaves no line if systemd kills it first.
+        machine.run("muster job submit -- sh -c 'touch /run/job.began; "
+                    "until grep -q unit /var/log/order; do sleep 0.1; done; "
+                    "echo job >>/var/log/order'")
         machine.wait("test -e /run/job.began", "the job runs")
-        self.assertIn("musterd.service",
-                      machine.run(f"systemctl show -p Before 'muster-job-{job}-*.scope'"))
         machine.run("systemctl poweroff --no-block")
         self.assertIsNotNone(machine.process.wait(timeout=300))
         with open(machine.path("var/log/order"), encoding="ascii") as file:
             self.assertEqual(file.read().split(),
-                             ["unit", "musterd", "corosync", "network"])
+                             ["unit", "job", "musterd", "corosync", "network"])
 
 
 class UnitWithSlowStop(unittest.TestCase):
