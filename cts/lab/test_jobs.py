@@ -108,6 +108,27 @@ class BadInput(JobTest):
                      "true")
         self.refused("4096", "job", "submit", "--", "echo", "x" * 5000)
 
+    def test_mistyped_options_are_refused(self):
+        for text, *words in (
+                ("memory=4G", "--need", "memory=2X"), ("memory=4G", "--need", "memory=4294967296"),
+                ("positive integer", "--need", "cpu=0.5"), ("use --need memory=", "--need", "mem=5"),
+                ('queue "nigth" not found', "--queue", "nigth"),
+                ("takes one value", "--node", "node1", "--node", "node2"),
+                ("one other range", "--array", "1,3"), ("one other range", "--array", "5-1"),
+                ("-1000 to 1000", "--priority", "5000"), ("--retries", "--retry-delay", "5"),
+                ("never start", "--at", "2h", "--begin-by", "1h"),
+                ("expected a time", "--at", "2099-02-30T00:00:00Z"),
+                ("has not expanded", "--directory=~/x"), ("unknown placeholder", "--output", "%j%u"),
+                ("NUL bytes", "--script", "/dev/zero"), ("is empty", "--script", "/dev/null")):
+            self.refused(text, "job", "submit", *words, "--", "true")
+        self.refused("single tasks can only", "job", "hold", "1.1")
+        for text, *words in (('did you mean "node1"', "--node", "nod1"),
+                             ('resource "wbe" not found', "--with", "wbe"),
+                             ('capacity "gpu"', "--need", "gpu=1")):
+            done = self.tool("job", "submit", "--dry-run", *words, "--", "true")
+            self.assertEqual(done.returncode, 0)
+            self.assertIn(text, done.stderr)
+
     def test_a_calendar_that_never_comes_is_refused_by_the_agent(self):
         self.good("configure", "load", "update", "-", text=(
             'primitive never ocf:muster:schedule params when="0 2 30 2 *" command=true\n'))
@@ -197,6 +218,31 @@ class Options(JobTest):
         self.assertEqual(places(preview("retry", number)[0]), places(told))
         self.refused("has already finished", "job", "hold", number, "--dry-run")
         self.refused("job (999999 )?not found", "job", "cancel", "999999", "--dry-run")
+
+    def test_a_script_runs_for_each_index_with_its_own_output(self):
+        number = self.lab.shell(
+            "node1", f"cd {self.folder} && printf '\\357\\273\\277#!/bin/sh\\n%s\\n'"
+            " 'echo $MUSTER_JOB_PART $PWD $(printf $1 | od -An -tx1)' | muster job submit --wait"
+            " --script - -n x --array 0-10:10 --need memory=0.25G --directory ."
+            " --output %x.%a.out -- \"$(printf '\\351')\"").strip()
+        for index in 0, 10:
+            self.assertEqual(kernel.read_text(f"{self.folder}/x.{index}.out").split(),
+                             [str(index), self.folder, "e9"])
+        self.assertEqual(self.jobs("show", number)["needs"], {"memory": 256})
+
+    def test_tasks_are_cancelled_and_retried_and_others_depend_on_that(self):
+        array = self.submit("--hold", "--array", "0-4", "--", "true")
+        cleanup = self.submit("--after-failure", array, "--", "true")
+        needless = self.submit("--after-failure", cleanup, "--after-any", array, "--", "true")
+        self.good("job", "cancel", f"{array}.0,3-4")
+        self.refused("has the tasks 0-4", "job", "cancel", f"{array}.5")
+        self.good("job", "release", array)
+        self.good("job", "wait", cleanup)
+        self.assertEqual(self.tool("job", "wait", needless).returncode, 125)
+        self.good("job", "retry", f"{array}.3")
+        self.assertEqual(self.tool("job", "wait", array).returncode, 125)
+        parts = self.jobs("show", array)["parts"]
+        self.assertEqual((parts["ok"], parts["cancelled"]), (3, 2))
 
     def test_an_environment_is_handed_on_and_shown_to_nobody(self):
         number = self.lab.shell(

@@ -107,21 +107,36 @@ class RollingUpgrade(test_database.DatabaseTest):
         self.lab.wait(lambda: name in self.lines("runs"), f"job {name} runs")
         return number
 
-    def upgrade(self, node):
+    def restart(self, node):
         """The lab has no systemd. Its init restarts a daemon that was killed, which leaves
         the services running as "systemctl restart" does."""
         old = self.lab.cluster(node)["version"]
-        for path in PROGRAMS:
-            self.lab.run(node, "mv", f"{path}.new", path)
         self.lab.run(node, "pkill", "-KILL", "-x", "musterd")
         self.lab.wait(lambda: self.lab.cluster(node).get("version", old) != old,
-                      f"{node} runs the new version")
-        self.lab.wait_online(when=f"after the upgrade of {node}")
+                      f"{node} runs the other version")
+        self.lab.wait_online(when=f"after the restart of {node}")
         self.settle(node)
+
+    def upgrade(self, node):
+        for path in PROGRAMS:
+            self.lab.run(node, "mv", f"{path}.new", path)
+        self.restart(node)
         seen = len(self.lines("calls"))
         self.lab.wait(lambda: any(call.startswith(f"{node} db monitor ") and call[-2:] != " 0"
                                   for call in self.lines("calls")[seen:]),
                       f"{node} monitors its database again")
+
+    def check_downgrade(self):
+        """The old release joins a cluster whose jobs have options that it cannot read."""
+        indexed = self.good("job", "submit", "--hold", "--array", "0-1", "--", "true").strip()
+        plain = self.good("job", "submit", "--hold", "--begin-by", "1d", "--", "true").strip()
+        for node in self.lab.nodes:
+            for path in PROGRAMS:
+                self.lab.shell(node, f"rm {path} && cp {self.folder}/{os.path.basename(path)} {path}")
+            self.restart(node)
+            self.assertEqual(self.tool("job", "wait", indexed, node=node).returncode, 125)
+        self.good("job", "release", plain)
+        self.good("job", "wait", plain)
 
     def test_no_service_is_touched_and_each_job_runs_once(self):
         client = self.begin_client()
@@ -146,6 +161,7 @@ class RollingUpgrade(test_database.DatabaseTest):
             self.good("job", "wait", number)
             self.assertEqual(self.good("job", "output", number), f"{name}\n")
         self.assertCountEqual(self.lines("runs"), jobs)
+        self.check_downgrade()
         self.end_client(client)
         self.assert_nothing_lost(primary)
         writes = [number for number in self.acknowledged() if number >= first_write]

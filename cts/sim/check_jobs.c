@@ -7,7 +7,10 @@
  * J3  A part has one outcome; it never changes, and in the end it has one.
  * J4  A part that may be begun once is; a due time leads to one job at most.
  * J5  Services are planned as if there were no jobs.
- * J6  A run that is bound to a resource is asked to stop before that resource is. */
+ * J6  A run that is bound to a resource is asked to stop before that resource is.
+ * J7  A job starts only after the outcome that it depends on.
+ * J8  A task that has failed starts again only after its retry delay.
+ * J9  A task gets no new run after its cancellation was acknowledged, unless it is retried. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -34,9 +37,125 @@ has_fencing(const struct mu_sim *sim)
            sim->configs.versions[0].wishes.has_fencing;
 }
 
+/* The acknowledged submission of job 'id'. Null also if several ask for one due time. */
+static const struct mu_sim_job *
+submission_find(const struct mu_sim *sim, uint64_t id)
+{
+    for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
+        if (sim->jobs.asked[i].id == id && !*sim->jobs.asked[i].series) {
+            return &sim->jobs.asked[i];
+        }
+    }
+    return NULL;
+}
+
+/* Answered or not: it might have been applied. */
+static bool
+is_asked(const struct mu_sim *sim, enum mu_job_word word, uint64_t id)
+{
+    for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
+        const struct mu_sim_job *asked = &sim->jobs.asked[i];
+
+        if (asked->is_word && asked->word == word && asked->about == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Counts the parts of job 'id' that have exited with 0; those that were reported, if wanted. */
+static uint32_t
+successes_count(const struct mu_sim *sim, uint64_t id, bool is_reported)
+{
+    uint64_t parts = 0;
+
+    for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
+        const struct mu_sim_job_run *run = &sim->jobs.runs[i];
+
+        if (run->job == id && run->has_ended && run->how == MU_JOB_EXITED && run->rc == 0 &&
+            (run->is_taken || !is_reported)) {
+            parts |= UINT64_C(1) << run->part % 64;
+        }
+    }
+    return (uint32_t)__builtin_popcountll(parts);
+}
+
+static void
+dependency_check(struct mu_sim *sim, const struct mu_sim_job *job)
+{
+    const struct mu_sim_job *before = job->after ? submission_find(sim, job->after) : NULL;
+    bool is_met = true;
+
+    if (!before || is_asked(sim, MU_JOB_RETRY, job->id) ||
+        is_asked(sim, MU_JOB_RETRY, before->id) || !has_fencing(sim)) {
+        return;
+    }
+    if (job->after_kind == MU_JOB_AFTER_SUCCESS) {
+        is_met = successes_count(sim, before->id, false) == before->parts;
+    } else if (job->after_kind == MU_JOB_AFTER_FAILURE && !before->is_once) {
+        is_met = successes_count(sim, before->id, true) < before->parts ||
+                 is_asked(sim, MU_JOB_CANCEL, before->id);
+    }
+    for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
+        const struct mu_sim_job_run *run = &sim->jobs.runs[i];
+
+        is_met &= run->job != before->id || run->how == MU_JOB_REFUSED || !is_alive(sim, run);
+    }
+    if (!is_met) {
+        mu_sim_fail(sim, "J7: job %" PRIu64 " starts without outcome %s of job %" PRIu64, job->id,
+                    mu_job_after_name(job->after_kind), before->id);
+    }
+}
+
+/* The pause counts from the cluster's time of the failure. A downgrade holds the job instead. */
+static void
+delay_check(struct mu_sim *sim, const struct mu_sim_job *job, const struct mu_sim_job_run *run)
+{
+    const struct mu_jobs *jobs = &mu_core_get_state(sim->nodes[run->node].core)->jobs;
+
+    if (job->retry_delay_ms == 0 || sim->jobs.has_clock_jumped ||
+        is_asked(sim, MU_JOB_RETRY, job->id) || is_asked(sim, MU_JOB_RELEASE, job->id)) {
+        return;
+    }
+    for (uint32_t i = 0; i < jobs->ends_count; i++) {
+        const struct mu_job_end *end = &jobs->ends[i];
+
+        if (end->job == run->job && end->part == run->part && end->how == MU_JOB_EXITED &&
+            end->ended_ms + job->retry_delay_ms > mu_sim_node_wall_ms(sim, run->node)) {
+            mu_sim_fail(sim, "J8: task %" PRIu64 ".%" PRIu32 " starts within its retry delay",
+                        run->job, run->index);
+        }
+    }
+}
+
+static void
+cancellation_check(struct mu_sim *sim, const struct mu_sim_job_run *run)
+{
+    for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
+        const struct mu_sim_job *asked = &sim->jobs.asked[i];
+        const struct mu_job_span *tasks = &asked->tasks;
+
+        if (asked->is_word && asked->word == MU_JOB_CANCEL && asked->about == run->job &&
+            asked->is_answered && asked->error == 0 && run->number >= asked->first_run &&
+            (tasks->step == 0 || (run->index >= tasks->first && run->index <= tasks->last &&
+                                  (run->index - tasks->first) % tasks->step == 0)) &&
+            !is_asked(sim, MU_JOB_RETRY, run->job)) {
+            mu_sim_fail(sim, "J9: task %" PRIu64 ".%" PRIu32 " starts after its cancellation",
+                        run->job, run->index);
+        }
+    }
+}
+
 void
 mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
 {
+    const struct mu_sim_job *job = submission_find(sim, run->job);
+
+    if (job) {
+        dependency_check(sim, job);
+        delay_check(sim, job, run);
+    }
+    cancellation_check(sim, run);
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *other = &sim->jobs.runs[i];
 
@@ -155,6 +274,17 @@ is_node_on_standby(struct mu_sim *sim, const struct mu_state *state)
     return version != 0 && sim->configs.versions[version - 1].wishes.standby != 0;
 }
 
+/* The job that it depends on is checked by itself. One that has failed can be retried. */
+static bool
+is_rightly_dependent(const struct mu_jobs *jobs, const struct mu_job *job)
+{
+    const struct mu_job *before =
+        job->after_count > 0 ? mu_job_table_find(jobs, job->after[0]) : NULL;
+
+    return before && (before->ended_ms == 0 ||
+                      (job->after_kinds[0] == MU_JOB_AFTER_SUCCESS && before->failed.count > 0));
+}
+
 const char *
 mu_check_jobs_end(struct mu_sim *sim, uint32_t node)
 {
@@ -173,6 +303,7 @@ mu_check_jobs_end(struct mu_sim *sim, uint32_t node)
     }
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         if (jobs->jobs[i].ended_ms == 0 && !jobs->jobs[i].is_held &&
+            !is_rightly_dependent(jobs, &jobs->jobs[i]) &&
             !(jobs->jobs[i].refused_count > 0 && is_node_on_standby(sim, state))) {
             return "a job to end";
         }

@@ -319,6 +319,7 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
         begin_disk_trouble(sim, fault);
         break;
     case MU_SIM_FAULT_CLOCK:
+        sim->jobs.has_clock_jumped = true;
         sim->nodes[node].wall_skew_ms +=
             (int64_t)(fault->random % 7200000) - 3600000;
         break;

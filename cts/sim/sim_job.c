@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "replica/state.h"
 
 enum { KILL_US = 10000000 };
 
@@ -46,6 +47,22 @@ node_draw(struct mu_sim *sim)
     return 0;
 }
 
+/* While a node of an older level is a member, these are refused. */
+static void
+options_draw(struct mu_sim *sim, struct mu_job *job)
+{
+    job->has_options = true;
+    if (mu_sim_world_chance(&sim->jobs.prng, 400)) {
+        job->first_index = (uint32_t)draw(sim, 0, 2);
+        job->index_step = (uint32_t)draw(sim, 1, 2);
+    }
+    if (sim->jobs.asked_count > 0 && mu_sim_world_chance(&sim->jobs.prng, 500)) {
+        job->after[job->after_count++] = (uint64_t)draw(sim, 1, sim->jobs.asked_count);
+        job->after_kinds[0] = (enum mu_job_after)draw(sim, 0, MU_JOB_AFTER_ANY);
+    }
+    job->retry_delay_ms = job->retries > 0 ? draw(sim, 0, 3) * 1000 : 0;
+}
+
 static struct mu_job_entry
 submission_make(struct mu_sim *sim)
 {
@@ -64,6 +81,9 @@ submission_make(struct mu_sim *sim)
     job.retries = job.is_once ? 0 : (uint32_t)draw(sim, 0, 2);
     job.priority = (int32_t)draw(sim, -1, 1);
     job.at_once = (uint32_t)draw(sim, 0, 3);
+    if (mu_sim_world_chance(prng, 500)) {
+        options_draw(sim, &job);
+    }
     return (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job};
 }
 
@@ -72,13 +92,20 @@ word_make(struct mu_sim *sim)
 {
     static const enum mu_job_word words[] = {MU_JOB_CANCEL, MU_JOB_HOLD, MU_JOB_RELEASE,
                                              MU_JOB_RETRY};
-    enum mu_job_word word = words[draw(sim, 0, 3)];
+    struct mu_job_entry entry = {
+        .type = MU_JOB_ENTRY_WORD, .user = "alice", .word = words[draw(sim, 0, 3)]};
 
-    return (struct mu_job_entry){.type = MU_JOB_ENTRY_WORD,
-                                 .user = "alice",
-                                 .word = word,
-                                 .id = (uint64_t)draw(sim, 1,
-                                                      sim->jobs.asked_count + 2)};
+    entry.id = (uint64_t)draw(sim, 1, sim->jobs.asked_count + 2);
+    if ((entry.word == MU_JOB_CANCEL || entry.word == MU_JOB_RETRY) &&
+        mu_sim_world_chance(&sim->jobs.prng, 500)) {
+        entry.has_options = true;
+        entry.spans_count = 1;
+        entry.spans = mu_arena_new(&sim->world.arena, struct mu_job_span, 1);
+        entry.spans->first = (uint32_t)draw(sim, 0, 3);
+        entry.spans->last = entry.spans->first + (uint32_t)draw(sim, 0, 2);
+        entry.spans->step = (uint32_t)draw(sim, 1, 2);
+    }
+    return entry;
 }
 
 const struct mu_sim_job *
@@ -95,8 +122,14 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
                                .due_ms = entry->job.due_ms,
                                .is_once = entry->job.is_once,
                                .parts = entry->job.parts,
+                               .after = entry->job.after[0],
+                               .after_kind = entry->job.after_kinds[0],
+                               .retry_delay_ms = entry->job.retry_delay_ms,
                                .node = node,
                                .generation = sim->nodes[node].generation};
+    if (entry->spans_count > 0) {
+        job->tasks = entry->spans[0];
+    }
     if (!job->is_word) {
         (void)mu_text_format(job->name, sizeof(job->name), "%s", entry->job.name);
         (void)mu_text_format(job->series, sizeof(job->series), "%s", entry->job.series);
@@ -151,6 +184,7 @@ mu_sim_job_reply(struct mu_sim *sim, uint32_t node, const struct mu_effect_reply
     }
     job->is_answered = true;
     job->error = effect->error;
+    job->first_run = mu_core_get_state(sim->nodes[node].core)->jobs.next_run;
     if (effect->error == 0 && !job->is_word) {
         job->id = effect->job;
         mu_check_jobs_acked(sim, node, job);
@@ -241,6 +275,7 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
     *run = (struct mu_sim_job_run){.number = effect->number,
                                    .job = effect->run->job,
                                    .part = effect->run->part,
+                                   .index = mu_job_task_index(effect->job, effect->run->part),
                                    .is_once = effect->job->is_once,
                                    .node = node,
                                    .boot = sim->nodes[node].boots_count};

@@ -33,6 +33,11 @@ struct mu_sim_job { /* A submission, or a word about one. */
     int64_t due_ms;
     bool is_once;
     uint32_t parts;
+    uint64_t after;  /* The job that the submission depends on; 0: none. */
+    enum mu_job_after after_kind;
+    int64_t retry_delay_ms;
+    struct mu_job_span tasks; /* Of a word; a step of 0: the whole job. */
+    uint64_t first_run;       /* Of a word: no earlier run was granted after its answer. */
     uint32_t node;   /* Whose daemon was asked. */
     uint64_t generation;
     bool is_answered;
@@ -44,6 +49,7 @@ struct mu_sim_job_run {
     uint64_t number;
     uint64_t job;
     uint32_t part;
+    uint32_t index; /* Of that part, as the user counts. */
     bool is_once;
     uint32_t node;
     uint64_t boot; /* Of that node. */
@@ -58,6 +64,7 @@ struct mu_sim_job_run {
 struct mu_sim_jobs {
     struct mu_prng prng;
     bool is_on;
+    bool has_clock_jumped;
     struct mu_sim_job asked[MU_SIM_JOBS_MAX];
     uint32_t asked_count;
     struct mu_sim_job_run runs[MU_SIM_RUNS_MAX];
