@@ -285,6 +285,23 @@ START_TEST(finished_scripts_do_not_fill_the_table)
 }
 END_TEST
 
+START_TEST(old_job_can_be_retried_after_it_has_failed)
+{
+    int64_t old = submit("");
+    int64_t number = start(old);
+
+    for (unsigned i = 0; i < MU_JOBS_ENDED_MAX + MU_JOBS_ENDED_MAX / 8; i++) {
+        ck_assert_int_eq(control("cancel", submit(""), NULL), 0);
+    }
+    state.wall_ms++;
+    (void)apply((struct mu_job_entry){
+        .type = MU_JOB_ENTRY_END, .number = (uint64_t)number, .rc = 1, .has_options = true});
+    ck_assert_uint_eq(state.jobs.totals.ended, MU_JOBS_ENDED_MAX);
+    ck_assert_int_eq(control("retry", old, NULL), 0);
+    transfer();
+}
+END_TEST
+
 START_TEST(series_knows_its_next_and_last_run)
 {
     int64_t id = submit("'series':'s','due_ms':10,'next_due_ms':20,'calendar':'a'");
@@ -420,7 +437,7 @@ random_step(struct mu_prng *prng)
     } else if (action < 9 && id > 0) {
         (void)start(id);
     } else if (state.jobs.runs_count > 0) {
-        finish((int64_t)state.jobs.runs[0].number, (enum mu_job_how)(first % 5), (int32_t)first / 5);
+        finish((int64_t)state.jobs.runs[0].number, (enum mu_job_how)(first % 5), first >= 5);
     }
 }
 
@@ -462,6 +479,7 @@ main(void)
     tcase_add_test(tcase, only_a_failure_is_followed_by_the_pause);
     tcase_add_test(tcase, users_leave_a_reserve);
     tcase_add_test(tcase, finished_scripts_do_not_fill_the_table);
+    tcase_add_test(tcase, old_job_can_be_retried_after_it_has_failed);
     tcase_add_test(tcase, series_knows_its_next_and_last_run);
     tcase_add_test(tcase, bytes_arrive_unchanged);
     tcase_add_loop_test(tcase, mistakes_are_refused, 0, sizeof(mistakes) / sizeof(mistakes[0]));

@@ -179,7 +179,7 @@ mu_job_settle(const struct mu_job_work *work, struct mu_job *job)
         mu_job_finishes_add(work->finishes, work->scratch, job, NULL);
         dependents_update(work, job, &finishing);
     }
-    mu_job_totals_trim(work->jobs);
+    mu_job_totals_trim(work->jobs, work->scratch);
 }
 
 uint32_t *
@@ -407,6 +407,7 @@ run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_how how)
     memmove(&jobs->runs[at], &jobs->runs[at + 1],
             (jobs->runs_count - at) * sizeof(*jobs->runs));
     job->running--;
+    job->has_options |= entry->has_options;
     if (how == MU_JOB_REFUSED) {
         refusal_note(work, job, run.node_id);
     }

@@ -319,7 +319,7 @@ struct mu_job_entry {
     const char *text;
     int64_t due_ms;
 
-    bool has_options;     /* SUBMIT, where it follows that of 'job', and WORD only. */
+    bool has_options;     /* SUBMIT: as that of 'job'. END: the job gets the flag. */
     bool is_limited;      /* Option. The limits for users other than root apply. */
     int64_t next_due_ms;  /* Option. SUBMIT: for the series. */
     const char *calendar; /* Option. SUBMIT: for the series; may be null. */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/panic.h"
@@ -154,13 +155,39 @@ mu_job_table_count(struct mu_jobs *jobs, struct mu_arena *arena)
     }
 }
 
+static int
+time_cmp(const void *a, const void *b)
+{
+    int64_t one = *(const int64_t *)a;
+    int64_t other = *(const int64_t *)b;
+
+    return (one > other) - (one < other);
+}
+
+/* When the newest job finished that is not among the last MU_JOBS_ENDED_MAX; there is one. */
+static int64_t
+cutoff_ms(const struct mu_jobs *jobs, struct mu_arena *scratch)
+{
+    int64_t *times = mu_arena_new(scratch, int64_t, jobs->totals.ended);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
+        if (jobs->jobs[i].ended_ms != 0) {
+            times[count++] = jobs->jobs[i].ended_ms;
+        }
+    }
+    qsort(times, count, sizeof(*times), time_cmp);
+    return times[count - MU_JOBS_ENDED_MAX - 1];
+}
+
 /* Many are dropped at a time, because each time all other rows move. */
 void
-mu_job_totals_trim(struct mu_jobs *jobs)
+mu_job_totals_trim(struct mu_jobs *jobs, struct mu_arena *scratch)
 {
     struct mu_job_totals *totals = &jobs->totals;
     bool has_too_many = totals->ended > MU_JOBS_ENDED_MAX + MU_JOBS_ENDED_MAX / 8;
     bool is_too_large = totals->ended_scripts_size > MU_JOB_ENDED_SCRIPTS_SIZE_MAX;
+    int64_t old_ms = has_too_many ? cutoff_ms(jobs, scratch) : 0;
     uint32_t kept = 0;
 
     if (!has_too_many && !is_too_large) {
@@ -168,8 +195,9 @@ mu_job_totals_trim(struct mu_jobs *jobs)
     }
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
+        bool is_old = job->ended_ms != 0 && (!job->has_options || job->ended_ms <= old_ms);
 
-        if ((has_too_many && job->ended_ms != 0 && totals->ended > MU_JOBS_ENDED_MAX) ||
+        if ((has_too_many && is_old && totals->ended > MU_JOBS_ENDED_MAX) ||
             (is_too_large && ended_script_size(job) > 0 &&
              totals->ended_scripts_size > MU_JOB_ENDED_SCRIPTS_SIZE_MAX / 2)) {
             mu_job_totals_remove(totals, job);

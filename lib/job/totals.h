@@ -30,8 +30,9 @@ void mu_job_totals_remove(struct mu_job_totals *totals, const struct mu_job *job
 void mu_job_totals_add(struct mu_job_totals *totals, struct mu_arena *arena,
                        const struct mu_job *job);
 
-/* Drops the oldest finished jobs if there are too many. */
-void mu_job_totals_trim(struct mu_jobs *jobs);
+/* Drops the oldest finished jobs if there are too many. Release 0.2 goes by their IDs, which
+ * can hit a job that has only just finished; a job with options goes by the time of its end. */
+void mu_job_totals_trim(struct mu_jobs *jobs, struct mu_arena *scratch);
 
 /* The highest request number of the jobs that a daemon has submitted; 0: none. */
 uint64_t mu_job_totals_newest_request(const struct mu_job_totals *totals, uint64_t incarnation);

@@ -76,7 +76,7 @@ step_visit(struct mu_archive *archive, struct mu_core_step *step)
     mu_archive_u64(archive, &step->place.epoch);
     mu_archive_u64(archive, &step->place.index);
     mu_archive_span(archive, &step->batch);
-    if (mu_archive_more(archive, step->missed.count > 0 || step->has_options)) {
+    if (mu_archive_more(archive, step->missed.count > 0)) {
         uint32_t ignored;
 
         MU_ARCHIVE_ROWS(archive, step->missed.items, step->missed.count, ignored,
@@ -736,7 +736,6 @@ step_persist(struct mu_core *core, struct mu_core_step step)
         config_persist(core, MU_PERSIST_STEP, step.place.epoch, step.place.index);
 
     effect->may_append = mu_state_level(&core->state) >= MU_FEATURE_JOB_JOURNAL;
-    step.has_options = mu_apply_jobs_has_options(step.batch, &core->scratch);
     effect->bytes = mu_body_encode(&core->scratch, step_visit, &step);
     /* Decoding copies the batches to the arena of the record. */
     core->storage.step = (struct mu_core_step){.place = step.place};

@@ -27,7 +27,6 @@ struct mu_core_step {
     struct mu_core_place place;
     struct mu_span batch;
     struct mu_backlog_batches missed; /* Committed batches that come before it. */
-    bool has_options; /* Written so that release 0.2 rejects it: it would skip the batch. */
 };
 
 /* A configuration with the jobs beside it, on disk or on its way there, and the steps

@@ -124,8 +124,6 @@ void mu_apply_jobs_reject(struct mu_apply *apply,
 /* Applies a batch to a table that nobody looks at yet. */
 /* Removes what needs MU_FEATURE_JOB_OPTIONS from the table and from the pending entries. */
 void mu_apply_jobs_downgrade(struct mu_apply *apply);
-/* Whether a batch has an entry that needs MU_FEATURE_JOB_OPTIONS. */
-bool mu_apply_jobs_has_options(struct mu_span bytes, struct mu_arena *scratch);
 void mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
                           struct mu_arena *scratch, struct mu_span bytes);
 

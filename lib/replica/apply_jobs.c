@@ -155,6 +155,17 @@ level_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
     }
 }
 
+/* Without options, such a job would leave the table soon after it finishes, and could not be
+ * retried; see job/totals.h. */
+static bool
+is_of_old_job(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const struct mu_job_run *run = mu_job_table_find_run(&state->jobs, entry->number);
+
+    return run && run->job + MU_JOBS_ENDED_MAX / 2 < state->jobs.next_job &&
+           mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
+}
+
 void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
@@ -173,6 +184,7 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
         entry.wall_ms = state->wall_ms;
         if (entry.type == MU_JOB_ENTRY_END) {
             entry.node_id = apply->sender_id; /* Each speaks for itself. */
+            entry.has_options = is_of_old_job(state, &entry);
         }
         if (entry.request != 0 &&
             mu_state_find_request(state, entry.incarnation, entry.request)) {
@@ -343,14 +355,6 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
         (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch,
                             &batch.body.entries[i]);
     }
-}
-
-bool
-mu_apply_jobs_has_options(struct mu_span bytes, struct mu_arena *scratch)
-{
-    struct batch batch = {0};
-
-    return mu_body_decode(scratch, bytes, batch_visit, &batch) && has_options(&batch.body);
 }
 
 static struct mu_span
