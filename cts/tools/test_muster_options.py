@@ -30,7 +30,7 @@ ARGUMENTS = {
 # Sample values by placeholder; "2" for the others.
 VALUES = {"ZONE": "Asia/Kolkata",
           "TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
-          "NAME[=VALUE]": "A=b", "USER": "root"}
+          "NAME[=VALUE]": "A=b", "FILE": os.path.abspath(__file__), "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
 LAB_ONLY = ("balance --apply",
             "schedule run", "schedule import",  # The latter: test_muster_schedule.py.
@@ -128,6 +128,8 @@ class Options(OnFile):
                            if any(f"\n{function}(" in text for function in functions))
             if "mu_setup_self_fencing_read(" in text:
                 text += source("tools/setup/self_fencing.c")
+            if "mu_job_options_read(" in text:
+                text += source("tools/muster/job_options.c")
             if option["name"] != "--format":
                 self.assertIn(option["name"], re.findall(READ, text), command)
         self.assertEqual(set(re.findall(READ, "".join(texts))),

@@ -147,8 +147,8 @@ submission_check(const struct mu_state *state, const struct mu_job *job, struct 
 static bool
 is_better_with_options(const struct mu_job *job)
 {
-    bool is_like_default =
-        job->needs_count == 1 && job->needs[0].amount == 1 && strcmp(job->needs[0].name, "cpu") == 0;
+    bool is_like_default = job->needs_count == 1 && job->needs[0].amount == 1 &&
+                           strcmp(job->needs[0].name, "cpu") == 0;
 
     return *job->series || job->begin_by_ms != 0 || is_like_default;
 }

@@ -9,7 +9,7 @@
 #include "api/job_request.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "job/calendar.h"
+#include "job/due.h"
 #include "job/job.h"
 #include "job/need.h"
 #include "job/task_list.h"
@@ -114,35 +114,33 @@ utc_read(const char *text, int64_t *ret_wall_ms)
 }
 
 /* Reads "2h" from now, "2026-11-21T21:00:00Z", or when clocks here show "22:00",
- * "Mon 02:00" or "2026-11-21 22:00" next. 0 or -EBADMSG. */
+ * "Mon 02:00" or "2026-11-21 22:00" next; a time zone can follow. 0 or -EBADMSG. */
 static int
 moment_read(const char *text, int64_t *ret_wall_ms)
 {
     int64_t now_ms = mu_tool_now_ms();
-    struct mu_calendar calendar;
+    struct mu_due due;
     struct mu_errbuf err;
-    struct mu_zone zone;
     size_t length = strlen(text);
-    char local[64];
+    char local[128];
     int64_t next_s;
 
     if (mu_text_parse_user_duration(text[0] == '+' ? text + 1 : text, ret_wall_ms) == 0) {
         return __builtin_add_overflow(*ret_wall_ms, now_ms, ret_wall_ms) ? -EBADMSG : 0;
     }
-    if (length > 0 && text[length - 1] == 'Z') {
+    if (length > 1 && text[length - 1] == 'Z' && isdigit((unsigned char)text[length - 2])) {
         return utc_read(text, ret_wall_ms);
     }
     if (!mu_text_format(local, sizeof(local), "%s", text)) {
         return -EBADMSG;
     }
-    if (length > 10 && local[10] == 'T') {
+    if (length > 10 && local[10] == 'T' && isdigit((unsigned char)local[9])) {
         local[10] = ' '; /* As ISO 8601 has it. */
     }
-    if (mu_calendar_read(local, &calendar, &err) < 0) {
+    if (mu_due_read(local, "", &mu_zone_database, &due, &err) < 0) {
         return -EBADMSG;
     }
-    mu_zone_here(now_ms, &zone);
-    next_s = mu_calendar_next_s(&calendar, &zone, now_ms / 1000);
+    next_s = mu_due_next_s(&due, now_ms / 1000);
     *ret_wall_ms = next_s == MU_CALENDAR_NEVER ? now_ms : next_s * 1000;
     return 0;
 }
@@ -351,6 +349,10 @@ take_environment(struct form *form)
                                        "not set; use --env %s=VALUE",
                                        name, name);
             break;
+        }
+        if (strncmp(name, "MUSTER_JOB", strlen("MUSTER_JOB")) == 0) {
+            mu_tool_warn(form->tool, "--env %s: names that start with MUSTER_JOB are reserved, "
+                         "and the job's own variables take precedence; use another name", name);
         }
         put_named(form, environment, name, mu_job_request_bytes(text, &form->tool->arena));
     }
