@@ -111,14 +111,16 @@ class BadInput(JobTest):
     def test_mistyped_options_are_refused(self):
         for text, *words in (
                 ("memory=4G", "--need", "memory=2X"), ("memory=4G", "--need", "memory=4294967296"),
-                ("positive integer", "--need", "cpu=0.5"), ("use --need memory=", "--need", "mem=5"),
+                ("positive integer", "--need", "cpu=0.5"),
+                ("use --need memory=", "--need", "mem=5"),
                 ('queue "nigth" not found', "--queue", "nigth"),
                 ("takes one value", "--node", "node1", "--node", "node2"),
                 ("one other range", "--array", "1,3"), ("one other range", "--array", "5-1"),
                 ("-1000 to 1000", "--priority", "5000"), ("--retries", "--retry-delay", "5"),
                 ("never start", "--at", "2h", "--begin-by", "1h"),
                 ("expected a time", "--at", "2099-02-30T00:00:00Z"),
-                ("has not expanded", "--directory=~/x"), ("unknown placeholder", "--output", "%j%u"),
+                ("has not expanded", "--directory=~/x"),
+                ("unknown placeholder", "--output", "%j%u"),
                 ("NUL bytes", "--script", "/dev/zero"), ("is empty", "--script", "/dev/null")):
             self.refused(text, "job", "submit", *words, "--", "true")
         self.refused("single tasks can only", "job", "hold", "1.1")

@@ -6,8 +6,10 @@ The old release is built from the git history, unless MUSTER_OLD_TREE names a
 directory into which it was installed with "make install DESTDIR=...".
 """
 
+import contextlib
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -111,7 +113,9 @@ class RollingUpgrade(test_database.DatabaseTest):
         """The lab has no systemd. Its init restarts a daemon that was killed, which leaves
         the services running as "systemctl restart" does."""
         old = self.lab.cluster(node)["version"]
-        self.lab.run(node, "pkill", "-KILL", "-x", "musterd")
+        for pid in self.lab.processes(node, r"^\S*musterd\b"):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
         self.lab.wait(lambda: self.lab.cluster(node).get("version", old) != old,
                       f"{node} runs the other version")
         self.lab.wait_online(when=f"after the restart of {node}")
@@ -132,7 +136,8 @@ class RollingUpgrade(test_database.DatabaseTest):
         plain = self.good("job", "submit", "--hold", "--begin-by", "1d", "--", "true").strip()
         for node in self.lab.nodes:
             for path in PROGRAMS:
-                self.lab.shell(node, f"rm {path} && cp {self.folder}/{os.path.basename(path)} {path}")
+                self.lab.shell(node, f"rm {path} &&"
+                               f" cp {self.folder}/{os.path.basename(path)} {path}")
             self.restart(node)
             self.assertEqual(self.tool("job", "wait", indexed, node=node).returncode, 125)
         self.good("job", "release", plain)
