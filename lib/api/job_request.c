@@ -230,7 +230,7 @@ form_paths(struct form *form, struct mu_job_spec *spec)
     spec->is_output_pattern = form_flag(form, "output_pattern") &&
                               mu_job_output_placeholders(spec->output, &unknown) > 0;
     if (spec->folder[0] && spec->folder[0] != '/') {
-        form_refuse(form, "invalid value for job field \"folder\": expected an absolute path");
+        form_refuse(form, "invalid working directory of the job: expected an absolute path");
     }
     if (spec->output[0] && spec->output[strlen(spec->output) - 1] == '/') {
         form_refuse(form, "the output of a job must be a file, not a directory; append a name "

@@ -395,36 +395,36 @@ take_duration(struct form *form, const char *option, const char *name, int64_t m
 int
 mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_paths)
 {
-    struct form form = {.tool = tool, .job = job};
+    struct form *form = &(struct form){.tool = tool, .job = job};
     const char *folder;
 
-    take_text(&form, "--name", "name", false);
-    take_text(&form, "--queue", "queue", false);
-    take_text(&form, "--node", "node", true);
-    take_text(&form, "--with", "resource", true);
-    take_number(&form, "--priority", "priority", -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX);
-    take_number(&form, "--retries", "retries", 0, MU_JOB_RETRIES_MAX);
-    take_duration(&form, "--retry-delay", "retry_delay_ms", 0);
-    take_duration(&form, "--limit", "limit_ms", 1);
-    take_moment(&form, "--at", "not_before_ms");
-    take_moment(&form, "--begin-by", "begin_by_ms");
-    take_flag(&form, "--once", "once");
-    take_flag(&form, "--hold", "held");
-    take_array(&form);
-    take_needs(&form);
-    take_after(&form, "--after", "after");
-    take_after(&form, "--after-failure", "after_failure");
-    take_after(&form, "--after-any", "after_any");
-    take_environment(&form);
-    take_user(&form);
-    ret_paths->script = take_one(&form, "--script", true);
-    ret_paths->output = take(&form, "--output");
-    ret_paths->directory = take(&form, "--directory");
-    folder = take(&form, "--folder");
+    take_text(form, "--name", "name", false);
+    take_text(form, "--queue", "queue", false);
+    take_text(form, "--node", "node", true);
+    take_text(form, "--with", "resource", true);
+    take_number(form, "--priority", "priority", -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX);
+    take_number(form, "--retries", "retries", 0, MU_JOB_RETRIES_MAX);
+    take_duration(form, "--retry-delay", "retry_delay_ms", 0);
+    take_duration(form, "--limit", "limit_ms", 1);
+    take_moment(form, "--at", "not_before_ms");
+    take_moment(form, "--begin-by", "begin_by_ms");
+    take_flag(form, "--once", "once");
+    take_flag(form, "--hold", "held");
+    take_array(form);
+    take_needs(form);
+    take_after(form, "--after", "after");
+    take_after(form, "--after-failure", "after_failure");
+    take_after(form, "--after-any", "after_any");
+    take_environment(form);
+    take_user(form);
+    ret_paths->script = take_one(form, "--script", true);
+    ret_paths->output = take(form, "--output");
+    ret_paths->directory = take(form, "--directory");
+    folder = take(form, "--folder");
     if (folder && ret_paths->directory && strcmp(folder, ret_paths->directory) != 0) {
         mu_tool_warn(tool, "--folder %s is overridden by --directory %s", folder,
                      ret_paths->directory);
     }
     ret_paths->directory = ret_paths->directory ? ret_paths->directory : folder;
-    return form.code;
+    return form->code;
 }
