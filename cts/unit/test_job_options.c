@@ -354,11 +354,12 @@ static const struct mu_pair mistakes[] = {
     {"'command':[{'hex':'6'}]", "array of strings"},
     {"'command':[{'hex':'6100'}]", "array of strings"},
     {"'folder':'.'", "absolute path"},
+    {"'directory':'.'", "absolute path"},
     {"'output':'/tmp/'", "not a directory"},
     {"'output':'%j%u','output_pattern':true", "\"%u\""},
     {"'script':'true\\r\\n'", "dos2unix"},
     {"'script':' \\n'", "is empty"},
-    {"'priority':1", "only root"},
+    {"'priority':1001", "-1000 to 1000"},
     {"'priority':-1001", "-1000 to 1000"},
     {"'uid':0", "\"user\""},
     {"'retry_delay_ms':5", "--retries"},
@@ -370,7 +371,9 @@ static const struct mu_pair mistakes[] = {
 
 START_TEST(mistakes_are_refused)
 {
+    ck_assert_int_gt(submit("'priority':2000000000"), 0);
     become("ann");
+    ck_assert_int_gt(submit("'priority':1000"), 0);
     ck_assert_int_lt(submit(mistakes[_i].name), 0);
     ck_assert_msg(strstr(refusal, mistakes[_i].value), "%s", refusal);
 }

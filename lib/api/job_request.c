@@ -225,10 +225,13 @@ form_paths(struct form *form, struct mu_job_spec *spec)
 {
     const char *unknown = NULL;
 
-    spec->folder = form_bytes(form, "folder");
+    spec->folder = form_bytes(form, form_has(form, "directory") ? "directory" : "folder");
     spec->output = form_bytes(form, "output");
     spec->is_output_pattern = form_flag(form, "output_pattern") &&
                               mu_job_output_placeholders(spec->output, &unknown) > 0;
+    if (form_has(form, "directory") && form_has(form, "folder")) {
+        form_refuse(form, "the job has the field \"directory\" also by its older name; omit one");
+    }
     if (spec->folder[0] && spec->folder[0] != '/') {
         form_refuse(form, "invalid working directory of the job: expected an absolute path");
     }
@@ -347,7 +350,8 @@ form_check_names(struct form *form)
         "parts",    "at_once",       "retries",     "limit_ms", "after",   "held",
         "once",     "not_before_ms", "begin_by_ms", "series",   "due_ms",
         "left_out", "first_index",   "index_step",  "after_failure", "after_any",
-        "retry_delay_ms", "script",  "output_pattern", "next_due_ms", "calendar", "manual"};
+        "retry_delay_ms", "script",  "output_pattern", "next_due_ms", "calendar", "manual",
+        "directory"};
     const char *name;
     json_t *value;
 
@@ -422,23 +426,19 @@ form_tasks(struct form *form, struct mu_job *job)
 static void
 form_start(struct form *form, const struct mu_api_credentials *credentials, struct mu_job *job)
 {
+    int64_t priority_max = credentials->uid == 0 ? INT32_MAX : MU_JOB_PRIORITY_MAX;
+    int64_t priority_min = credentials->uid == 0 ? INT32_MIN : -MU_JOB_PRIORITY_MAX;
+
     job->queue = form_text(form, "queue");
     job->node = form_text(form, "node");
     job->resource = form_text(form, "resource");
-    job->priority =
-        (int32_t)form_number(form, "priority", -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX);
+    job->priority = (int32_t)form_number(form, "priority", priority_min, priority_max);
     job->limit_ms = form_number(form, "limit_ms", 0, INT64_MAX);
     job->limit_ms = job->limit_ms < WALL_MS_MAX ? job->limit_ms : 0; /* It is never reached. */
     job->not_before_ms = form_number(form, "not_before_ms", 0, WALL_MS_MAX);
     job->begin_by_ms = form_number(form, "begin_by_ms", 0, WALL_MS_MAX);
     job->is_held = form_flag(form, "held");
     job->is_once = form_flag(form, "once");
-    if (job->priority > 0 && credentials->uid != 0) {
-        form_refuse(form,
-                    "permission denied: only root can give a job a priority above 0; to order "
-                    "your own jobs, give the others a priority from -1 to -%d",
-                    MU_JOB_PRIORITY_MAX);
-    }
     if (job->begin_by_ms != 0 && job->begin_by_ms <= job->not_before_ms) {
         form_refuse(form, "the job could never start: its deadline (--begin-by) is not after "
                           "its earliest start (--at); specify both with a date");

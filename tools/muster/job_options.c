@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "api/job_request.h"
 #include "base/text.h"
@@ -380,6 +381,20 @@ take_user(struct form *form)
 }
 
 static void
+take_priority(struct form *form)
+{
+    const char *user = mu_arguments_text(form->tool, "--user");
+    bool is_root = geteuid() == 0;
+
+    take_number(form, "--priority", "priority", is_root ? INT32_MIN : -MU_JOB_PRIORITY_MAX,
+                is_root ? INT32_MAX : MU_JOB_PRIORITY_MAX);
+    if (!form->code && mu_arguments_number(form->tool, "--priority", 0) > 0 &&
+        (!is_root || (user && strcmp(user, "root") != 0))) {
+        mu_tool_say(form->tool, "A priority above 0 orders only the jobs of the same user.");
+    }
+}
+
+static void
 take_duration(struct form *form, const char *option, const char *name, int64_t min_ms)
 {
     const char *value = take(form, option);
@@ -402,7 +417,7 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
     take_text(form, "--queue", "queue", false);
     take_text(form, "--node", "node", true);
     take_text(form, "--with", "resource", true);
-    take_number(form, "--priority", "priority", -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX);
+    take_priority(form);
     take_number(form, "--retries", "retries", 0, MU_JOB_RETRIES_MAX);
     take_duration(form, "--retry-delay", "retry_delay_ms", 0);
     take_duration(form, "--limit", "limit_ms", 1);

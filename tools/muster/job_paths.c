@@ -26,13 +26,12 @@ current_directory(struct mu_tool *tool)
     return getcwd(mu_arena_new(&tool->arena, char, PATH_MAX), PATH_MAX);
 }
 
-/* Makes '*path' absolute. In a pattern, a "%" of the current directory is no placeholder. */
+/* Makes '*path' absolute. */
 static int
-path_resolve(struct mu_tool *tool, const char *option, bool is_pattern, const char **path)
+directory_resolve(struct mu_tool *tool, const char **path)
 {
     const char *rest = *path;
     const char *base;
-    struct mu_text_buffer whole;
 
     if (rest[0] == '/') {
         return MU_TOOL_OK;
@@ -40,19 +39,14 @@ path_resolve(struct mu_tool *tool, const char *option, bool is_pattern, const ch
     base = current_directory(tool);
     if (!base) {
         return mu_tool_fail(tool,
-                            "cannot resolve %s \"%s\" in the current directory: %s; specify an "
-                            "absolute path",
-                            option, rest, strerror(errno));
+                            "cannot resolve --directory \"%s\" in the current directory: %s; "
+                            "specify an absolute path",
+                            rest, strerror(errno));
     }
     while (rest[0] == '.' && (rest[1] == '/' || !rest[1])) {
         rest += 1 + strspn(rest + 1, "/");
     }
-    mu_text_buffer_init(&whole, &tool->arena);
-    for (const char *at = base; *at; at++) {
-        mu_text_buffer_add(&whole, "%c%s", *at, is_pattern && *at == '%' ? "%" : "");
-    }
-    mu_text_buffer_add(&whole, "%s%s", rest[0] && base[1] ? "/" : "", rest);
-    *path = whole.data;
+    *path = mu_text_make(&tool->arena, "%s%s%s", base, rest[0] && base[1] ? "/" : "", rest);
     return MU_TOOL_OK;
 }
 
@@ -67,7 +61,7 @@ static int
 directory_put(struct mu_tool *tool, const char *path, json_t *job)
 {
     int code = path[0] == '~' ? tilde_refuse(tool, "--directory", path)
-                              : path_resolve(tool, "--directory", false, &path);
+                              : directory_resolve(tool, &path);
 
     if (!code) {
         bytes_put(tool, job, "folder", path);
@@ -82,7 +76,6 @@ output_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
     const char *path = paths->output;
     const char *unknown;
     bool is_pattern = mu_job_output_placeholders(path, &unknown) > 0;
-    int code = MU_TOOL_OK;
 
     if (path[0] == '~') {
         return tilde_refuse(tool, "--output", path);
@@ -96,15 +89,17 @@ output_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
         mu_tool_warn(tool, "\"%.2s\" in --output is not replaced; the placeholders are %%j (job "
                      "ID), %%a (task), %%x (job name) and %%N (node)", unknown);
     }
-    /* With a working directory, the node opens the file there. */
-    if (!paths->directory) {
-        code = path_resolve(tool, "--output", is_pattern, &path);
+    if (!paths->directory && path[0] != '/') {
+        mu_tool_say(tool,
+                    "The output file \"%s\" is in the home directory of the job's user; for the "
+                    "current directory, add \"--directory .\".",
+                    path);
     }
     bytes_put(tool, job, "output", path);
     if (is_pattern) {
         (void)json_object_set_new(job, "output_pattern", json_true());
     }
-    return code;
+    return MU_TOOL_OK;
 }
 
 /* Reads a little more than a script may have: the request is refused then, and endless input

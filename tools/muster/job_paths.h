@@ -4,7 +4,8 @@
 
 /* Job paths: resolves the files that a submission names, and reads its script.
  *
- * A job runs later and elsewhere, so relative paths are made absolute here. */
+ * A job runs later and elsewhere, so its working directory is made absolute here. The
+ * program and the output file are relative to that directory. */
 
 #include <jansson.h>
 
