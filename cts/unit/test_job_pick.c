@@ -290,6 +290,53 @@ START_TEST(one_job_passes_the_backlog_of_another_user)
 }
 END_TEST
 
+START_TEST(a_raised_priority_orders_only_the_own_jobs)
+{
+    uint64_t bob = submit_plain("bob", 100);
+
+    world_add_node(1);
+    for (int32_t priority = 0; priority < 5; priority++) {
+        (void)submit_priority("ann", 1, priority);
+    }
+    for (uint64_t turn = 0; turn < 8; turn++) {
+        ck_assert_uint_eq(world_pick(), 1);
+        ck_assert_uint_eq(world.entries[0].id, turn % 2 ? 6 - turn / 2 : bob);
+        world_finish(world.entries[0].id, 1);
+    }
+}
+END_TEST
+
+START_TEST(a_raised_priority_protects_only_from_the_own_jobs)
+{
+    uint64_t low = submit_plain(_i == 0 ? "ann" : "bob", 1);
+    uint64_t high;
+
+    world_add_node(2);
+    (void)world_pick();
+    high = submit_priority("ann", 1, 1000);
+    (void)world_pick();
+    world.rooms[0][0].left = 1;
+    ck_assert_uint_eq(world_pick(), 1);
+    ck_assert_uint_eq(mu_job_table_find_run(&world.jobs, world.entries[0].number)->job,
+                      _i == 0 ? low : high);
+}
+END_TEST
+
+START_TEST(many_priorities_do_not_multiply_aging)
+{
+    uint64_t id;
+
+    world_add_node(4);
+    for (int32_t priority = -1; priority > -10; priority--) {
+        (void)submit_priority("ann", 1, priority);
+    }
+    world.scene.wall_ms += world.scene.aging_ms;
+    id = submit_plain("bob", 10);
+    ck_assert_uint_eq(world_pick(), 4);
+    ck_assert_uint_eq(world_find(id)->running, 3);
+}
+END_TEST
+
 START_TEST(a_user_has_a_limit)
 {
     uint64_t id = submit_plain("root", 10);
@@ -549,6 +596,9 @@ main(void)
     tcase_add_test(tcase, schedules_do_not_wait_for_long_tasks);
     tcase_add_test(tcase, users_get_equal_shares);
     tcase_add_test(tcase, one_job_passes_the_backlog_of_another_user);
+    tcase_add_test(tcase, a_raised_priority_orders_only_the_own_jobs);
+    tcase_add_loop_test(tcase, a_raised_priority_protects_only_from_the_own_jobs, 0, 2);
+    tcase_add_test(tcase, many_priorities_do_not_multiply_aging);
     tcase_add_test(tcase, a_user_has_a_limit);
     tcase_add_loop_test(tcase, a_reservation_counts_for_the_limits, 0, 2);
     tcase_add_test(tcase, tasks_without_needs_leave_rows_for_others);

@@ -100,8 +100,8 @@ task_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host 
     mu_pick_book(pick, host, turn->job);
     turn->since_ms = pick->scene->wall_ms;
     turn->is_aged = false;
-    turn->flow->served = pick->scene->jobs->next_run + pick->entries.count;
     if (user) {
+        user->served = pick->scene->jobs->next_run + pick->entries.count;
         user->tasks++;
         user->weight += mu_pick_weight(turn->job);
     }
@@ -144,25 +144,31 @@ turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
     }
 }
 
-static void
+/* Drops the turns that are over, and returns the flow with the user's next turn. */
+static struct mu_pick_flow *
 flow_advance(struct mu_pick_flow *flow)
 {
-    while (flow->head && is_over(flow->head)) {
-        flow->head = flow->head->next;
+    while (flow->head ? is_over(flow->head) : flow->lower != NULL) {
+        if (flow->head) {
+            flow->head = flow->head->next;
+        } else {
+            flow = flow->lower;
+        }
     }
+    return flow;
 }
 
-/* Serves 'count' flows of one priority until none has a turn left. */
+/* Serves 'count' flows of one level until none has a turn left. */
 static void
 level_serve(struct mu_pick *pick, struct mu_pick_flow **flows, size_t count)
 {
     for (size_t i = count; i > 0; i--) {
-        flow_advance(flows[i - 1]);
+        flows[i - 1] = flow_advance(flows[i - 1]);
         mu_pick_flows_sift(pick, flows, count, i - 1);
     }
     while (!is_full(pick) && flows[0]->head) {
         turn_take(pick, flows[0]->head);
-        flow_advance(flows[0]);
+        flows[0] = flow_advance(flows[0]);
         mu_pick_flows_sift(pick, flows, count, 0);
     }
 }
@@ -175,7 +181,7 @@ levels_serve(struct mu_pick *pick, size_t from, size_t to)
     while (from < to) {
         size_t end = from + 1;
 
-        while (end < to && flows[end]->priority == flows[from]->priority) {
+        while (end < to && flows[end]->level == flows[from]->level) {
             end++;
         }
         level_serve(pick, flows + from, end - from);
@@ -183,14 +189,14 @@ levels_serve(struct mu_pick *pick, size_t from, size_t to)
     }
 }
 
-/* Aging gets a flow one task, not all that it has: priorities must matter in a backlog too. */
+/* Aging gets a user one task, not all that wait: priorities must matter in a backlog too. */
 static void
 aged_serve(struct mu_pick *pick)
 {
     for (uint32_t i = 0; i < pick->turns_count && !is_full(pick); i++) {
         struct mu_pick_turn *turn = &pick->turns[i];
 
-        turn->is_aged = turn->is_aged && turn->flow->served == 0;
+        turn->is_aged = turn->is_aged && turn->flow->user->served == 0;
         if (turn->is_aged) {
             turn_take(pick, turn);
         }

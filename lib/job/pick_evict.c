@@ -3,6 +3,8 @@
  *
  * Only declarations count here: no task is stopped because of a measurement. */
 
+#include <string.h>
+
 #include "job/pick_private.h"
 
 struct eviction {
@@ -43,6 +45,16 @@ left_change(const struct eviction *eviction, const struct mu_job *job, int sign)
     return is_short;
 }
 
+/* Whether the newer task of 'job' goes before that of 'other'. */
+static bool
+goes_before(const struct mu_job *job, const struct mu_job *other)
+{
+    if (mu_pick_level(job) != mu_pick_level(other)) {
+        return mu_pick_level(job) < mu_pick_level(other);
+    }
+    return job->priority <= other->priority || strcmp(job->user, other->user) != 0;
+}
+
 /* Of the tasks that can be restarted and are in the way, returns the newest of the lowest
  * priority; the number of tasks if there is none. */
 static size_t
@@ -50,15 +62,14 @@ victim_find(const struct eviction *eviction)
 {
     const struct mu_pick_host *host = eviction->host;
     size_t victim = host->tasks.count;
-    int32_t lowest = INT32_MAX;
 
     for (size_t i = 0; i < host->tasks.count; i++) {
         const struct mu_job *job = host->tasks.items[i].job;
 
-        if (!eviction->is_going[i] && !job->is_once && job->priority <= lowest &&
+        if (!eviction->is_going[i] && !job->is_once &&
+            (victim == host->tasks.count || goes_before(job, host->tasks.items[victim].job)) &&
             (host->node->is_leaving || left_change(eviction, job, 0))) {
             victim = i;
-            lowest = job->priority;
         }
     }
     return victim;

@@ -31,21 +31,15 @@ struct activity {
     bool has_long_run;
 };
 
-struct user {
-    struct mu_pick_user counts;
-    bool is_active;
-};
-
 struct reading {
     struct mu_pick *pick;
     struct mu_map activity_positions; /* By job ID, counted from 1. */
     MU_VEC(struct activity) activities;
     struct mu_index user_positions;   /* By name. */
-    MU_VEC(struct user *) users;
-    struct mu_map flow_positions;     /* By user and priority, counted from 1. */
+    MU_VEC(struct mu_pick_user *) users;
+    struct mu_map flow_positions;     /* By user, level and priority, counted from 1. */
     const struct mu_job *last_job;    /* The last one whose flow was looked up. */
     struct mu_pick_flow *last_flow;
-    struct user *last_user;
 };
 
 static int64_t
@@ -96,47 +90,62 @@ activities_read(struct reading *reading)
     }
 }
 
-/* Returns the position of the job's user, counted from 1; 0 for a job of a schedule. */
-static uint32_t
-user_position(struct reading *reading, const struct mu_job *job)
+int32_t
+mu_pick_level(const struct mu_job *job)
 {
-    struct mu_arena *arena = reading->pick->arena;
-    uint32_t position = *job->series ? 0 : mu_index_find(&reading->user_positions, job->user);
-
-    if (position == MU_INDEX_NONE) {
-        *mu_vec_add(arena, &reading->users) = mu_arena_new(arena, struct user, 1);
-        position = (uint32_t)reading->users.count;
-        (void)mu_index_add(&reading->user_positions, job->user, position);
-    }
-    return position;
+    return job->priority <= 0 || *job->series || strcmp(job->user, "root") == 0 ? job->priority : 0;
 }
 
-/* Sets 'last_flow' and 'last_user' to those of 'job'. */
-static void
+/* Returns null for a job of a schedule. */
+static struct mu_pick_user *
+user_find(struct reading *reading, const struct mu_job *job)
+{
+    struct mu_arena *arena = reading->pick->arena;
+    uint32_t position;
+
+    if (*job->series) {
+        return NULL;
+    }
+    position = mu_index_find(&reading->user_positions, job->user);
+    if (position == MU_INDEX_NONE) {
+        position = (uint32_t)reading->users.count;
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
+        *mu_vec_add(arena, &reading->users) = mu_arena_new(arena, struct mu_pick_user, 1);
+        reading->users.items[position]->number = position + 1;
+        (void)mu_index_add(&reading->user_positions, job->user, position);
+    }
+    return reading->users.items[position];
+}
+
+static struct mu_pick_flow *
 flow_find(struct reading *reading, const struct mu_job *job)
 {
     struct mu_pick *pick = reading->pick;
     const struct mu_job *last = reading->last_job;
-    uint32_t user;
+    struct mu_pick_user *user;
     uint32_t *position;
 
     if (last && last->priority == job->priority && !*last->series == !*job->series &&
-        strcmp(last->user, job->user) == 0) {
-        return;
+        reading->last_flow->level == mu_pick_level(job) && strcmp(last->user, job->user) == 0) {
+        return reading->last_flow;
     }
-    user = user_position(reading, job);
-    reading->last_job = job;
-    reading->last_user = user > 0 ? reading->users.items[user - 1] : NULL;
-    position = mu_map_at(&reading->flow_positions, (uint64_t)user << 32 | (uint32_t)job->priority);
+    user = user_find(reading, job);
+    position = mu_map_at(&reading->flow_positions,
+                         (uint64_t)(user ? user->number : 0) << 33 |
+                             (uint64_t)(mu_pick_level(job) == job->priority) << 32 |
+                             (uint32_t)job->priority);
     if (*position == 0) {
         struct mu_pick_flow *flow = mu_arena_new(pick->arena, struct mu_pick_flow, 1);
 
-        flow->user = user > 0 ? &reading->last_user->counts : NULL;
-        flow->priority = job->priority;
+        *flow = (struct mu_pick_flow){
+            .user = user, .priority = job->priority, .level = mu_pick_level(job)};
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
         *mu_vec_add(pick->arena, &pick->flows) = flow;
         *position = (uint32_t)pick->flows.count;
     }
+    reading->last_job = job;
     reading->last_flow = pick->flows.items[*position - 1];
+    return reading->last_flow;
 }
 
 /* Whether nodes have refused the job, and no other can ever take it. */
@@ -192,27 +201,26 @@ job_review(struct mu_pick *pick, const struct mu_job *job)
                                                                    : ready;
 }
 
-/* A job ages while neither it nor an older job of its flow gets anything. To wait behind the
+/* A job ages while neither it nor an older job of its user gets anything. To wait behind the
  * user's own older jobs is not to starve. */
 static void
-turn_add(struct reading *reading, const struct mu_job *job, const struct activity *activity,
-         uint32_t ready)
+turn_add(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *job,
+         const struct activity *activity, uint32_t ready)
 {
-    struct mu_pick *pick = reading->pick;
     const struct mu_job_scene *scene = pick->scene;
-    struct mu_pick_flow *flow = reading->last_flow;
+    const struct mu_pick_user *user = flow->user;
     struct mu_pick_turn *turn = &pick->turns[pick->turns_count++];
     int64_t ready_ms = later(job->submitted_ms, job->not_before_ms);
 
     *turn = (struct mu_pick_turn){
         .job = job,
         .flow = flow,
-        .last_run = flow->last_run,
+        .last_run = user ? user->last_run : 0,
         .since_ms = later(ready_ms, activity->last_start_ms),
         .ready = ready,
-        .is_aged = flow->user && scene->aging_ms > 0 && flow->running_since_ms < ready_ms &&
-                   scene->wall_ms - later(ready_ms, flow->last_end_ms) >= scene->aging_ms,
-        .is_short = flow->user && activity->short_ends * SHORT_SHARE > activity->ends &&
+        .is_aged = user && scene->aging_ms > 0 && user->running_since_ms < ready_ms &&
+                   scene->wall_ms - later(ready_ms, user->last_end_ms) >= scene->aging_ms,
+        .is_short = user && activity->short_ends * SHORT_SHARE > activity->ends &&
                     !activity->has_long_run};
     *(flow->tail ? &flow->tail->next : &flow->head) = turn;
     flow->tail = turn;
@@ -226,31 +234,29 @@ job_read(struct reading *reading, const struct mu_job *job)
     const struct activity *activity = position ? &reading->activities.items[position - 1] : &none;
     uint32_t ready = job_review(reading->pick, job);
     struct mu_pick_flow *flow;
-    struct user *user;
+    struct mu_pick_user *user;
 
     if (position == 0 && ready == 0) {
         return;
     }
-    flow_find(reading, job);
-    flow = reading->last_flow;
-    user = reading->last_user;
-    flow->last_run = activity->last_run > flow->last_run ? activity->last_run : flow->last_run;
-    flow->running_since_ms = later(flow->running_since_ms, activity->running_since_ms);
-    flow->last_end_ms = later(flow->last_end_ms, activity->last_end_ms);
-    if (user && job->running > 0) {
-        user->counts.tasks += job->running;
-        user->counts.weight += job->running * mu_pick_weight(job);
+    flow = flow_find(reading, job);
+    user = flow->user;
+    if (user && position > 0) {
+        user->last_run = activity->last_run > user->last_run ? activity->last_run : user->last_run;
+        user->running_since_ms = later(user->running_since_ms, activity->running_since_ms);
+        user->last_end_ms = later(user->last_end_ms, activity->last_end_ms);
+        user->tasks += job->running;
+        user->weight += job->running * mu_pick_weight(job);
     }
     if (user && !user->is_active && (job->running > 0 || ready > 0)) {
         user->is_active = true;
         reading->pick->users_count++;
     }
     if (ready > 0) {
-        turn_add(reading, job, activity, ready);
+        turn_add(reading->pick, flow, job, activity, ready);
     }
 }
 
-/* is_before() orders the flows that compare equal here. */
 static int
 flow_cmp(const void *a, const void *b)
 {
@@ -260,7 +266,36 @@ flow_cmp(const void *a, const void *b)
     if (!one->user != !other->user) {
         return one->user ? 1 : -1;
     }
+    if (one->level != other->level) {
+        return one->level > other->level ? -1 : 1;
+    }
+    if (one->user && one->user != other->user) {
+        return one->user->number < other->user->number ? -1 : 1;
+    }
     return (one->priority < other->priority) - (one->priority > other->priority);
+}
+
+/* Sorts the flows, and puts those of one user and level behind the highest of them. */
+static void
+flows_sort(struct mu_pick *pick)
+{
+    struct mu_pick_flow *previous = NULL;
+    size_t kept = 0;
+
+    if (pick->flows.count > 1) {
+        qsort(pick->flows.items, pick->flows.count, sizeof(struct mu_pick_flow *), flow_cmp);
+    }
+    for (size_t i = 0; i < pick->flows.count; i++) {
+        struct mu_pick_flow *flow = pick->flows.items[i];
+
+        if (previous && previous->user == flow->user && previous->level == flow->level) {
+            previous->lower = flow;
+        } else {
+            pick->flows.items[kept++] = flow;
+        }
+        previous = flow;
+    }
+    pick->flows.count = kept;
 }
 
 void
@@ -277,9 +312,7 @@ mu_pick_turns_make(struct mu_pick *pick)
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         job_read(&reading, &jobs->jobs[i]);
     }
-    if (pick->flows.count > 1) {
-        qsort(pick->flows.items, pick->flows.count, sizeof(struct mu_pick_flow *), flow_cmp);
-    }
+    flows_sort(pick);
 }
 
 /* All users with less than an equal share of the CPUs rank the same. Otherwise a reservation
@@ -288,6 +321,18 @@ static int64_t
 standing(const struct mu_pick *pick, const struct mu_pick_user *user)
 {
     return user && user->weight * pick->users_count >= pick->cpu_total ? user->weight : 0;
+}
+
+/* When the user was last served, as a run number. Younger jobs that pass a wide job do not count
+ * against it, unless the user has put it ahead of older ones. */
+static uint64_t
+last_served(const struct mu_pick_flow *flow)
+{
+    if (flow->user && flow->user->served > 0) {
+        return flow->user->served;
+    }
+    return flow->user && flow->priority != flow->level ? flow->user->last_run
+                                                       : flow->head->last_run;
 }
 
 static bool
@@ -299,8 +344,8 @@ is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct
     if (!a->head || !b->head) {
         return a->head != NULL;
     }
-    a_run = a->served ? a->served : a->head->last_run;
-    b_run = b->served ? b->served : b->head->last_run;
+    a_run = last_served(a);
+    b_run = last_served(b);
     if (standing(pick, a->user) != standing(pick, b->user)) {
         return standing(pick, a->user) < standing(pick, b->user);
     }

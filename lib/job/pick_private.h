@@ -53,21 +53,25 @@ struct mu_pick_host {
 };
 
 struct mu_pick_user {
+    uint32_t number;   /* Counts the users of this pick. */
+    bool is_active;    /* It has running or ready tasks. */
     uint32_t tasks;    /* Running. */
     uint32_t reserved; /* Reservations. */
     int64_t weight;    /* CPUs that the running tasks compete for. */
+    uint64_t served;   /* Ranks its last grant in this pick, above all run numbers; 0: none. */
+    /* What its jobs did, as far as they have been read, in the order of their IDs. */
+    uint64_t last_run;
+    int64_t running_since_ms; /* Of the newest running task. */
+    int64_t last_end_ms;
 };
 
 /* The jobs of one user that have the same priority. They take their turns by age. */
 struct mu_pick_flow {
     struct mu_pick_user *user; /* Null: these are the jobs of schedules. */
     int32_t priority;
+    int32_t level;                    /* See mu_pick_level(). */
     struct mu_pick_turn *head, *tail; /* Turns that are not over. */
-    uint64_t served; /* Ranks its last grant in this pick, above all run numbers; 0: none. */
-    /* What its jobs did, as far as they have been read, in the order of their IDs. */
-    uint64_t last_run;
-    int64_t running_since_ms; /* Of the newest running task. */
-    int64_t last_end_ms;
+    struct mu_pick_flow *lower;       /* The user's next flow of the same level, or null. */
 };
 
 enum mu_pick_verdict {
@@ -84,7 +88,7 @@ struct mu_pick_turn {
     struct mu_pick_flow *flow;
     struct mu_pick_turn *next;       /* In the flow. */
     const struct mu_pick_host *host; /* Reserved for it; see also MU_PICK_PASSED_OVER. */
-    uint64_t last_run; /* The newest recent run of this job or an older one of its flow. */
+    uint64_t last_run; /* The newest recent run of this job or an older one of its user. */
     int64_t since_ms;  /* When it became ready, or last started a task. */
     uint32_t ready;    /* Tasks that may start. */
     uint32_t granted;
@@ -105,7 +109,8 @@ struct mu_pick {
     uint32_t runs_count;        /* Including the grants. */
     struct mu_pick_turn *turns; /* Sorted by job ID. */
     uint32_t turns_count;
-    MU_VEC(struct mu_pick_flow *) flows; /* Schedules first, then by falling priority. */
+    /* Each user's highest flow of each level; schedules first, then by falling level. */
+    MU_VEC(struct mu_pick_flow *) flows;
     uint32_t users_count;       /* Those with running or ready tasks. */
     int64_t cpu_total;          /* Usable, on the nodes that take tasks. */
     MU_VEC(const struct mu_pick_turn *) refusals; /* Turns whose like need not be tried. */
@@ -122,9 +127,11 @@ struct mu_job_entry *mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type ty
 
 /* pick_order.c: which jobs take part, and in which order. */
 
+/* The priority of a job against the jobs of other users: only root's can be above 0. */
+int32_t mu_pick_level(const struct mu_job *job);
 /* Fills 'turns' and 'flows', and ends the jobs that can no longer start. */
 void mu_pick_turns_make(struct mu_pick *pick);
-/* Sifts the flow 'at' down a binary heap of flows of one priority. The flow whose turn is next
+/* Sifts the flow 'at' down a binary heap of flows of one level. The flow whose turn is next
  * is on top; flows without a turn come last. */
 void mu_pick_flows_sift(const struct mu_pick *pick, struct mu_pick_flow **flows, size_t count,
                         size_t at);

@@ -238,7 +238,8 @@ precedence_text(const struct mu_pick_turn *ahead, const struct mu_pick_turn *tur
     if (ahead->is_aged) {
         return "waiting longer than job-aging-time";
     }
-    if (ahead->job->priority > turn->job->priority) {
+    if (ahead->flow->level > turn->flow->level ||
+        (ahead->flow->user == turn->flow->user && ahead->job->priority > turn->job->priority)) {
         return "higher priority";
     }
     return ahead->flow == turn->flow ? "older" : "fair share between users";
