@@ -132,13 +132,11 @@ class BadInput(JobTest):
             self.assertEqual(done.returncode, 0)
             self.assertIn(text, done.stderr)
 
-    def test_a_calendar_that_never_comes_is_refused_by_the_agent(self):
-        self.good("configure", "load", "update", "-", text=(
-            'primitive never ocf:muster:schedule params when="0 2 30 2 *" command=true\n'))
-        self.settle()
-        self.assertIn("never matches", self.good("why", "never"))
-        self.good("configure", "delete", "--force", "never")
-        self.settle()
+    def test_a_calendar_that_never_comes_is_refused(self):
+        done = self.tool("configure", "primitive", "never", "ocf:muster:schedule", "params",
+                         "when=0 2 30 2 *", "command=true")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("never matches", done.stderr)
 
     def test_a_job_that_will_not_end_ends(self):
         endless = self.submit("--limit", "2", "--", "sh", "-c", "yes $(seq 100)")

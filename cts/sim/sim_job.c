@@ -81,7 +81,7 @@ submission_make(struct mu_sim *sim)
     job.retries = job.is_once ? 0 : (uint32_t)draw(sim, 0, 2);
     job.priority = (int32_t)draw(sim, -1, 1);
     job.at_once = (uint32_t)draw(sim, 0, 3);
-    if (mu_sim_world_chance(prng, 500)) {
+    if (sim->jobs.has_options && mu_sim_world_chance(prng, 500)) {
         options_draw(sim, &job);
     }
     return (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job};
@@ -96,7 +96,7 @@ word_make(struct mu_sim *sim)
         .type = MU_JOB_ENTRY_WORD, .user = "alice", .word = words[draw(sim, 0, 3)]};
 
     entry.id = (uint64_t)draw(sim, 1, sim->jobs.asked_count + 2);
-    if ((entry.word == MU_JOB_CANCEL || entry.word == MU_JOB_RETRY) &&
+    if (sim->jobs.has_options && (entry.word == MU_JOB_CANCEL || entry.word == MU_JOB_RETRY) &&
         mu_sim_world_chance(&sim->jobs.prng, 500)) {
         entry.has_options = true;
         entry.spans_count = 1;

@@ -19,6 +19,8 @@ enum {
     MIGRATION_SCENE = 12,
     LATER_SEED = 500000,
     JOBS_SEED = 1000000,
+    JOB_OPTIONS_SEED = 8000000, /* These, and the upgrades, use the options of jobs. */
+    JOB_OPTIONS_SEEDS = 1000000,
     MIXED_SEED = 10000000,
     VOTES_SEED = 500000000, /* Mixed seeds with the quorum setups of sim_votes.h. */
     DRILLS_SEED = 600000000, /* Each drill has DRILL_SEEDS of them. */
@@ -238,6 +240,8 @@ prepare(struct mu_sim *sim)
     mu_sim_client_init(sim, sim->options.changes_count, sim->options.faults_us);
     if (has_jobs(&sim->options)) {
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
+        sim->jobs.has_options = sim->options.seed - JOB_OPTIONS_SEED < JOB_OPTIONS_SEEDS ||
+                                sim->options.seed >= UPGRADES_SEED;
         mu_sim_job_init(sim, sim->options.faults_us);
     }
     if (sim->options.seed >= UPGRADES_SEED) {
