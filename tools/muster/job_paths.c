@@ -89,7 +89,8 @@ output_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
         mu_tool_warn(tool, "\"%.2s\" in --output is not replaced; the placeholders are %%j (job "
                      "ID), %%a (task), %%x (job name) and %%N (node)", unknown);
     }
-    if (!paths->directory && path[0] != '/') {
+    /* A pattern with an unknown placeholder will be refused. */
+    if (!paths->directory && path[0] != '/' && !(is_pattern && unknown)) {
         mu_tool_say(tool,
                     "The output file \"%s\" is in the home directory of the job's user; for the "
                     "current directory, add \"--directory .\".",
