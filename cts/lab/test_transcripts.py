@@ -34,6 +34,8 @@ def shape(lines):
         line = re.sub(r"\d{4}-\d\d-\d\d[ T][\d:.]+Z?", "TIME", line)
         line = re.sub(r"\d+(\.\d+)*", "N", line)
         line = re.sub(r"(N ?(ms|min|s|h|d|m)\b ?)+", "SPAN ", line)
+        # Without cgroups, a lab node reports the load of a busy host.
+        line = re.sub(r",? overloaded: .*", "", line)
         line = re.sub(r"\s+coordinator$", "", line)
         result.append(re.sub(r"\s+", " ", line).strip())
     return [line for line in result if line]

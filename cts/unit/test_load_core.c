@@ -116,6 +116,7 @@ setup(void)
                                     .members_count = 1}});
     step((struct mu_event){.type = MU_EVENT_QUORUM,
                            .quorum = {.ring = {1, 4}, .is_quorate = true}});
+    ck_assert_int_eq(mu_core_get_load_policy(core).threshold, 80);
     pass(5000);
     configure("none");
 }

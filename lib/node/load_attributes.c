@@ -8,12 +8,6 @@
 
 static const int64_t RESEND_MS = 2000;
 
-static int64_t
-delay_ms(const struct mu_core *core)
-{
-    return mu_core_get_load_policy(core).hold_ms / 2;
-}
-
 static bool
 is_mentioned(struct mu_span xml, const char *name)
 {
@@ -59,7 +53,9 @@ level_update(struct mu_core *core, enum mu_load_level_kind kind, const char *pub
         mu_text_parse_int64(published, &value) == 0 && value >= 0 && value <= 100) {
         *level = (struct mu_load_level){.is_set = true, .value = (int32_t)value};
     }
-    mu_load_level_take(level, mu_load_level_figure(load, kind), core->now, delay_ms(core));
+    core->load_attributes.delay_ms = mu_core_get_load_policy(core).hold_ms / 2;
+    mu_load_level_take(level, mu_load_level_figure(load, kind), core->now,
+                       core->load_attributes.delay_ms);
     return level->is_set ? mu_text_make(&core->scratch, "%d", (int)level->value) : NULL;
 }
 
@@ -103,8 +99,7 @@ mu_load_attributes_deadline(const struct mu_core *core)
     struct mu_instant deadline = own->resend.ms != 0 ? own->resend : MU_INSTANT_NEVER;
 
     for (size_t i = 0; i < MU_LOAD_LEVELS_COUNT; i++) {
-        deadline =
-            mu_instant_min(deadline, mu_load_level_deadline(&own->levels[i], delay_ms(core)));
+        deadline = mu_instant_min(deadline, mu_load_level_deadline(&own->levels[i], own->delay_ms));
     }
     return self_find(core) ? deadline : MU_INSTANT_NEVER;
 }

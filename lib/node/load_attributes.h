@@ -12,6 +12,7 @@
 
 struct mu_core_load_attributes {
     struct mu_load_level levels[MU_LOAD_LEVELS_COUNT];
+    int64_t delay_ms; /* With which they follow the load. */
     bool is_mentioned[MU_LOAD_LEVELS_COUNT];
     struct mu_digest config_digest; /* For which that was found. */
     struct mu_instant resend; /* Until then, what was sent is on its way; or 0. */

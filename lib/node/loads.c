@@ -152,11 +152,17 @@ mu_core_loads(const struct mu_core *core, struct mu_arena *arena, struct mu_inst
 struct mu_load_policy
 mu_core_get_load_policy(const struct mu_core *core)
 {
-    const struct mu_config *config = core->state.config;
+    static const struct mu_config defaults;
+    const struct mu_config *config = core->state.config ? core->state.config : &defaults;
+    struct mu_config_options options = config->options;
+    bool is_resolved = config != &defaults;
 
-    if (!config) {
-        return (struct mu_load_policy){.threshold = 100, .hold_ms = INT32_MAX};
+    for (uint32_t i = 0; i < config->properties.count; i++) {
+        is_resolved &= !config->properties.blocks[i].rule;
     }
-    return (struct mu_load_policy){.threshold = config->options.balance_threshold,
-                                   .hold_ms = config->options.balance_hold_ms};
+    if (!is_resolved) {
+        mu_config_options_at(config, core->wall_ms, &options, NULL);
+    }
+    return (struct mu_load_policy){.threshold = options.balance_threshold,
+                                   .hold_ms = options.balance_hold_ms};
 }
