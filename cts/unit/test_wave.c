@@ -6,6 +6,8 @@
 
 #include "node/wave.h"
 
+enum { PROCESSORS = 2 };
+
 static struct mu_arena arena;
 static struct mu_wave wave;
 
@@ -23,42 +25,52 @@ teardown(void)
 }
 
 static void
-start(uint64_t number, int64_t now_ms)
+start(uint64_t first, uint64_t last, int64_t now_ms)
 {
-    mu_wave_add(&wave, &arena, number, (struct mu_instant){now_ms});
+    for (uint64_t number = first; number <= last; number++) {
+        mu_wave_add(&wave, &arena, number, (struct mu_instant){now_ms});
+    }
 }
 
 static int64_t
 due_ms(uint64_t number, int64_t now_ms)
 {
-    return mu_wave_end(&wave, number, (struct mu_instant){now_ms}).ms;
+    mu_wave_end(&wave, number, PROCESSORS, (struct mu_instant){now_ms});
+    return wave.due.ms;
 }
 
-START_TEST(short_runs_wait_for_the_last)
+START_TEST(ends_wait_until_a_processor_is_idle)
 {
-    start(1, 100);
-    start(2, 100);
-    start(3, 110);
-    ck_assert_int_eq(due_ms(2, 111), 100 + MU_WAVE_MS);
-    ck_assert_int_eq(due_ms(3, 112), 110 + MU_WAVE_MS);
+    start(1, 4, 100);
+    ck_assert_int_eq(due_ms(2, 111), 111 + MU_WAVE_GAP_MS);
+    ck_assert_int_eq(due_ms(3, 112), 112 + MU_WAVE_GAP_MS);
     ck_assert_int_eq(due_ms(1, 113), 113);
+}
+END_TEST
+
+START_TEST(stream_of_ends_is_reported_at_intervals)
+{
+    start(1, 200, 1000);
+    for (int64_t i = 1; i <= MU_WAVE_WAIT_MS; i++) {
+        ck_assert_int_le(due_ms((uint64_t)i, 1000 + i), 1001 + MU_WAVE_WAIT_MS);
+    }
+    ck_assert_int_eq(wave.due.ms, 1001 + MU_WAVE_WAIT_MS);
+    ck_assert_int_eq(due_ms(200, 1200), 1200 + MU_WAVE_GAP_MS);
 }
 END_TEST
 
 START_TEST(long_run_neither_waits_nor_delays)
 {
-    start(1, 100);
-    start(2, 100);
-    start(3, 1000);
+    start(1, 8, 100);
+    start(9, 10, 1000);
     ck_assert_int_eq(due_ms(1, 1001), 1001);
-    ck_assert_int_eq(due_ms(3, 1002), 1002);
-    ck_assert_uint_eq(wave.runs.count, 0);
+    ck_assert_int_eq(due_ms(9, 1002), 1002);
 }
 END_TEST
 
 START_TEST(run_of_an_earlier_daemon_does_not_wait)
 {
-    start(2, 100);
+    start(2, 8, 100);
     ck_assert_int_eq(due_ms(1, 101), 101);
 }
 END_TEST
@@ -72,7 +84,8 @@ main(void)
     int failed;
 
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, short_runs_wait_for_the_last);
+    tcase_add_test(tcase, ends_wait_until_a_processor_is_idle);
+    tcase_add_test(tcase, stream_of_ends_is_reported_at_intervals);
     tcase_add_test(tcase, long_run_neither_waits_nor_delays);
     tcase_add_test(tcase, run_of_an_earlier_daemon_does_not_wait);
     suite_add_tcase(suite, tcase);

@@ -111,9 +111,9 @@ mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
             return;
         }
     }
+    mu_wave_end(&core->jobs.wave, event->number, core->processors, core->now);
     end = mu_vec_add(&core->jobs.arena, &core->jobs.ends);
     end->number = event->number;
-    end->due = mu_wave_end(&core->jobs.wave, event->number, core->now);
     end->how = event->how;
     end->rc = event->rc;
     (void)mu_text_format(end->text, sizeof(end->text), "%s",
@@ -307,20 +307,6 @@ runs_consider(struct mu_core *core)
     core->jobs.stops.count = kept;
 }
 
-/* When the ends that were not sent yet are due: all go with the first. */
-static struct mu_instant
-unsent_due(const struct mu_core *core)
-{
-    struct mu_instant due = MU_INSTANT_NEVER;
-
-    for (size_t i = 0; i < core->jobs.ends.count; i++) {
-        if (core->jobs.ends.items[i].sent.ms == 0) {
-            due = mu_instant_min(due, core->jobs.ends.items[i].due);
-        }
-    }
-    return due;
-}
-
 /* Tells the others how runs have ended, until the table knows. What it does not know
  * any more is over for good; but only a state that has all that was ever decided can
  * say so. What was decided under another one may still be a proposal in this. */
@@ -328,7 +314,7 @@ static void
 ends_consider(struct mu_core *core)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
-    bool is_due = mu_instant_is_due(unsent_due(core), core->now);
+    bool is_due = mu_instant_is_due(core->jobs.wave.due, core->now);
     struct mu_job_entry *entries;
     uint32_t count = 0;
     size_t kept = 0;
@@ -588,8 +574,8 @@ mu_jobs_deadline(const struct mu_core *core)
             deadline = mu_instant_min(deadline, mu_instant_after(sent, AGAIN_MS));
         }
     }
-    if (!mu_instant_is_due(unsent_due(core), core->now)) {
-        deadline = mu_instant_min(deadline, unsent_due(core));
+    if (!mu_instant_is_due(core->jobs.wave.due, core->now)) {
+        deadline = mu_instant_min(deadline, core->jobs.wave.due);
     }
     return deadline;
 }

@@ -19,7 +19,6 @@ struct mu_core_job_end {
     enum mu_job_how how;
     int32_t rc;
     char text[MU_REASON_SIZE_MAX];
-    struct mu_instant due;  /* When it must be sent first. */
     struct mu_instant sent; /* Not sent: 0. */
 };
 

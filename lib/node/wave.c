@@ -1,31 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node/wave.h"
 
+#include <stdbool.h>
+
 void
 mu_wave_add(struct mu_wave *wave, struct mu_arena *arena, uint64_t number, struct mu_instant now)
 {
-    *mu_vec_add(arena, &wave->runs) =
-        (struct mu_wave_run){.number = number, .until = mu_instant_after(now, MU_WAVE_MS)};
+    *mu_vec_add(arena, &wave->runs) = (struct mu_wave_run){.number = number, .started = now};
 }
 
-struct mu_instant
-mu_wave_end(struct mu_wave *wave, uint64_t number, struct mu_instant now)
+void
+mu_wave_end(struct mu_wave *wave, uint64_t number, uint32_t processors, struct mu_instant now)
 {
-    struct mu_instant due = now;
+    bool is_of_wave = false;
     size_t kept = 0;
 
     for (size_t i = 0; i < wave->runs.count; i++) {
         struct mu_wave_run run = wave->runs.items[i];
 
-        if (mu_instant_is_due(run.until, now)) {
+        if (now.ms - run.started.ms >= MU_WAVE_AGE_MS) {
             continue;
         }
         if (run.number == number) {
-            due = run.until;
+            is_of_wave = true;
         } else {
             wave->runs.items[kept++] = run;
         }
     }
     wave->runs.count = kept;
-    return kept > 0 ? due : now;
+    if (mu_instant_is_due(wave->due, now)) {
+        wave->latest = mu_instant_after(now, MU_WAVE_WAIT_MS);
+    }
+    wave->due = is_of_wave && kept >= processors
+                    ? mu_instant_min(mu_instant_after(now, MU_WAVE_GAP_MS), wave->latest)
+                    : now;
 }
