@@ -4,8 +4,10 @@
 
 import json
 import os
+import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor, wait
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -175,6 +177,18 @@ class Results(LabTest):
         self.assertEqual(last, "alive\n")
         self.assertEqual(gap, f"[muster: {20000002 - len(head) - len(tail)} bytes omitted]\n")
         self.assertEqual([usage["node"] for usage in self.json("show", job)["usage"]], ["node2"])
+
+    def test_request_for_output_ends_when_its_node_leaves(self):
+        job = self.finish("--", "echo", "hello")
+        (daemon,) = self.lab.processes("node2", DAEMON)
+        os.kill(daemon, signal.SIGSTOP)
+        with ThreadPoolExecutor() as pool:
+            done = pool.submit(self.lab.muster, "node1", "api", "job-output", f"id={job}",
+                               check=False)
+            self.assertFalse(wait([done], timeout=1).done)
+            os.kill(daemon, signal.SIGKILL)
+        self.lab.wait_online(when="again")
+        self.assertIn("which is offline", done.result().stdout + done.result().stderr)
 
 
 if __name__ == "__main__":

@@ -135,7 +135,8 @@ START_TEST(early_failure_of_the_largest_array_is_found)
     found = ask((struct mu_job_results_query){.id = 1, .first = 500, .last = 500});
     ck_assert_uint_eq(found->ends.count, 1);
     ck_assert_uint_eq(found->ends.items[0].number, 500);
-    ck_assert_str_eq(ask((struct mu_job_results_query){.is_page = true, .id = 1})->summary, "failed");
+    found = ask((struct mu_job_results_query){.is_page = true, .id = 1});
+    ck_assert_str_eq(found->summary, "failed");
 }
 END_TEST
 

@@ -387,6 +387,7 @@ mu_api_changed(struct mu_api *api)
     keep(api, "failover", failovers);
     catch_up(api, sight);
     mu_api_job_changed(api);
+    mu_api_job_output_changed(api);
     if (!core || !mu_core_is_at_rest(core)) {
         return;
     }

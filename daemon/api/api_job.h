@@ -21,6 +21,9 @@ void mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call);
 /* Responds to the clients whose jobs have ended. */
 void mu_api_job_changed(struct mu_api *api);
 
+/* Refuses the requests for output whose node has left before it replied. */
+void mu_api_job_output_changed(struct mu_api *api);
+
 void mu_api_job_client_gone(struct mu_api *api, uint64_t client);
 
 #endif /* MU_DAEMON_API_API_JOB_H */

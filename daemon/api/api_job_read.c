@@ -206,6 +206,35 @@ results_find(const struct mu_job_results *results, uint64_t number)
     return (struct source){0};
 }
 
+static const char *
+offline_text(struct mu_api *api, const struct mu_state_node *node)
+{
+    return node ? mu_text_make(&api->scratch,
+                               "the job's output is stored on node \"%s\", which is offline; try "
+                               "again when the node is online",
+                               node->name)
+                : "no output is available: the node that ran the task has been removed from the "
+                  "cluster";
+}
+
+void
+mu_api_job_output_changed(struct mu_api *api)
+{
+    const struct mu_state *state = mu_api_state(api);
+
+    for (uint32_t i = api->waiters_count; i-- > 0;) {
+        struct mu_api_waiter waiter = api->waiters[i];
+
+        if (waiter.source_id != 0 && !mu_state_find_member(state, waiter.source_id)) {
+            mu_api_reply(api, &(struct mu_effect_reply){
+                                  .request = waiter.request,
+                                  .error = -EHOSTDOWN,
+                                  .text = offline_text(
+                                      api, mu_state_find_node(state, waiter.source_id))});
+        }
+    }
+}
+
 /* The host gets the chunk from the node that has it. */
 static void
 chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source source)
@@ -218,18 +247,9 @@ chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source so
                                   .offset = offset > 0 ? (uint64_t)offset : 0};
     uint64_t number;
 
-    if (!node) {
-        mu_api_access_refuse(api, call->client, -ENODATA,
-                             "no output is available: the node that ran the task has been "
-                             "removed from the cluster");
-        return;
-    }
-    if (node->state != MU_NODE_STATE_ACTIVE || !member) {
-        mu_api_access_refuse(api, call->client, -EHOSTDOWN,
-                             mu_text_make(&api->scratch,
-                                          "the job's output is stored on node \"%s\", which is "
-                                          "offline; try again when the node is online",
-                                          node->name));
+    if (!node || node->state != MU_NODE_STATE_ACTIVE || !member) {
+        mu_api_access_refuse(api, call->client, node ? -EHOSTDOWN : -ENODATA,
+                             offline_text(api, node));
         return;
     }
     if (number_of(call, "run") != 0 && member->feature_level >= MU_FEATURE_JOB_OPTIONS) {
@@ -242,6 +262,7 @@ chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source so
         return;
     }
     api->waiters[api->waiters_count - 1].is_for_facts = true;
+    api->waiters[api->waiters_count - 1].source_id = source.node_id;
 }
 
 void
@@ -275,7 +296,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
         mu_api_job_refuse_expired(api, call, -ENODATA, "the result of the task", found.unasked);
     } else {
         mu_api_access_refuse(api, call->client, -ENODATA,
-                             "no output is available: the task has not run yet, or its "
+                             "no output is available: the task has not run, or its "
                              "output has expired");
     }
 }

@@ -26,6 +26,7 @@ struct mu_api_waiter {
     uint64_t request; /* Given by the host; 0: waits for idleness. */
     bool is_job;      /* The answer is about a job, and hides nothing. */
     bool is_for_facts; /* The answer is what the first node says. */
+    uint32_t source_id; /* The node that is asked for job output; 0: none. */
 };
 
 /* A client that waits for the end of a job. */

@@ -280,8 +280,11 @@ one_add(const struct view *view, json_t *rows)
     }
     last = query->last > results->first_index ? query->last : results->first_index;
     if (job) {
-        reason_put(view, job, row);
         runs_add(view, job, row, query->first, last);
+    }
+    /* A reason costs a trial placement, and "job output --follow" polls its running task. */
+    if (job && (query->first != query->last || !json_array_size(json_object_get(row, "runs")))) {
+        reason_put(view, job, row);
     }
     if (!is_own(call, results)) {
         mu_show_job_redact(row);

@@ -146,7 +146,8 @@ run_find(const struct reader *reader, int64_t above, bool is_newest)
         {
             int64_t number = mu_field_number(run, "run");
 
-            if (number > above && (!found || is_newest == (number > mu_field_number(found, "run")))) {
+            if (number > above &&
+                (!found || is_newest == (number > mu_field_number(found, "run")))) {
                 found = run;
             }
         }
@@ -201,6 +202,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
     json_t *request = mu_job_look_request("job-output", reader->task.id);
     struct mu_client_answer answer = {.takes_refusal = true};
     const json_t *facts;
+    const char *digits;
     int code;
 
     (void)json_object_set_new(request, "part", json_integer(reader->task.index));
@@ -210,7 +212,8 @@ chunk_print(struct reader *reader, int64_t *ret_size)
     }
     code = mu_job_wait_ask(reader->tool, &reader->patience, request, &answer);
     facts = json_object_get(answer.result, "facts");
-    *ret_size = mu_field_text(facts, "data") ? (int64_t)strlen(mu_field_text(facts, "data")) / 2 : 0;
+    digits = mu_field_text(facts, "data");
+    *ret_size = digits ? (int64_t)strlen(digits) / 2 : 0;
     if (answer.error) {
         bool is_passing =
             answer.error == -EHOSTDOWN || answer.error == -ETIMEDOUT || answer.error == -ENODATA;
@@ -225,7 +228,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
             emit_gap(reader, mu_field_number(facts, "offset") - reader->offset);
             reader->offset = mu_field_number(facts, "offset");
         }
-        emit(reader, mu_field_text(facts, "data"));
+        emit(reader, digits);
         reader->offset += *ret_size;
     }
     json_decref(answer.result);
@@ -353,9 +356,8 @@ task_print(struct reader *reader)
 int
 mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
 {
-    struct reader reader = {
-        .tool = tool,
-        .patience.until_ms = mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : READY_MS)};
+    int64_t ready_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : READY_MS;
+    struct reader reader = {.tool = tool, .patience.until_ms = mu_tool_now_ms() + ready_ms};
     int code = mu_job_look_argument(tool, argc, argv, &reader.task);
 
     mu_text_buffer_init(&reader.collected, &tool->arena);

@@ -222,7 +222,8 @@ write_runs(struct mu_tool *tool, const json_t *job)
 static const char *
 reason_of(struct mu_tool *tool, const json_t *job)
 {
-    if (mu_field_is(job, "outcome", "failed") && json_is_null(json_object_get(job, "exit_status"))) {
+    if (mu_field_is(job, "outcome", "failed") &&
+        json_is_null(json_object_get(job, "exit_status"))) {
         return "unknown: the result of the task that failed is not available";
     }
     return mu_job_text_reason(tool, job);
@@ -263,7 +264,8 @@ write_job(struct mu_tool *tool, const json_t *job)
     write_field("not before", mu_field_text(job, "not_before"));
     write_field("start by", mu_field_text(job, "begin_by"));
     write_field("schedule", mu_field_text(job, "schedule"));
-    write_field("due", mu_field_is_true(job, "manual") ? "run manually" : mu_field_text(job, "due"));
+    write_field("due",
+                mu_field_is_true(job, "manual") ? "run manually" : mu_field_text(job, "due"));
     write_field("submitted", mu_field_text(job, "submitted"));
     write_field("finished", mu_field_text(job, "ended"));
     write_runs(tool, job);

@@ -91,6 +91,12 @@ mu_job_wait_ask(struct mu_tool *tool, struct mu_job_patience *patience, json_t *
         pause_ms(RECONNECT_MS);
     }
     patience->has_answered |= !is_daemon_away(error);
+    if (error == -ETIMEDOUT && answer->takes_refusal) {
+        json_decref(request);
+        answer->error = error;
+        answer->text = "timed out waiting for an answer from the cluster; run \"muster status\"";
+        return MU_TOOL_FAILED;
+    }
     code = error ? mu_client_open(tool, &ipc) : MU_TOOL_OK;
     if (error && !code) {
         code = mu_client_ask_on(tool, ipc, json_incref(request), answer_ms(patience), answer);
