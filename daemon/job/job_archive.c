@@ -297,7 +297,7 @@ account_read(const char *directory, uint64_t id, struct mu_arena *scratch)
     }
     mu_arena_reset(scratch);
     mu_job_results_read(&list, scratch, text, count > 0 ? (size_t)count : 0);
-    return list.jobs.count > 0 ? list.jobs.items[0]->account : 0;
+    return list.jobs.count > 0 ? list.jobs.items[0].account : 0;
 }
 
 static void

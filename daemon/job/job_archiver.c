@@ -112,7 +112,7 @@ write_run(struct mu_job_work *work)
     const char *directory = task->archiver->directory;
 
     for (size_t i = 0; i < task->list.jobs.count; i++) {
-        int64_t result = mu_job_archive_append(directory, task->list.jobs.items[i], task->is_copy);
+        int64_t result = mu_job_archive_append(directory, &task->list.jobs.items[i], task->is_copy);
 
         task->written += result > 0 ? result : 0;
         task->error = result < 0 ? (int)result : task->error;

@@ -41,14 +41,14 @@ mu_job_results_get(struct mu_job_results_list *list, struct mu_arena *arena,
     struct mu_job_results *added;
 
     for (size_t i = list->jobs.count; i-- > 0;) {
-        struct mu_job_results *results = list->jobs.items[i];
+        struct mu_job_results *results = &list->jobs.items[i];
 
         if (results->id == key->id && results->submitted_ms == key->submitted_ms) {
             return results;
         }
     }
-    added = mu_arena_copy(arena, key, sizeof(*key));
-    *mu_vec_add(arena, &list->jobs) = added;
+    added = mu_vec_add(arena, &list->jobs);
+    *added = *key;
     return added;
 }
 
@@ -58,7 +58,7 @@ mu_job_results_find(const struct mu_job_results_list *list, uint64_t id, int64_t
     struct mu_job_results *found = NULL;
 
     for (size_t i = 0; i < list->jobs.count; i++) {
-        struct mu_job_results *results = list->jobs.items[i];
+        struct mu_job_results *results = &list->jobs.items[i];
 
         if (results->id == id && (submitted_ms == 0 || results->submitted_ms == submitted_ms) &&
             (!found || results->submitted_ms > found->submitted_ms)) {

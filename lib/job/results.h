@@ -43,7 +43,7 @@ struct mu_job_results {
 };
 
 struct mu_job_results_list {
-    MU_VEC(struct mu_job_results *) jobs;
+    MU_VEC(struct mu_job_results) jobs;
     uint64_t older; /* For a page: the highest archived ID below it; 0: there is none. */
 };
 
@@ -58,7 +58,8 @@ struct mu_job_results_query {
 
 uint64_t mu_job_results_owner(const char *user);
 
-/* Returns the entry for the job of 'key', which is added as a copy of 'key' if it is new. */
+/* Returns the entry for the job of 'key', which is added as a copy of 'key' if it is new.
+ * Adding moves the other entries. */
 struct mu_job_results *mu_job_results_get(struct mu_job_results_list *list, struct mu_arena *arena,
                                           const struct mu_job_results *key);
 
