@@ -18,6 +18,7 @@ primitive each {RARE} command='echo $MUSTER_JOB_NODE'
 clone everywhere each
 primitive off {RARE} command=true meta target-role=Stopped
 primitive slow {RARE} command="sleep 600"
+primitive wide ocf:muster:schedule params when="*:*:*" command=true needs=cpu=9999
 primitive moved {RARE} command=true
 """
 
@@ -61,6 +62,10 @@ class Commands(LabTest):
         self.assertEqual([(row["name"], str(row["last"]["job"])) for row in rows],
                          [("each@node1", jobs[0]), ("each@node2", job)])
 
+    def test_a_job_that_cannot_start_makes_it_overdue(self):
+        self.lab.wait(lambda: self.row("wide")["state"] == "overdue", "it is overdue")
+        self.assertRegex(self.good("schedule", "list", "wide"), r"wide: job \d+ has not started")
+
     def test_a_stopped_schedule_needs_a_node(self):
         self.assertEqual([self.row("off")[key] for key in ("state", "next")], ["stopped", None])
         self.assertIn("--node", self.tool("schedule", "run", "off").stderr)
@@ -91,8 +96,10 @@ class Commands(LabTest):
     def test_the_daemon_refuses_an_invalid_value(self):
         xml = self.good("configure", "show", "xml")
         xml = xml[xml.index("<configuration"):xml.index("</configuration>")] + "</configuration>"
-        done = self.tool("api", "config", "xml=" + xml.replace('value="/usr"', 'value="usr"'))
-        self.assertIn("expected an absolute path", done.stdout + done.stderr)
+        # The message shortens the second value in the middle of a character.
+        for value in ("usr", "x" + "\u00e9" * 70):
+            done = self.tool("api", "config", "xml=" + xml.replace('"/usr"', f'"{value}"'))
+            self.assertIn("expected an absolute path", done.stdout + done.stderr)
         self.assertEqual(self.good("resource", "param", "report", "show", "directory"), "/usr\n")
 
     def test_an_earlier_configuration_is_restored_as_it_was(self):

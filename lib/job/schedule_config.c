@@ -168,7 +168,8 @@ mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
         }
         fault = new_fault(faults, known);
         if (fault) {
-            mu_errbuf_set(reader->err, "%s", fault);
+            /* A value that was shortened can end in half a character, which is not JSON. */
+            mu_text_clean_to(reader->err->text, sizeof(reader->err->text), fault, MU_TEXT_LINE);
             return -EBADMSG;
         }
     }

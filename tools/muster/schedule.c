@@ -93,6 +93,15 @@ mu_schedule_find_instance(const json_t *status, const char *id, const char *node
     return NULL;
 }
 
+bool
+mu_schedule_is_started(const json_t *instance)
+{
+    /* The daemon of release 0.2 reports no state. */
+    return mu_field_text(instance, "state")
+               ? mu_field_is(instance, "state", "started")
+               : mu_field_is(instance, "role", "Started") && !mu_field_is_true(instance, "failed");
+}
+
 const char *
 mu_schedule_time_text(struct mu_tool *tool, int64_t at_s, int32_t offset_s)
 {

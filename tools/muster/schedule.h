@@ -26,6 +26,9 @@ bool mu_schedule_is_cloned(const struct mu_config *config, uint32_t resource);
  * 'node', or null. If 'node' is null, returns that of any instance. */
 const json_t *mu_schedule_find_instance(const json_t *status, const char *id, const char *node);
 
+/* Tells whether such an entry, which may be null, is started and has not failed. */
+bool mu_schedule_is_started(const json_t *instance);
+
 /* Returns "Sun 2026-12-27 02:30:00 +01:00" for a clock that is 'offset_s' ahead of UTC. */
 const char *mu_schedule_time_text(struct mu_tool *tool, int64_t at_s, int32_t offset_s);
 

@@ -38,12 +38,6 @@ struct entry {
     int64_t next_ms; /* 0: none, or unknown. */
 };
 
-static bool
-is_started(const struct entry *entry)
-{
-    return mu_field_is(entry->instance, "state", "started");
-}
-
 static const char *
 state_of(const struct listing *listing, const struct entry *entry)
 {
@@ -53,8 +47,8 @@ state_of(const struct listing *listing, const struct entry *entry)
     if (entry->overdue) {
         return "overdue";
     }
-    if (!is_started(entry)) {
-        return mu_field_is(entry->instance, "state", "failed") ? "failed" : "stopped";
+    if (!mu_schedule_is_started(entry->instance)) {
+        return mu_field_is_true(entry->instance, "failed") ? "failed" : "stopped";
     }
     if (entry->job) {
         return mu_field_is(entry->job, "state", "running") ? "running" : "waiting";
@@ -68,7 +62,7 @@ next_find_ms(const struct listing *listing, const struct entry *entry)
 {
     int64_t next_s;
 
-    if (listing->status && !is_started(entry)) {
+    if (listing->status && !mu_schedule_is_started(entry->instance)) {
         return 0;
     }
     if (mu_field_text(entry->series, "calendar")) {
@@ -85,7 +79,8 @@ reason_of(const struct entry *entry)
     if (entry->overdue || entry->invalid) {
         return entry->overdue ? entry->overdue : entry->invalid;
     }
-    return mu_field_text(is_started(entry) ? entry->job : entry->instance, "reason");
+    return mu_field_text(mu_schedule_is_started(entry->instance) ? entry->job : entry->instance,
+                         "reason");
 }
 
 static json_t *

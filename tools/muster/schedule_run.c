@@ -2,6 +2,7 @@
 /* "muster schedule run": submits the job of a schedule now. No due time is affected. */
 
 #include <string.h>
+#include <unistd.h>
 
 #include "api/schedule_request.h"
 #include "base/text.h"
@@ -30,7 +31,7 @@ struct run {
 static bool
 is_started_on(const struct run *run, const char *node)
 {
-    return mu_field_is(mu_schedule_find_instance(run->status, run->id, node), "state", "started");
+    return mu_schedule_is_started(mu_schedule_find_instance(run->status, run->id, node));
 }
 
 static int
@@ -187,6 +188,9 @@ mu_muster_schedule_run(struct mu_tool *tool, int argc, char **argv)
 
     if (tool->file) {
         return mu_error_needs_cluster(tool);
+    }
+    if (geteuid() != 0) {
+        return mu_tool_fail(tool, "permission denied: running a schedule requires root");
     }
     run.requests = json_array();
     code = run_init(&run, argv[0]);
