@@ -371,9 +371,9 @@ static const struct mu_pair mistakes[] = {
 
 START_TEST(mistakes_are_refused)
 {
-    ck_assert_int_gt(submit("'priority':2000000000"), 0);
+    ck_assert(job_of(submit("'priority':2000000000,'user':'ann','uid':7"))->is_priority_granted);
     become("ann");
-    ck_assert_int_gt(submit("'priority':1000"), 0);
+    ck_assert(!job_of(submit("'priority':1000"))->is_priority_granted);
     ck_assert_int_lt(submit(mistakes[_i].name), 0);
     ck_assert_msg(strstr(refusal, mistakes[_i].value), "%s", refusal);
 }

@@ -150,7 +150,7 @@ is_better_with_options(const struct mu_job *job)
     bool is_like_default = job->needs_count == 1 && job->needs[0].amount == 1 &&
                            strcmp(job->needs[0].name, "cpu") == 0;
 
-    return *job->series || job->begin_by_ms != 0 || is_like_default;
+    return *job->series || job->begin_by_ms != 0 || job->is_priority_granted || is_like_default;
 }
 
 /* The job that the entry would add to the unfinished ones, or null. */
@@ -185,6 +185,9 @@ mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentia
         r = mu_job_totals_check_user(&state->jobs.totals, limited, err);
     }
     if (r == 0 && has_level) {
+        entry->job.is_priority_granted = is_submission && credentials->uid == 0 &&
+                                         entry->job.priority > 0 &&
+                                         strcmp(entry->job.user, "root") != 0;
         entry->has_options |= (limited && limited->parts > UNCHECKED_PARTS_MAX) ||
                               (is_submission && is_better_with_options(&entry->job));
         entry->job.has_options = is_submission && entry->has_options;

@@ -54,6 +54,7 @@ visit_submitted_options(struct mu_archive *archive, struct mu_job *job)
     mu_archive_u32(archive, &job->index_step);
     mu_archive_i64(archive, &job->retry_delay_ms);
     mu_archive_bool(archive, &job->is_manual);
+    mu_archive_bool(archive, &job->is_priority_granted);
 }
 
 /* The lowest bit is the boolean 'is_once' of release 0.2. */

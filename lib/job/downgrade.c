@@ -31,6 +31,7 @@ options_clear(struct mu_job *job)
     job->retry_delay_ms = 0;
     job->is_cpu_declared = false;
     job->is_manual = false;
+    job->is_priority_granted = false;
     job->has_expired = false;
     job->unmet = 0;
     job->digest = (struct mu_digest){0};

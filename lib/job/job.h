@@ -142,6 +142,7 @@ struct mu_job {
     int64_t retry_delay_ms; /* Option. The pause between a failure and the next try. */
     bool is_cpu_declared;   /* Option. Its need cpu=1 is not the implied one. */
     bool is_manual;         /* Option. Of a series, but for no due time. */
+    bool is_priority_granted; /* Option. Root gave this job of another user its priority. */
     bool has_expired;       /* Option. 'begin_by_ms' has cancelled tasks. */
     uint64_t unmet;         /* Option. It was cancelled because this job had the other
                                outcome; 0: it was not. */

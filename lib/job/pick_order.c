@@ -93,7 +93,9 @@ activities_read(struct reading *reading)
 int32_t
 mu_pick_level(const struct mu_job *job)
 {
-    return job->priority <= 0 || *job->series || strcmp(job->user, "root") == 0 ? job->priority : 0;
+    bool is_from_root = *job->series || job->is_priority_granted || strcmp(job->user, "root") == 0;
+
+    return job->priority <= 0 || is_from_root ? job->priority : 0;
 }
 
 /* Returns null for a job of a schedule. */

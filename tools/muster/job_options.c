@@ -383,13 +383,11 @@ take_user(struct form *form)
 static void
 take_priority(struct form *form)
 {
-    const char *user = mu_arguments_text(form->tool, "--user");
     bool is_root = geteuid() == 0;
 
     take_number(form, "--priority", "priority", is_root ? INT32_MIN : -MU_JOB_PRIORITY_MAX,
                 is_root ? INT32_MAX : MU_JOB_PRIORITY_MAX);
-    if (!form->code && mu_arguments_number(form->tool, "--priority", 0) > 0 &&
-        (!is_root || (user && strcmp(user, "root") != 0))) {
+    if (!form->code && !is_root && mu_arguments_number(form->tool, "--priority", 0) > 0) {
         mu_tool_say(form->tool, "A priority above 0 orders only the jobs of the same user.");
     }
 }
