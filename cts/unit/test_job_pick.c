@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cts/unit/pick_world.h"
+#include "job/prefetch.h"
 
 static uint64_t
 submit_plain(const char *user, uint32_t tasks)
@@ -205,6 +206,32 @@ START_TEST(extra_slots_need_memory_and_an_implied_cpu)
         job.has_options = job.is_cpu_declared = true;
     }
     ck_assert_uint_eq(pick_after_short_tasks(world_submit(job)), 2);
+}
+END_TEST
+
+START_TEST(a_node_starts_extra_tasks_when_a_cpu_is_free)
+{
+    uint64_t id = submit_plain("ann", 100);
+    struct mu_job_prefetch_node node = {.id = 1, .life = 1, .cpus = 2};
+    struct mu_job_prefetch prefetch;
+    uint64_t first;
+
+    (void)world_add_measured_node(2000, 0);
+    ck_assert_uint_eq(pick_after_short_tasks(id), 6);
+    first = world.jobs.runs[0].number;
+    prefetch = mu_job_prefetch_find(&world.jobs, &node);
+    ck_assert_uint_eq(prefetch.first, first + 2);
+    ck_assert_uint_eq(prefetch.count, 4);
+    node.started = first + 1;
+    node.finished = &first;
+    node.finished_count = 1;
+    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).first, first + 3);
+    node.cpus = 0;
+    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).count, 0);
+    node.cpus = 2;
+    (void)submit_need("bob", 1, "cpu", 0); /* It must not wait behind them. */
+    ck_assert_uint_eq(world_pick(), 1);
+    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).count, 0);
 }
 END_TEST
 
@@ -578,6 +605,7 @@ placement_add(TCase *tcase)
     tcase_add_test(tcase, a_need_for_measured_memory_takes_a_cpu);
     tcase_add_test(tcase, short_tasks_get_extra_slots);
     tcase_add_loop_test(tcase, extra_slots_need_memory_and_an_implied_cpu, 0, 2);
+    tcase_add_test(tcase, a_node_starts_extra_tasks_when_a_cpu_is_free);
     tcase_add_test(tcase, the_last_short_tasks_avoid_a_slow_node);
 }
 

@@ -158,6 +158,8 @@ START_TEST(measured_capacity_counts_unless_declared)
     ck_assert_int_eq(left(0, "memory"), 16);
     ck_assert_int_eq(left(1, "cpu"), 1);
     ck_assert_int_eq(left(1, "memory"), 512);
+    ck_assert_uint_eq(mu_job_scene_measured_cpus(&state, &reports[0]), 0);
+    ck_assert_uint_eq(mu_job_scene_measured_cpus(&state, &reports[1]), 1);
 }
 END_TEST
 

@@ -71,6 +71,7 @@ refusal_add(struct mu_pick *pick, const struct mu_pick_turn *turn)
     if (pick->refusals.count > 0 && !pick->refusals.items[pick->refusals.count - 1]->host) {
         pick->refusals.count--;
     }
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     *mu_vec_add(pick->arena, &pick->refusals) = turn;
 }
 

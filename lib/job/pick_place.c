@@ -10,8 +10,8 @@ enum {
     NOISE_PERCENT = 10,
     /* A node is clearly better than another if a task runs this many times as fast there. */
     BETTER_FACTOR = 2,
-    /* Between two tasks a CPU is idle for two commits. To hide that, short tasks get a quarter
-     * more slots than the node has CPUs, and at least this many. */
+    /* Between two tasks a CPU is idle for two commits. To hide that, a node is granted short
+     * tasks in advance (prefetch.h): a quarter as many as it has CPUs, and at least this many. */
     EXTRA_SLOTS_MIN = 4,
     /* A node runs at most this many more tasks of schedules than it has CPUs. */
     SCHEDULE_EXTRA_SLOTS = 2,

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "job/prefetch.h"
 #include "node/core_private.h"
 #include "replica/safety.h"
 
@@ -124,6 +125,7 @@ void
 mu_jobs_disown(struct mu_core *core)
 {
     core->jobs.begun = 0;
+    core->jobs.prefetched = 0;
     core->jobs.seen = (struct mu_core_job_stamp){0};
     core->jobs.pick_seen = (struct mu_core_job_stamp){0};
     core->jobs.pick_sequence = 0;
@@ -267,6 +269,26 @@ must_stop_all(const struct mu_core *core)
                              core->now);
 }
 
+static struct mu_job_prefetch
+prefetch_find(struct mu_core *core, uint64_t life)
+{
+    const struct mu_load *load = &core->loads.own.load;
+    uint64_t *finished = mu_arena_new(&core->scratch, uint64_t, core->jobs.ends.count + 1);
+    struct mu_job_prefetch_node node = {.id = core->node_id,
+                                        .life = life,
+                                        .started = core->jobs.begun,
+                                        .finished = finished,
+                                        .finished_count = core->jobs.ends.count};
+
+    if (core->jobs.prefetched == 0 || !mu_instant_is_due(core->jobs.prefetch_until, core->now)) {
+        node.cpus = mu_job_scene_measured_cpus(&core->state, load);
+    }
+    for (size_t i = 0; i < core->jobs.ends.count; i++) {
+        finished[i] = core->jobs.ends.items[i].number;
+    }
+    return mu_job_prefetch_find(&core->state.jobs, &node);
+}
+
 /* Begins what is new, in the order of the numbers, and stops what has to end. */
 static void
 runs_consider(struct mu_core *core)
@@ -276,12 +298,15 @@ runs_consider(struct mu_core *core)
     uint64_t life = mu_job_life(core->boot_id);
     bool may_begin = !core->execution.is_fenced && core->state.is_quorate &&
                      !is_loss_waiting(core);
+    uint64_t begun = core->jobs.begun;
+    struct mu_job_prefetch prefetch;
     size_t kept = 0;
 
     if (stamp_is_equal(&stamp, &core->jobs.seen)) {
         return;
     }
     core->jobs.seen = stamp;
+    prefetch = may_begin ? prefetch_find(core, life) : (struct mu_job_prefetch){0};
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         const struct mu_job_run *run = &jobs->runs[i];
 
@@ -289,7 +314,8 @@ runs_consider(struct mu_core *core)
             continue;
         }
         if (run->number > core->jobs.begun) {
-            if (!may_begin || !mu_execution_may_begin(core) || !mu_arming_admit(core)) {
+            if (!may_begin || run->number == prefetch.first || !mu_execution_may_begin(core) ||
+                !mu_arming_admit(core)) {
                 core->jobs.seen.decided = UINT64_MAX; /* Look again. */
                 break;
             }
@@ -299,6 +325,10 @@ runs_consider(struct mu_core *core)
             run_stop(core, run->number);
         }
     }
+    if (core->jobs.prefetched == 0 || core->jobs.begun != begun) {
+        core->jobs.prefetch_until = mu_instant_after(core->now, MU_JOB_PREFETCH_MS);
+    }
+    core->jobs.prefetched = prefetch.count;
     for (size_t i = 0; i < core->jobs.stops.count; i++) {
         if (mu_job_table_find_run(jobs, core->jobs.stops.items[i])) {
             core->jobs.stops.items[kept++] = core->jobs.stops.items[i];
@@ -319,7 +349,8 @@ ends_consider(struct mu_core *core)
     uint32_t count = 0;
     size_t kept = 0;
 
-    if (core->jobs.ends.count == 0 || !core->state.is_complete) {
+    /* While the node has tasks in stock, one commit can serve several ends. */
+    if (core->jobs.ends.count == 0 || !core->state.is_complete || core->jobs.prefetched > 1) {
         return;
     }
     entries = mu_arena_new(&core->scratch, struct mu_job_entry,
@@ -566,6 +597,7 @@ mu_jobs_deadline(const struct mu_core *core)
                                           : pick_due(core);
     }
     for (size_t i = 0; core->phase == MU_CORE_ACTIVE && core->state.is_complete &&
+                       core->jobs.prefetched <= 1 &&
                        i < core->jobs.ends.count;
          i++) {
         struct mu_instant sent = core->jobs.ends.items[i].sent;
@@ -576,6 +608,9 @@ mu_jobs_deadline(const struct mu_core *core)
     }
     if (!mu_instant_is_due(core->jobs.wave.due, core->now)) {
         deadline = mu_instant_min(deadline, core->jobs.wave.due);
+    }
+    if (core->phase == MU_CORE_ACTIVE && core->jobs.prefetched > 0) {
+        deadline = mu_instant_min(deadline, core->jobs.prefetch_until);
     }
     return deadline;
 }

@@ -53,6 +53,8 @@ struct mu_core_jobs {
     MU_VEC(struct mu_core_job_end) ends;
     struct mu_wave wave;
     MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
+    uint32_t prefetched;              /* Our runs that wait for a CPU; see job/prefetch.h. */
+    struct mu_instant prefetch_until; /* When they start anyway. */
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
     int64_t pick_wall_ms;      /* The time of the state at the last pick. */

@@ -87,14 +87,29 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
 
 /* The CPUs of a node without a declaration; a part of a CPU counts as one. Negative: unknown. */
 static int32_t
-cpus_count(const struct mu_state *state, const struct mu_job_node *node)
+cpus_count(const struct mu_state *state, uint32_t node_id, const struct mu_load *load)
 {
-    const struct mu_state_member *member = mu_state_find_member(state, node->id);
+    const struct mu_state_member *member = mu_state_find_member(state, node_id);
 
-    if (node->load && node->load->cpu_capacity_milli > 0) {
-        return (node->load->cpu_capacity_milli - 1) / 1000 + 1;
+    if (load && load->cpu_capacity_milli > 0) {
+        return (load->cpu_capacity_milli - 1) / 1000 + 1;
     }
     return member ? (int32_t)member->processors : -1;
+}
+
+uint32_t
+mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, load->node_id);
+    const struct mu_config_node *configured =
+        node && state->config ? mu_config_find_node(state->config, node->name) : NULL;
+    const struct mu_rule_input input = {.now_ms = state->wall_ms};
+
+    if (!node || load->cpu_capacity_milli <= 0 ||
+        (configured && mu_config_lookup(&configured->utilization, "cpu", &input, NULL))) {
+        return 0;
+    }
+    return (uint32_t)cpus_count(state, node->id, load);
 }
 
 /* What a node has: as declared for services; otherwise its CPUs and memory as measured. */
@@ -109,7 +124,7 @@ rooms_make(const struct making *making, const struct mu_state_node *node,
     const struct mu_config_blocks none = {0};
     const struct mu_config_blocks *blocks = configured ? &configured->utilization : &none;
     MU_VEC(struct mu_job_room) rooms = {0};
-    int32_t cpus = cpus_count(making->state, to);
+    int32_t cpus = cpus_count(making->state, node->id, to->load);
     int32_t memory = to->load ? to->load->memory_total_mib : MU_LOAD_UNKNOWN;
 
     to->is_cpu_automatic = true;

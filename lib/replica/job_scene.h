@@ -15,6 +15,9 @@
 struct mu_job_scene mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads,
                                       int64_t wall_ms, struct mu_arena *arena);
 
+/* Returns the capacity "cpu" that 'load' gives its node; 0 if it is declared or unknown. */
+uint32_t mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load);
+
 /* Tells whether nothing can run any more of what was begun on the node with 'node_id'
  * in its life 'life': it was fenced, has booted anew, or has left in order. */
 bool mu_job_scene_is_over(const struct mu_state *state, uint32_t node_id, uint64_t life);

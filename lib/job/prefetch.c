@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "job/prefetch.h"
+
+#include "job/pick_private.h"
+
+static bool
+has_finished(const struct mu_job_prefetch_node *node, uint64_t number)
+{
+    for (size_t i = 0; i < node->finished_count; i++) {
+        if (node->finished[i] == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct mu_job_prefetch
+mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_node *node)
+{
+    struct mu_job_prefetch prefetch = {0};
+    uint32_t busy = 0;
+
+    for (uint32_t i = 0; node->cpus > 0 && i < jobs->runs_count; i++) {
+        const struct mu_job_run *run = &jobs->runs[i];
+        const struct mu_job *job;
+        bool is_bulk;
+
+        if (run->node_id != node->id || run->life != node->life) {
+            continue;
+        }
+        job = mu_job_table_find(jobs, run->job);
+        is_bulk = mu_pick_is_plain(job) && !*job->series;
+        if (run->number <= node->started) {
+            busy += is_bulk && !has_finished(node, run->number);
+        } else if (!is_bulk || *job->resource || job->is_once || run->stop != MU_JOB_STOP_NONE) {
+            return (struct mu_job_prefetch){0};
+        } else if (busy < node->cpus) {
+            busy++;
+        } else if (prefetch.count++ == 0) {
+            prefetch.first = run->number;
+        }
+    }
+    return prefetch;
+}
