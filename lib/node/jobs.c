@@ -112,7 +112,11 @@ mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
             return;
         }
     }
-    mu_wave_end(&core->jobs.wave, event->number, core->processors, core->now);
+    /* A run that waits for a CPU joins the wave in this step. */
+    mu_wave_end(&core->jobs.wave, event->number,
+                core->processors > core->jobs.prefetched ? core->processors - core->jobs.prefetched
+                                                         : 0,
+                core->now);
     end = mu_vec_add(&core->jobs.arena, &core->jobs.ends);
     end->number = event->number;
     end->how = event->how;
