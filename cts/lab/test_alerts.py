@@ -218,7 +218,29 @@ alert hook {prefix}/share/muster/alerts/webhook to "http://127.0.0.1:8099/"
         self.assertEqual(self.messages(), [(f"node:{lost}", "begin", "warning", True),
                                            (f"node:{lost}", "end", "warning", False),
                                            ("service:broken", "begin", "critical", True)])
+        self.check_jobs()
         self.check_waiting_node()
+
+    def check_jobs(self):
+        """One node reports a failed schedule until it succeeds, and any other job once."""
+        def of_jobs():
+            return [(name, phase) for name, phase, _, _ in self.messages()
+                    if name.startswith(("schedule:", "job:"))]
+
+        self.good("configure", "primitive", "dump", "ocf:muster:schedule", "params",
+                  "when=yearly", "command=test -e /run/repaired", "op", "monitor", "interval=30s")
+        self.settle()
+        self.assertEqual(self.tool("schedule", "run", "--wait", "dump").returncode, 1)
+        self.lab.wait(of_jobs, "the failure is reported")
+        self.assertIn('muster_schedule_last_run_failed{schedule="dump"} 1', self.good("metrics"))
+        for node in self.lab.nodes:
+            self.lab.shell(node, "touch /run/repaired")
+        self.good("schedule", "run", "--wait", "dump")
+        self.lab.wait(lambda: len(of_jobs()) >= 2, "the incident ends")
+        job = self.good("job", "submit", "--", "false").strip()
+        self.lab.wait(lambda: len(of_jobs()) >= 3, "the job is reported")
+        self.assertEqual(of_jobs(), [("schedule:dump", "begin"), ("schedule:dump", "end"),
+                                     (f"job:{job}", "begin")])
 
     def check_waiting_node(self):
         """After a power loss it uses its stored alerts, and is not unclean itself."""
