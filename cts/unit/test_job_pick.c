@@ -194,6 +194,27 @@ START_TEST(short_tasks_get_extra_slots)
 }
 END_TEST
 
+START_TEST(the_stock_of_tasks_follows_the_recent_rate)
+{
+    uint64_t id = submit_plain("ann", 10000);
+    struct mu_job_prefetch_node node = {.id = 1, .life = 1, .cpus = 2};
+    uint32_t granted = 0;
+
+    (void)world_add_measured_node(2000, 0);
+    for (int round = 0; round < 30; round++) {
+        world_finish(id, granted);
+        granted = world_pick();
+    }
+    ck_assert_uint_eq(granted, 2 + 48);
+    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).surplus,
+                      world.jobs.runs[2 + MU_JOB_PREFETCH_MIN].number);
+    world_finish(id, granted);
+    world.scene.wall_ms += 2000;
+    ck_assert_uint_eq(world_pick(), 2 + MU_JOB_PREFETCH_MIN);
+    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).surplus, 0);
+}
+END_TEST
+
 START_TEST(extra_slots_need_memory_and_an_implied_cpu)
 {
     struct mu_load *load = world_add_measured_node(2000, 0);
@@ -604,6 +625,7 @@ placement_add(TCase *tcase)
     tcase_add_test(tcase, memory_in_use_is_not_free);
     tcase_add_test(tcase, a_need_for_measured_memory_takes_a_cpu);
     tcase_add_test(tcase, short_tasks_get_extra_slots);
+    tcase_add_test(tcase, the_stock_of_tasks_follows_the_recent_rate);
     tcase_add_loop_test(tcase, extra_slots_need_memory_and_an_implied_cpu, 0, 2);
     tcase_add_test(tcase, a_node_starts_extra_tasks_when_a_cpu_is_free);
     tcase_add_test(tcase, the_last_short_tasks_avoid_a_slow_node);

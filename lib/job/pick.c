@@ -39,7 +39,8 @@ is_covered(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
     const struct mu_job *other = b->job;
 
     if (one->needs_count != other->needs_count || one->refused_count > 0 || !a->flow->user ||
-        !b->flow->user || (b->is_short && !a->is_short) || (b->is_aged && !a->is_aged)) {
+        !b->flow->user || (b->is_short && !a->is_short) || (b->is_aged && !a->is_aged) ||
+        (b->is_frequent && !a->is_frequent)) {
         return false;
     }
     for (uint32_t i = 0; i < one->needs_count; i++) {

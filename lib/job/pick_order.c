@@ -19,6 +19,8 @@ enum {
      * been running for LONG_MS. */
     SHORT_SHARE = 8,
     LONG_MS = 10000,
+    /* By that clock, an end is recent for one to two seconds. */
+    RECENT_MS = 2000,
 };
 
 /* The running and the recent tasks of a job. */
@@ -27,7 +29,7 @@ struct activity {
     int64_t last_start_ms;
     int64_t running_since_ms; /* Of the newest running task. */
     int64_t last_end_ms;
-    uint32_t ends, short_ends;
+    uint32_t ends, short_ends, recent_ends;
     bool has_long_run;
 };
 
@@ -67,6 +69,18 @@ activity_note(struct reading *reading, uint64_t id, uint64_t number, int64_t gra
 }
 
 static void
+recent_end_note(const struct mu_pick *pick, struct activity *activity, uint32_t node_id)
+{
+    activity->recent_ends++;
+    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+        if (pick->hosts[i].node->id == node_id) {
+            pick->hosts[i].recent_ends++;
+            return;
+        }
+    }
+}
+
+static void
 activities_read(struct reading *reading)
 {
     const struct mu_jobs *jobs = reading->pick->scene->jobs;
@@ -87,6 +101,10 @@ activities_read(struct reading *reading)
         activity->ends++;
         activity->short_ends +=
             end->how == MU_JOB_EXITED && end->rc == 0 && end->ended_ms == end->granted_ms;
+        if (end->how == MU_JOB_EXITED &&
+            reading->pick->scene->wall_ms - end->ended_ms < RECENT_MS) {
+            recent_end_note(reading->pick, activity, end->node_id);
+        }
     }
 }
 
@@ -223,7 +241,8 @@ turn_add(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *j
         .is_aged = user && scene->aging_ms > 0 && user->running_since_ms < ready_ms &&
                    scene->wall_ms - later(ready_ms, user->last_end_ms) >= scene->aging_ms,
         .is_short = user && activity->short_ends * SHORT_SHARE > activity->ends &&
-                    !activity->has_long_run};
+                    !activity->has_long_run,
+        .is_frequent = activity->recent_ends * SHORT_SHARE >= ENDS_READ};
     *(flow->tail ? &flow->tail->next : &flow->head) = turn;
     flow->tail = turn;
 }

@@ -2,6 +2,7 @@
 /* Chooses the node for a task, and the node on which a waiting job gets its reservation. */
 
 #include "job/pick_private.h"
+#include "job/prefetch.h"
 
 enum {
     CORE_MILLI = 1000,
@@ -10,9 +11,6 @@ enum {
     NOISE_PERCENT = 10,
     /* A node is clearly better than another if a task runs this many times as fast there. */
     BETTER_FACTOR = 2,
-    /* Between two tasks a CPU is idle for two commits. To hide that, a node is granted short
-     * tasks in advance (prefetch.h): a quarter as many as it has CPUs, and at least this many. */
-    EXTRA_SLOTS_MIN = 4,
     /* A node runs at most this many more tasks of schedules than it has CPUs. */
     SCHEDULE_EXTRA_SLOTS = 2,
     /* A task that is younger than this is expected to finish soon. */
@@ -37,17 +35,17 @@ available_to(const struct mu_pick_turn *turn, const struct mu_pick_host *host,
 
 /* A declared capacity is never exceeded, and more tasks must not exhaust the memory. */
 static bool
-has_extra_slot(const struct mu_pick_host *host)
+has_extra_slot(const struct mu_pick_host *host, const struct mu_pick_turn *turn)
 {
     const struct mu_load *load = host->node->load;
     const struct mu_pick_pool *cpu = host->cpu;
-    int64_t extra = cpu->usable / 4 > EXTRA_SLOTS_MIN ? cpu->usable / 4 : EXTRA_SLOTS_MIN;
+    int64_t extra = mu_job_prefetch_stock(cpu->usable, turn->is_frequent ? host->recent_ends : 0);
 
     return host->node->is_cpu_automatic && cpu->usable == cpu->room->capacity &&
            cpu->reserved == 0 && cpu->free + extra > 0 && !host->is_saturated && load &&
            mu_load_percent(load->memory_available_mib, load->memory_total_mib) >=
                MU_LOAD_MEMORY_RESERVE &&
-           load->memory_available_mib / EXTRA_SLOTS_MIN >= load->memory_jobs_mib;
+           load->memory_available_mib / MU_JOB_PREFETCH_MIN >= load->memory_jobs_mib;
 }
 
 static bool
@@ -61,7 +59,7 @@ may_share_cpu(const struct mu_pick *pick, const struct mu_pick_host *host,
         return pick->scene->wall_ms - turn->since_ms >= MU_PICK_SCHEDULE_WAIT_MS &&
                host->scheduled < (int64_t)host->cpu->room->capacity + SCHEDULE_EXTRA_SLOTS;
     }
-    return turn->is_short && has_extra_slot(host);
+    return turn->is_short && has_extra_slot(host, turn);
 }
 
 /* 'ret_share' is the smallest share of anything needed that would remain. */

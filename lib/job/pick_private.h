@@ -48,6 +48,7 @@ struct mu_pick_host {
     int64_t scheduled_reserved;        /* Reservations for such tasks. */
     int64_t spare_milli;               /* CPU that other work leaves, or MU_LOAD_UNKNOWN. */
     bool is_saturated;
+    uint32_t recent_ends;              /* Tasks that finished there in the last second or two. */
     int64_t progress_ms;               /* When a task last started there. */
     const struct mu_pick_turn *holder; /* The first job with a reservation there, or null. */
 };
@@ -96,6 +97,7 @@ struct mu_pick_turn {
     enum mu_pick_verdict verdict;
     bool is_aged;
     bool is_short;     /* Its recent tasks took little more time than a handover. */
+    bool is_frequent;  /* A fair share of the tasks that have just finished were its own. */
 };
 
 struct mu_pick {

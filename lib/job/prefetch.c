@@ -3,6 +3,23 @@
 
 #include "job/pick_private.h"
 
+enum { RECENT_PER_TASK = 4, STOCK_MAX = 48 };
+
+int64_t
+mu_job_prefetch_basic(int64_t cpus)
+{
+    return cpus / 4 > MU_JOB_PREFETCH_MIN ? cpus / 4 : MU_JOB_PREFETCH_MIN;
+}
+
+int64_t
+mu_job_prefetch_stock(int64_t cpus, uint32_t recent)
+{
+    int64_t basic = mu_job_prefetch_basic(cpus);
+    int64_t stock = recent / RECENT_PER_TASK < STOCK_MAX ? recent / RECENT_PER_TASK : STOCK_MAX;
+
+    return stock > basic ? stock : basic;
+}
+
 static bool
 has_finished(const struct mu_job_prefetch_node *node, uint64_t number)
 {
@@ -38,6 +55,8 @@ mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_no
             busy++;
         } else if (prefetch.count++ == 0) {
             prefetch.first = run->number;
+        } else if (prefetch.count == mu_job_prefetch_basic(node->cpus) + 1) {
+            prefetch.surplus = run->number;
         }
     }
     return prefetch;

@@ -14,8 +14,10 @@
 #include "job/job.h"
 
 enum {
-    /* If no run starts for this long, the tasks were not short, and all that wait start. */
+    /* If no run starts for this long, the tasks were not short: as many as the basic stock start,
+     * and the surplus goes back to the cluster. */
     MU_JOB_PREFETCH_MS = 1000,
+    MU_JOB_PREFETCH_MIN = 4,
 };
 
 struct mu_job_prefetch_node {
@@ -30,7 +32,16 @@ struct mu_job_prefetch_node {
 struct mu_job_prefetch {
     uint64_t first; /* The number of the first run that waits for a CPU. */
     uint32_t count; /* 0: none waits. */
+    uint64_t surplus; /* The first of them beyond the basic stock, or 0. */
 };
+
+/* The basic stock hides the two commits between two tasks: a quarter as many as there are CPUs,
+ * and at least MU_JOB_PREFETCH_MIN. */
+int64_t mu_job_prefetch_basic(int64_t cpus);
+
+/* The stock of a node that has finished 'recent' tasks in the last second or two. With very short
+ * tasks it is larger, because each commit takes CPU time from them. */
+int64_t mu_job_prefetch_stock(int64_t cpus, uint32_t recent);
 
 struct mu_job_prefetch mu_job_prefetch_find(const struct mu_jobs *jobs,
                                             const struct mu_job_prefetch_node *node);

@@ -130,6 +130,7 @@ mu_jobs_disown(struct mu_core *core)
 {
     core->jobs.begun = 0;
     core->jobs.prefetched = 0;
+    core->jobs.first_fresh = 0;
     core->jobs.seen = (struct mu_core_job_stamp){0};
     core->jobs.pick_seen = (struct mu_core_job_stamp){0};
     core->jobs.pick_sequence = 0;
@@ -273,6 +274,7 @@ must_stop_all(const struct mu_core *core)
                              core->now);
 }
 
+/* Returns the runs that wait for a CPU or, once they have waited too long, the surplus. */
 static struct mu_job_prefetch
 prefetch_find(struct mu_core *core, uint64_t life)
 {
@@ -280,17 +282,21 @@ prefetch_find(struct mu_core *core, uint64_t life)
     uint64_t *finished = mu_arena_new(&core->scratch, uint64_t, core->jobs.ends.count + 1);
     struct mu_job_prefetch_node node = {.id = core->node_id,
                                         .life = life,
+                                        .cpus = mu_job_scene_measured_cpus(&core->state, load),
                                         .started = core->jobs.begun,
                                         .finished = finished,
                                         .finished_count = core->jobs.ends.count};
+    struct mu_job_prefetch prefetch;
 
-    if (core->jobs.prefetched == 0 || !mu_instant_is_due(core->jobs.prefetch_until, core->now)) {
-        node.cpus = mu_job_scene_measured_cpus(&core->state, load);
-    }
     for (size_t i = 0; i < core->jobs.ends.count; i++) {
         finished[i] = core->jobs.ends.items[i].number;
     }
-    return mu_job_prefetch_find(&core->state.jobs, &node);
+    prefetch = mu_job_prefetch_find(&core->state.jobs, &node);
+    if (core->jobs.prefetched > 0 && mu_instant_is_due(core->jobs.prefetch_until, core->now)) {
+        return (struct mu_job_prefetch){.surplus = prefetch.surplus};
+    }
+    prefetch.surplus = 0;
+    return prefetch;
 }
 
 /* Begins what is new, in the order of the numbers, and stops what has to end. */
@@ -310,6 +316,9 @@ runs_consider(struct mu_core *core)
         return;
     }
     core->jobs.seen = stamp;
+    if (core->jobs.first_fresh == 0) {
+        core->jobs.first_fresh = jobs->next_run;
+    }
     prefetch = may_begin ? prefetch_find(core, life) : (struct mu_job_prefetch){0};
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         const struct mu_job_run *run = &jobs->runs[i];
@@ -324,6 +333,11 @@ runs_consider(struct mu_core *core)
                 break;
             }
             run_begin(core, run);
+            /* Stopped in the same step, it never starts, and its task waits again. */
+            if (prefetch.surplus != 0 && run->number >= prefetch.surplus &&
+                run->number >= core->jobs.first_fresh) {
+                run_stop(core, run->number);
+            }
         }
         if (run->stop != MU_JOB_STOP_NONE) {
             run_stop(core, run->number);

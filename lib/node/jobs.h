@@ -54,6 +54,7 @@ struct mu_core_jobs {
     struct mu_wave wave;
     MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
     uint32_t prefetched;              /* Our runs that wait for a CPU; see job/prefetch.h. */
+    uint64_t first_fresh;             /* No earlier daemon has started runs from this number on. */
     struct mu_instant prefetch_until; /* When they start anyway. */
     struct mu_core_job_stamp pick_seen;
     uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
