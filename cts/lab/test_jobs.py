@@ -257,6 +257,34 @@ class Options(JobTest):
         self.assertIn("PASSWORD", self.good("job", "show", number))
 
 
+class TasksInAdvance(LabTest):
+    """Nodes that declare no CPUs."""
+
+    def test_tasks_that_turn_out_long_start_or_wait_again(self):
+        self.good("configure", "property", "stonith-enabled=false")
+        number = self.good(
+            "job", "submit", "--array", "1-1200", "--", "sh", "-c",
+            "echo $MUSTER_JOB_TASK >>/run/seen; [ $MUSTER_JOB_TASK -le 1000 ] ||"
+            " until [ -e /run/open ]; do sleep 0.2; done").strip()
+
+        def seen():
+            return [task for node in self.lab.nodes for task in
+                    self.lab.shell(node, "cat /run/seen", check=False).split()]
+
+        def all_running_have_started():
+            tasks = json.loads(self.good("job", "show", number, "--format", "json"))["parts"]
+            long = len([task for task in seen() if int(task) > 1000])
+            return long if long == tasks["running"] else 0
+
+        long = self.lab.wait(all_running_have_started, "no task is held in advance", pause_s=0.5)
+        cpus = len(os.sched_getaffinity(0))
+        self.assertLessEqual(long, 3 * (cpus + max(4, cpus // 4)))
+        for node in self.lab.nodes:
+            self.lab.run(node, "touch", "/run/open")
+        self.good("job", "wait", number)
+        self.assertEqual(sorted(map(int, seen())), list(range(1, 1201)))
+
+
 class Outcomes(JobTest):
     """Nodes die, and the work is done."""
 

@@ -53,10 +53,14 @@ mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_no
             return (struct mu_job_prefetch){0};
         } else if (busy < node->cpus) {
             busy++;
-        } else if (prefetch.count++ == 0) {
-            prefetch.first = run->number;
-        } else if (prefetch.count == mu_job_prefetch_basic(node->cpus) + 1) {
-            prefetch.surplus = run->number;
+        } else {
+            if (prefetch.count++ == 0) {
+                prefetch.first = run->number;
+            }
+            if (prefetch.surplus == 0 &&
+                busy + prefetch.count > node->cpus + mu_job_prefetch_basic(node->cpus)) {
+                prefetch.surplus = run->number;
+            }
         }
     }
     return prefetch;

@@ -130,6 +130,7 @@ mu_jobs_disown(struct mu_core *core)
 {
     core->jobs.begun = 0;
     core->jobs.prefetched = 0;
+    core->jobs.is_prefetch_over = false;
     core->jobs.first_fresh = 0;
     core->jobs.seen = (struct mu_core_job_stamp){0};
     core->jobs.pick_seen = (struct mu_core_job_stamp){0};
@@ -292,7 +293,9 @@ prefetch_find(struct mu_core *core, uint64_t life)
         finished[i] = core->jobs.ends.items[i].number;
     }
     prefetch = mu_job_prefetch_find(&core->state.jobs, &node);
-    if (core->jobs.prefetched > 0 && mu_instant_is_due(core->jobs.prefetch_until, core->now)) {
+    core->jobs.is_prefetch_over |=
+        core->jobs.prefetched > 0 && mu_instant_is_due(core->jobs.prefetch_until, core->now);
+    if (core->jobs.is_prefetch_over) {
         return (struct mu_job_prefetch){.surplus = prefetch.surplus};
     }
     prefetch.surplus = 0;
@@ -347,6 +350,8 @@ runs_consider(struct mu_core *core)
         core->jobs.prefetch_until = mu_instant_after(core->now, MU_JOB_PREFETCH_MS);
     }
     core->jobs.prefetched = prefetch.count;
+    /* After an idle second, the node must confirm its state before it starts anything. */
+    core->jobs.is_prefetch_over &= core->jobs.seen.decided == UINT64_MAX;
     for (size_t i = 0; i < core->jobs.stops.count; i++) {
         if (mu_job_table_find_run(jobs, core->jobs.stops.items[i])) {
             core->jobs.stops.items[kept++] = core->jobs.stops.items[i];

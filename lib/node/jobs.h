@@ -54,6 +54,7 @@ struct mu_core_jobs {
     struct mu_wave wave;
     MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
     uint32_t prefetched;              /* Our runs that wait for a CPU; see job/prefetch.h. */
+    bool is_prefetch_over;            /* That time has come, and some have not started yet. */
     uint64_t first_fresh;             /* No earlier daemon has started runs from this number on. */
     struct mu_instant prefetch_until; /* When they start anyway. */
     struct mu_core_job_stamp pick_seen;
