@@ -188,6 +188,24 @@ START_TEST(tasks_are_cancelled_and_retried_by_index)
 }
 END_TEST
 
+/* A batch, and at a cold start a thousand of them, share one arena. */
+START_TEST(requests_for_tasks_leave_no_garbage)
+{
+    int64_t id = submit("'parts':20000");
+    size_t used;
+
+    ck_assert_int_eq(control("cancel", id, "1-20000:2"), 0);
+    used = arena.used;
+    for (unsigned i = 0; i < 20; i++) {
+        ck_assert_int_eq(control("retry", id, "1-10000:2"), 0);
+        ck_assert_int_eq(control("cancel", id, "1-10000:2"), 0);
+    }
+    ck_assert_uint_lt(arena.used - used, 2 << 20);
+    ck_assert_uint_eq(job_of(id)->failed.count, 10000);
+    transfer();
+}
+END_TEST
+
 START_TEST(deadline_reaches_tasks_before_a_cancelled_one)
 {
     int64_t id = submit("'parts':3,'begin_by_ms':2000000");
@@ -408,6 +426,8 @@ START_TEST(downgrade_starts_nothing_differently)
     ck_assert_uint_eq(mu_job_downgrade_table(&state.jobs, &arena, &arena, 5, &stopped), 3);
     transfer();
     ck_assert_int_eq(state.jobs.runs[0].stop, MU_JOB_STOP_NONE);
+    ck_assert(mu_job_downgrade_has_lost_indexes(job_of(indexed)));
+    ck_assert(!mu_job_downgrade_has_lost_indexes(job_of(delayed)));
     finish(running, MU_JOB_STOPPED, 0);
     ck_assert_uint_eq(mu_job_waiting(job_of(indexed)), 0);
     ck_assert_int_eq(control("retry", indexed, NULL), -EPROTO);
@@ -477,6 +497,7 @@ main(void)
     tcase_set_timeout(tcase, 120);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, tasks_are_cancelled_and_retried_by_index);
+    tcase_add_test(tcase, requests_for_tasks_leave_no_garbage);
     tcase_add_test(tcase, deadline_reaches_tasks_before_a_cancelled_one);
     tcase_add_loop_test(tcase, dependencies_follow_the_outcome, 0, 2);
     tcase_add_test(tcase, only_a_failure_is_followed_by_the_pause);

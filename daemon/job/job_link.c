@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
 #include "daemon/job/job_run.h"
+#include "job/downgrade.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -160,8 +161,10 @@ begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *
     struct mu_arena arena;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    if (mu_job_spec_read(job->spec, &arena, &order.spec) < 0) {
-        /* From a newer version: the parent refuses an order without a command. */
+    /* The parent refuses an order without a command; a run that has started goes on. */
+    if (mu_job_downgrade_has_lost_indexes(job)) {
+        order.spec = (struct mu_job_spec){.folder = "", .output = ""};
+    } else if (mu_job_spec_read(job->spec, &arena, &order.spec) < 0) { /* From a newer version. */
         mu_log(MU_TRACE_ERROR,
                "cannot run job %" PRIu64 ": cannot decode its "
                "specification",

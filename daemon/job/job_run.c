@@ -128,7 +128,7 @@ run_start(struct run *run)
     }
     if (run->start_error == -EBADMSG) {
         (void)mu_text_format(text, sizeof(text),
-                             "cannot decode the job; upgrade Muster on this node");
+                             "the job needs a newer version of Muster; upgrade all nodes");
     } else if (run->start_error) {
         (void)mu_text_format(text, sizeof(text), "cannot write to \"%s\": %s", runner->folder,
                              strerror(-run->start_error));

@@ -152,8 +152,8 @@ job_retry(const struct mu_job_work *work, struct mu_job *job, const bool *is_sel
     struct mu_job_answer answer;
 
     if (is_selected) {
-        parts = mu_job_ranges_select(&job->failed, work->scratch, is_selected, true);
-        staying = mu_job_ranges_select(&job->failed, work->scratch, is_selected, false);
+        parts = mu_job_ranges_select(&job->failed, work->temporary, is_selected, true);
+        staying = mu_job_ranges_select(&job->failed, work->temporary, is_selected, false);
     }
     answer = retry_check(work, job, parts.count);
     if (answer.error != 0) {
@@ -212,7 +212,7 @@ mu_job_control_apply(const struct mu_job_work *work)
     if (entry->spans_count > 0) {
         struct mu_job_answer answer;
 
-        is_selected = mu_arena_new(work->scratch, bool, job->parts + 1);
+        is_selected = mu_arena_new(work->temporary, bool, job->parts + 1);
         answer = tasks_select(work, job, is_selected);
         if (answer.error != 0) {
             return answer;

@@ -7,6 +7,9 @@
 #include "job/job_private.h"
 #include "job/range.h"
 
+/* No node has this name, so a task that waits again after the downgrade is given up. */
+static const char NO_NODE[] = "(none)";
+
 static bool
 has_other_dependency(const struct mu_job *job)
 {
@@ -65,6 +68,7 @@ rows_clear(struct mu_jobs *jobs, struct mu_arena *arena)
         if (job->index_step != 0) { /* Another run would get the wrong index. */
             job->is_once = true;
             job->retries = 0;
+            job->node = job->running > 0 ? NO_NODE : job->node;
         }
         options_clear(job);
         ranges_clear(&job->again, arena);
@@ -84,7 +88,7 @@ mu_job_downgrade_table(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_a
 {
     const struct mu_job_entry entry = {.wall_ms = wall_ms};
     struct mu_job_finishes finishes = {0};
-    const struct mu_job_work work = {jobs, arena, scratch, &entry, &finishes};
+    const struct mu_job_work work = {jobs, arena, scratch, scratch, &entry, &finishes};
     MU_VEC(struct mu_job_downgraded) stopped = {0};
 
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
@@ -109,6 +113,12 @@ mu_job_downgrade_table(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_a
     }
     *ret_jobs = stopped.items;
     return (uint32_t)stopped.count;
+}
+
+bool
+mu_job_downgrade_has_lost_indexes(const struct mu_job *job)
+{
+    return strcmp(job->node, NO_NODE) == 0;
 }
 
 void

@@ -22,6 +22,10 @@ uint32_t mu_job_downgrade_table(struct mu_jobs *jobs, struct mu_arena *arena,
                                 struct mu_arena *scratch, int64_t wall_ms,
                                 struct mu_job_downgraded **ret_jobs);
 
+/* Whether a run of 'job' that was granted before a downgrade must be refused if it has not
+ * started yet: it would get the index of another task. */
+bool mu_job_downgrade_has_lost_indexes(const struct mu_job *job);
+
 /* Removes the options from an entry that is not applied yet. A submission that needs them
  * still takes its job ID, but is cancelled; a request for single tasks finds no job. */
 void mu_job_downgrade_entry(struct mu_job_entry *entry);

@@ -235,8 +235,8 @@ mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job, const boo
     fresh_move(work, job, last);
     ending = job->again;
     if (is_selected) {
-        ending = mu_job_ranges_select(&job->again, work->scratch, is_selected, true);
-        staying = mu_job_ranges_select(&job->again, work->scratch, is_selected, false);
+        ending = mu_job_ranges_select(&job->again, work->temporary, is_selected, true);
+        staying = mu_job_ranges_select(&job->again, work->temporary, is_selected, false);
     }
     parts_fail(work, job, ending, outcome);
     job->again.count = 0;
@@ -253,7 +253,7 @@ fresh_cancel(const struct mu_job_work *work, struct mu_job *job)
     fresh_move(work, job, job->parts);
     for (uint32_t i = 0; i < job->again.count; i++) {
         if (job->again.items[i].is_fresh) {
-            mu_job_ranges_put(&fresh, work->scratch, job->again.items[i]);
+            mu_job_ranges_put(&fresh, work->temporary, job->again.items[i]);
         } else {
             job->again.items[kept++] = job->again.items[i];
         }
@@ -536,9 +536,13 @@ mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena
               uint64_t epoch, const struct mu_job_entry *entry)
 {
     struct mu_job_finishes finishes = {0};
-    const struct mu_job_work work = {jobs, arena, scratch, entry, &finishes};
-    struct mu_job_answer answer = entry_apply(&work, epoch);
+    struct mu_arena temporary;
+    const struct mu_job_work work = {jobs, arena, scratch, &temporary, entry, &finishes};
+    struct mu_job_answer answer;
 
+    mu_arena_init(&temporary, scratch->size_max);
+    answer = entry_apply(&work, epoch);
+    mu_arena_done(&temporary);
     answer.finished = finishes.first;
     return answer;
 }

@@ -12,6 +12,7 @@ struct mu_job_work {
     struct mu_jobs *jobs;
     struct mu_arena *arena;
     struct mu_arena *scratch;
+    struct mu_arena *temporary; /* Released after the entry; 'scratch' outlives the batch. */
     const struct mu_job_entry *entry;
     struct mu_job_finishes *finishes;
 };

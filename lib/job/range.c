@@ -25,18 +25,25 @@ range_find(const struct mu_job_ranges *ranges, uint32_t part)
     return low;
 }
 
+static void
+ranges_reserve(struct mu_job_ranges *ranges, struct mu_arena *arena, uint32_t more)
+{
+    struct mu_job_range *old = ranges->items;
+
+    if (ranges->count + more <= ranges->capacity) {
+        return;
+    }
+    ranges->capacity = 2 * ranges->capacity + more + 3;
+    ranges->items = mu_arena_new(arena, struct mu_job_range, ranges->capacity);
+    if (ranges->count > 0) {
+        memcpy(ranges->items, old, ranges->count * sizeof(*old));
+    }
+}
+
 static struct mu_job_range *
 range_insert(struct mu_job_ranges *ranges, struct mu_arena *arena, uint32_t at)
 {
-    if (ranges->count == ranges->capacity) {
-        struct mu_job_range *old = ranges->items;
-
-        ranges->capacity = ranges->capacity ? ranges->capacity * 2 : 4;
-        ranges->items = mu_arena_new(arena, struct mu_job_range, ranges->capacity);
-        if (ranges->count > 0) {
-            memcpy(ranges->items, old, ranges->count * sizeof(*old));
-        }
-    }
+    ranges_reserve(ranges, arena, 1);
     memmove(&ranges->items[at + 1], &ranges->items[at],
             (ranges->count - at) * sizeof(*ranges->items));
     ranges->count++;
@@ -113,7 +120,7 @@ void
 mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
                     const struct mu_job_ranges *more)
 {
-    const struct mu_job_ranges old = *ranges;
+    struct mu_job_ranges old = {.count = ranges->count};
     uint32_t i = 0;
     uint32_t k = 0;
 
@@ -123,9 +130,10 @@ mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
         }
         return;
     }
+    /* In place: the old ranges move so far back that the result never overtakes them. */
+    ranges_reserve(ranges, arena, more->count);
+    old.items = memmove(ranges->items + more->count, ranges->items, old.count * sizeof(*old.items));
     ranges->count = 0;
-    ranges->capacity = old.count + more->count;
-    ranges->items = mu_arena_new(arena, struct mu_job_range, ranges->capacity);
     while (i < old.count || k < more->count) {
         bool is_old =
             k == more->count || (i < old.count && old.items[i].first < more->items[k].first);
