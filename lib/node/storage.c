@@ -295,6 +295,8 @@ mu_storage_compare(struct mu_core *core)
     uint64_t theirs = mu_state_epoch_generation(core->state.epoch);
     struct record record = {0};
 
+    /* A downgrade changes the job table without a batch, and this daemon might have missed it. */
+    core->storage.is_record_due |= core->state.jobs.decided > 0;
     if ((own == 0 && theirs == 0) || core->storage.record.bytes.size == 0 ||
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
         return;
@@ -304,6 +306,25 @@ mu_storage_compare(struct mu_core *core)
          mu_conflict_check(core, record.xml,
                            &record.revisions.items[record.revisions.count - 1])) ||
         own != theirs;
+}
+
+/* What all batches need for a moment would not fit into the scratch arena of one event. */
+static void
+steps_replay(struct mu_core *core)
+{
+    struct mu_arena scratch;
+
+    mu_arena_init(&scratch, core->scratch.size_max);
+    for (size_t i = 0; i < core->storage.record.steps.count; i++) {
+        const struct mu_core_step *step = &core->storage.record.steps.items[i];
+
+        for (uint32_t k = 0; k <= step->missed.count; k++) {
+            mu_apply_jobs_replay(&core->state.jobs, &core->state_arena, &scratch,
+                                 k < step->missed.count ? step->missed.items[k] : step->batch);
+            mu_arena_reset(&scratch);
+        }
+    }
+    mu_arena_done(&scratch);
 }
 
 void
@@ -333,15 +354,7 @@ mu_storage_load(struct mu_core *core)
     state->revisions = record.revisions;
     mu_removed_load(state, &core->scratch);
     state->jobs = record.jobs;
-    for (size_t i = 0; i < core->storage.record.steps.count; i++) {
-        const struct mu_core_step *step = &core->storage.record.steps.items[i];
-
-        for (uint32_t k = 0; k < step->missed.count; k++) {
-            mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch,
-                                 step->missed.items[k]);
-        }
-        mu_apply_jobs_replay(&state->jobs, &core->state_arena, &core->scratch, step->batch);
-    }
+    steps_replay(core);
 }
 
 /* Without this, a restart of the last daemon would fence a node on which an administrator
@@ -785,13 +798,14 @@ record_persist(struct mu_core *core, struct record *record)
         config_persist(core, MU_PERSIST_CONFIG, record->epoch, index);
 
     effect->bytes = mu_body_encode(&core->scratch, record_visit, record);
-    core->storage.is_record_due = false;
     /* Kept: should this node be the one that starts the cluster again. */
     mu_arena_reset(&core->storage.pending_arena);
     core->storage.pending =
         record_make(&core->storage.pending_arena, effect->bytes,
                     (struct mu_core_place){.epoch = record->epoch, .index = index});
     core->storage.pending.has_jobs = record->jobs.decided > 0;
+    core->storage.pending.was_due = core->storage.is_record_due;
+    core->storage.is_record_due = false;
 }
 
 static struct record
@@ -984,6 +998,7 @@ config_stored(struct mu_core *core, bool is_drop)
         step_drop(&core->storage.record);
         return;
     }
+    core->storage.is_record_due |= is_drop && former.was_due;
     core->storage.record = core->storage.pending;
     core->storage.record_arena = core->storage.pending_arena;
     core->storage.pending = is_drop ? (struct mu_core_record){0} : former;
@@ -1029,7 +1044,7 @@ config_answered(struct mu_core *core, int error)
     core->storage.step = (struct mu_core_step){0};
     /* The next attempt includes the open proposal, so that a failure refuses it. */
     mu_backlog_clear(&core->storage.backlog);
-    core->storage.is_record_due |= core->storage.downgraded_view != 0;
+    core->storage.is_record_due |= !is_step && core->storage.pending.was_due;
     core->storage.config_hold = mu_instant_after(core->now, RETRY_MS);
     core->storage.failed = is_drop || is_saving ? (struct mu_core_place){0} : place;
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,

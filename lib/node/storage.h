@@ -38,6 +38,7 @@ struct mu_core_record {
     bool has_jobs;              /* In 'bytes'. */
     MU_VEC(struct mu_core_step) steps; /* On the same arena. */
     size_t steps_size;
+    bool was_due;               /* No step could have taken its place. */
     bool is_superseded;         /* Of another history than the state: to be replaced. */
 };
 
@@ -65,7 +66,7 @@ struct mu_core_storage {
     struct mu_core_step step;   /* Under way, if it has an index. */
     struct mu_backlog backlog;
     uint64_t downgraded_view;   /* The last view that removed the options of jobs. */
-    bool is_record_due;         /* The steps on disk no longer lead to the job table. */
+    bool is_record_due;         /* The steps on disk might not lead to the job table. */
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
     uint32_t epoch_persist_ids[MU_MEMBERS_COUNT_MAX];

@@ -411,4 +411,9 @@ mu_apply_jobs_downgrade(struct mu_apply *apply)
                              "the remaining tasks again");
     }
     pending_downgrade(apply);
+    /* The disks learn of it with the next batch; until then a cold start would revive these jobs.
+     * No member of release 0.2 has this state yet, and the entry itself changes nothing. */
+    if (count > 0) {
+        entry_add(apply, &(struct mu_job_entry){.type = MU_JOB_ENTRY_EXPIRE});
+    }
 }
