@@ -42,7 +42,8 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 
 /* What 'make check' runs: under sanitizers everything takes much longer. */
 #ifdef __SANITIZE_ADDRESS__
-static const char *const default_seeds[] = {"1-200", "8000001-8000010", "10000001-10000020",
+static const char *const default_seeds[] = {"1-200", "8000001-8000010", "8500001-8500010",
+                                            "10000001-10000020",
                                             "500000001-500000020",
                                             "600000001-600000010",
                                             "700000001-700000010",
@@ -50,7 +51,8 @@ static const char *const default_seeds[] = {"1-200", "8000001-8000010", "1000000
                                             "900000001-900000020",
                                             "1000000001-1000000020"};
 #else
-static const char *const default_seeds[] = {"1-1000", "8000001-8000050", "10000001-10000100",
+static const char *const default_seeds[] = {"1-1000", "8000001-8000050", "8500001-8500050",
+                                            "10000001-10000100",
                                             "500000001-500000200",
                                             "600000001-600000060",
                                             "700000001-700000060",

@@ -7,11 +7,13 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "load/load.h"
 #include "replica/state.h"
 
-enum { KILL_US = 10000000 };
+enum { KILL_US = 10000000, LOADS_COUNT = 60, SHORT_US = 200000 };
 
 static void on_submit(struct mu_sim *sim, const struct mu_sim_event *event);
+static void on_load(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_run_end(struct mu_sim *sim, const struct mu_sim_event *event);
 
 static int64_t
@@ -30,6 +32,10 @@ mu_sim_job_init(struct mu_sim *sim, int64_t until_us)
         mu_sim_world_after(&sim->world, draw(sim, 2000000, until_us),
                            (struct mu_sim_event){.handler = on_submit});
     }
+    for (int i = 0; sim->jobs.has_loads && i < LOADS_COUNT; i++) {
+        mu_sim_world_after(&sim->world, draw(sim, 1000000, until_us),
+                           (struct mu_sim_event){.handler = on_load});
+    }
 }
 
 static uint32_t
@@ -45,6 +51,23 @@ node_draw(struct mu_sim *sim)
         }
     }
     return 0;
+}
+
+/* The figures have nothing to do with what runs: no promise depends on them. */
+static void
+on_load(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    uint32_t node = node_draw(sim);
+    struct mu_load *load = mu_arena_new(&sim->world.arena, struct mu_load, 1);
+
+    (void)event;
+    load->cpu_capacity_milli = (int32_t)draw(sim, 500, 3000);
+    load->cpu_used_milli = (int32_t)draw(sim, 0, load->cpu_capacity_milli);
+    load->memory_total_mib = 1000;
+    load->memory_available_mib = (int32_t)draw(sim, 0, load->memory_total_mib);
+    if (node) {
+        mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_LOAD, .load = load});
+    }
 }
 
 /* While a node of an older level is a member, these are refused. */
@@ -81,6 +104,10 @@ submission_make(struct mu_sim *sim)
     job.retries = job.is_once ? 0 : (uint32_t)draw(sim, 0, 2);
     job.priority = (int32_t)draw(sim, -1, 1);
     job.at_once = (uint32_t)draw(sim, 0, 3);
+    if (sim->jobs.has_loads && !*job.series && mu_sim_world_chance(prng, 500)) {
+        job.parts = (uint32_t)draw(sim, 20, 60);
+        job.at_once = 0;
+    }
     if (sim->jobs.has_options && mu_sim_world_chance(prng, 500)) {
         options_draw(sim, &job);
     }
@@ -257,6 +284,7 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
 {
     struct mu_sim_job_run *run = run_find(sim, effect->number);
     struct mu_prng *prng = &sim->jobs.prng;
+    int64_t duration_us_max = sim->jobs.has_loads && effect->job->parts >= 20 ? SHORT_US : 6000000;
 
     if (run) {
         if (run->node != node || run->boot != sim->nodes[node].boots_count) {
@@ -290,7 +318,7 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
                       run->number, run->job, run->part, effect->job->name);
     mu_check_jobs_begin(sim, run);
     sim->jobs.runs_count++;
-    end_later(sim, run, mu_sim_world_draw_wide(prng, 5000, 6000000), MU_JOB_EXITED);
+    end_later(sim, run, mu_sim_world_draw_wide(prng, 5000, duration_us_max), MU_JOB_EXITED);
 }
 
 void

@@ -65,6 +65,7 @@ struct mu_sim_jobs {
     struct mu_prng prng;
     bool is_on;
     bool has_options; /* Users ask for what needs MU_FEATURE_JOB_OPTIONS. */
+    bool has_loads;   /* Nodes report their load, and run arrays of short tasks. */
     bool has_clock_jumped;
     struct mu_sim_job asked[MU_SIM_JOBS_MAX];
     uint32_t asked_count;

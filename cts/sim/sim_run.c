@@ -21,6 +21,7 @@ enum {
     JOBS_SEED = 1000000,
     JOB_OPTIONS_SEED = 8000000, /* These, and the upgrades, use the options of jobs. */
     JOB_OPTIONS_SEEDS = 1000000,
+    LOADS_SEED = 8500000, /* The rest of them also report loads. */
     MIXED_SEED = 10000000,
     VOTES_SEED = 500000000, /* Mixed seeds with the quorum setups of sim_votes.h. */
     DRILLS_SEED = 600000000, /* Each drill has DRILL_SEEDS of them. */
@@ -242,6 +243,8 @@ prepare(struct mu_sim *sim)
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
         sim->jobs.has_options = sim->options.seed - JOB_OPTIONS_SEED < JOB_OPTIONS_SEEDS ||
                                 sim->options.seed >= UPGRADES_SEED;
+        sim->jobs.has_loads = sim->options.seed >= LOADS_SEED &&
+                              sim->options.seed < JOB_OPTIONS_SEED + JOB_OPTIONS_SEEDS;
         mu_sim_job_init(sim, sim->options.faults_us);
     }
     if (sim->options.seed >= UPGRADES_SEED) {
