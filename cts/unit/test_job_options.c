@@ -346,6 +346,29 @@ START_TEST(series_knows_its_next_and_last_run)
 }
 END_TEST
 
+/* As after a power loss that resets the clocks, until the time service corrects them. */
+START_TEST(due_time_is_not_served_again_after_a_clock_error)
+{
+    static const char nightly[] = "'series':'s','due_ms':900000000,'next_due_ms':986400000";
+    int64_t id;
+
+    state.wall_ms = 900000000;
+    id = submit(nightly);
+    state.wall_ms = 5000;
+    ck_assert_int_eq(submit("'series':'s','left_out':true,'due_ms':5000,'next_due_ms':9000"), 0);
+    ck_assert_int_eq(state.jobs.series[0].newest_due_ms, 5000);
+    state.wall_ms = 900600000;
+    ck_assert_int_eq(submit(nightly), id);
+    ck_assert_int_eq(state.jobs.series[0].newest_due_ms, 900000000);
+    ck_assert_int_eq(state.jobs.series[0].next_due_ms, 986400000);
+    /* If the earlier time was the right one, the due time comes again by itself. */
+    state.wall_ms = 5000;
+    ck_assert_int_eq(submit("'series':'s','left_out':true,'due_ms':5000,'next_due_ms':9000"), 0);
+    state.wall_ms = 900000000;
+    ck_assert_int_eq(submit(nightly), id + 1);
+}
+END_TEST
+
 START_TEST(bytes_arrive_unchanged)
 {
     int64_t id = submit("'command':[{'hex':'636166E9'}],'folder':{'hex':'2fff'},"
@@ -505,6 +528,7 @@ main(void)
     tcase_add_test(tcase, finished_scripts_do_not_fill_the_table);
     tcase_add_test(tcase, old_job_can_be_retried_after_it_has_failed);
     tcase_add_test(tcase, series_knows_its_next_and_last_run);
+    tcase_add_test(tcase, due_time_is_not_served_again_after_a_clock_error);
     tcase_add_test(tcase, bytes_arrive_unchanged);
     tcase_add_loop_test(tcase, mistakes_are_refused, 0, sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, older_level_refuses_options);

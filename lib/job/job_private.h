@@ -48,8 +48,8 @@ struct mu_job_answer mu_job_control_apply(const struct mu_job_work *work);
  * or -ENOSPC. */
 MU_NODISCARD int mu_job_series_submit(const struct mu_job_work *work);
 
-/* Stores only the next due time that the submission announces, if it does. */
-void mu_job_series_announce(const struct mu_job_work *work);
+/* For a submission whose job exists already: stores its times, if it announces any. */
+void mu_job_series_repeat(const struct mu_job_work *work);
 
 /* Records the result of 'job', which has just finished, in its series if it has one. */
 void mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job);

@@ -66,8 +66,8 @@ is_announcing(const struct mu_job_entry *entry)
            (entry->next_due_ms != 0 || (entry->calendar && *entry->calendar));
 }
 
-void
-mu_job_series_announce(const struct mu_job_work *work)
+static void
+announce(const struct mu_job_work *work)
 {
     const struct mu_job_entry *entry = work->entry;
     struct mu_job_series *series = series_get(work->jobs, entry->job.series);
@@ -79,6 +79,18 @@ mu_job_series_announce(const struct mu_job_work *work)
     series->next_due_ms = entry->next_due_ms;
     if (strcmp(series->calendar, calendar) != 0) {
         series->calendar = mu_arena_strdup(work->arena, calendar);
+    }
+}
+
+void
+mu_job_series_repeat(const struct mu_job_work *work)
+{
+    const struct mu_job *job = &work->entry->job;
+    struct mu_job_series *series = series_get(work->jobs, job->series);
+
+    announce(work);
+    if (series && is_announcing(work->entry) && series->newest_due_ms < job->due_ms) {
+        series->newest_due_ms = job->due_ms;
     }
 }
 
@@ -105,7 +117,7 @@ mu_job_series_submit(const struct mu_job_work *work)
     if (job->is_manual) {
         return 0;
     }
-    mu_job_series_announce(work);
+    announce(work);
     if (series->newest_due_ms >= job->due_ms && !is_ahead(series, work->entry)) {
         return -EALREADY;
     }

@@ -13,6 +13,9 @@
 /* The largest script, and what frames it in a spec. */
 enum { SCRIPT_ROOM = MU_JOB_SCRIPT_SIZE_MAX + 16 };
 
+/* A schedule that submits so long after the due time is catching up on a missed run. */
+enum { CATCH_UP_MS = 60000 };
+
 static bool
 has_long_name(const struct mu_job *job)
 {
@@ -138,9 +141,11 @@ may_have_twin(const struct mu_jobs *jobs, const struct mu_job *job)
         job->request <= mu_job_totals_newest_request(&jobs->totals, job->incarnation)) {
         return true;
     }
-    /* Release 0.2 also finds a job of a series that was forgotten in between. */
+    /* Release 0.2 also finds a job of a series that was forgotten in between. A series that
+     * a clock has set back follows the new time, but does not catch up on what it has done. */
     return is_for_due_time(job) &&
-           (!job->has_options || !series || job->due_ms <= series->newest_due_ms);
+           (!job->has_options || !series || job->due_ms <= series->newest_due_ms ||
+            job->due_ms < job->submitted_ms - CATCH_UP_MS);
 }
 
 /* The job that an earlier copy of the same submission has made. */
@@ -242,7 +247,7 @@ mu_job_submit_apply(const struct mu_job_work *work)
     job.submitted_ms = work->entry->wall_ms;
     twin = twin_find(work->jobs, &job);
     if (twin) {
-        mu_job_series_announce(work);
+        mu_job_series_repeat(work);
         return (struct mu_job_answer){.id = twin->id, .text = ""};
     }
     answer = after_settle(work, &job);
