@@ -183,6 +183,23 @@ START_TEST(restarted_daemon_adds_no_step_to_the_table_before_a_downgrade)
 }
 END_TEST
 
+START_TEST(series_with_only_manual_runs_is_forgotten)
+{
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
+                                       .job = {.name = "now",
+                                               .user = "root",
+                                               .series = "removed",
+                                               .parts = 1,
+                                               .has_options = true,
+                                               .is_manual = true}};
+
+    (void)mu_sim_job_ask(sim, 2, &entry);
+    run_for(30 * SECOND_US);
+    ck_assert_uint_eq(table_of(SLOW)->jobs_count, 1);
+    ck_assert_uint_eq(table_of(SLOW)->series_count, 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -197,6 +214,7 @@ main(void)
     tcase_add_test(tcase, cold_start_finds_the_batches_that_were_stored_late);
     tcase_add_test(tcase, job_that_a_downgrade_has_cancelled_stays_cancelled);
     tcase_add_test(tcase, restarted_daemon_adds_no_step_to_the_table_before_a_downgrade);
+    tcase_add_test(tcase, series_with_only_manual_runs_is_forgotten);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

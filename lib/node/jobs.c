@@ -481,7 +481,7 @@ series_review(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *
     for (uint32_t i = 0; core->state.config && i < jobs->series_count; i++) {
         const struct mu_job_series *series = &jobs->series[i];
 
-        if (count < ENTRIES_MAX && wall_ms - series->newest_due_ms >= FORGET_MS &&
+        if (count < ENTRIES_MAX && series->newest_due_ms <= wall_ms - FORGET_MS &&
             !mu_job_scene_has_schedule(&core->state, series->name)) {
             entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_FORGET,
                                                      .text = series->name,
