@@ -260,6 +260,17 @@ START_TEST(only_a_failure_is_followed_by_the_pause)
 }
 END_TEST
 
+START_TEST(clock_that_is_set_back_does_not_prolong_the_pause)
+{
+    int64_t id = submit("'retries':1,'retry_delay_ms':5000");
+
+    finish(start(id), MU_JOB_EXITED, 1);
+    ck_assert_uint_eq(mu_job_ready_count(job_of(id), state.wall_ms - 30000), 0);
+    ck_assert_uint_eq(mu_job_ready_count(job_of(id), state.wall_ms - 600000), 1);
+    ck_assert_int_eq(mu_job_next_ready_ms(job_of(id), state.wall_ms - 600000), 0);
+}
+END_TEST
+
 START_TEST(users_leave_a_reserve)
 {
     static const char *const users[] = {"ann", "bob", "cid"};
@@ -524,6 +535,7 @@ main(void)
     tcase_add_test(tcase, deadline_reaches_tasks_before_a_cancelled_one);
     tcase_add_loop_test(tcase, dependencies_follow_the_outcome, 0, 2);
     tcase_add_test(tcase, only_a_failure_is_followed_by_the_pause);
+    tcase_add_test(tcase, clock_that_is_set_back_does_not_prolong_the_pause);
     tcase_add_test(tcase, users_leave_a_reserve);
     tcase_add_test(tcase, finished_scripts_do_not_fill_the_table);
     tcase_add_test(tcase, old_job_can_be_retried_after_it_has_failed);

@@ -6,16 +6,20 @@
 #include "job/job.h"
 #include "job/range.h"
 
+enum { CLOCK_SKEW_MS = 60000 };
+
 uint32_t
 mu_job_waiting(const struct mu_job *job)
 {
     return job->parts + 1 - job->next + mu_job_ranges_size(&job->again);
 }
 
+/* A clock that is set back must not turn a pause of seconds into one of hours. */
 static bool
-is_ready(const struct mu_job_range *range, int64_t wall_ms)
+is_ready(const struct mu_job *job, const struct mu_job_range *range, int64_t wall_ms)
 {
-    return range->ready_ms == 0 || range->ready_ms <= wall_ms;
+    return range->ready_ms == 0 || range->ready_ms <= wall_ms ||
+           (range->ready_ms - wall_ms - CLOCK_SKEW_MS) / 2 > job->retry_delay_ms;
 }
 
 uint32_t
@@ -24,7 +28,7 @@ mu_job_ready_count(const struct mu_job *job, int64_t wall_ms)
     uint32_t count = job->parts + 1 - job->next;
 
     for (uint32_t i = 0; i < job->again.count; i++) {
-        count += is_ready(&job->again.items[i], wall_ms) ? job->again.items[i].count : 0;
+        count += is_ready(job, &job->again.items[i], wall_ms) ? job->again.items[i].count : 0;
     }
     return count;
 }
@@ -35,7 +39,7 @@ mu_job_ready_task(const struct mu_job *job, int64_t wall_ms, uint32_t i)
     for (uint32_t k = 0; k < job->again.count; k++) {
         const struct mu_job_range *range = &job->again.items[k];
 
-        if (!is_ready(range, wall_ms)) {
+        if (!is_ready(job, range, wall_ms)) {
             continue;
         }
         if (i < range->count) {
@@ -54,7 +58,7 @@ mu_job_next_ready_ms(const struct mu_job *job, int64_t wall_ms)
     for (uint32_t i = 0; job->retry_delay_ms > 0 && i < job->again.count; i++) {
         const struct mu_job_range *range = &job->again.items[i];
 
-        if (!is_ready(range, wall_ms) && (next_ms == 0 || range->ready_ms < next_ms)) {
+        if (!is_ready(job, range, wall_ms) && (next_ms == 0 || range->ready_ms < next_ms)) {
             next_ms = range->ready_ms;
         }
     }
