@@ -2,7 +2,10 @@
 /* The agent ocf:muster:schedule: runs a command at the times of a calendar.
  *
  * While it is started, a small process (schedule_loop.h) holds the lock of the schedule and
- * submits the jobs. The runs on this node have ended before the schedule has stopped. */
+ * submits the jobs. The runs on this node have ended before the schedule has stopped.
+ *
+ * A started schedule is not restarted when it becomes a clone or ceases to be one, although its
+ * series then has another name. So every action covers both names. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -42,13 +45,13 @@ enum {
 struct agent {
     struct mu_arena arena; /* Lives until the process exits. */
     const char *id;
-    const char *clone_node; /* Empty unless the schedule is cloned. */
-    const char *series;
-    const char *lock;
+    /* By form; the first is the form in which the cluster has called us. */
+    const char *clone_nodes[MU_SCHEDULE_FORMS_COUNT]; /* Empty: not cloned. */
+    const char *locks[MU_SCHEDULE_FORMS_COUNT];
+    struct mu_schedule_form forms[MU_SCHEDULE_FORMS_COUNT];
     const char *jobs; /* The directory of this node's runs. */
     struct mu_schedule schedule;
     struct mu_schedule_timer timer;
-    json_t *request;
 };
 
 static void
@@ -107,6 +110,7 @@ agent_init(struct agent *agent)
 {
     const char *instance = getenv("OCF_RESOURCE_INSTANCE");
     const char *node = getenv("OCF_RESKEY_CRM_meta_on_node");
+    bool is_cloned = getenv("OCF_RESKEY_CRM_meta_clone") != NULL;
     struct mu_arena *arena = &agent->arena;
     struct mu_settings settings;
     struct mu_errbuf err;
@@ -115,8 +119,8 @@ agent_init(struct agent *agent)
     mu_arena_init(arena, ARENA_SIZE_MAX);
     instance = instance ? instance : "schedule";
     agent->id = mu_arena_strndup(arena, instance, strcspn(instance, ":"));
-    agent->clone_node = getenv("OCF_RESKEY_CRM_meta_clone") && node ? node : "";
-    agent->series = mu_schedule_request_series(arena, agent->id, agent->clone_node);
+    agent->clone_nodes[0] = is_cloned && node ? node : "";
+    agent->clone_nodes[1] = !is_cloned && node ? node : "";
     mu_settings_init(&settings);
     if (mu_settings_read(&settings, "/etc/muster/muster.conf", &err) < 0) {
         mu_settings_init(&settings); /* The daemon would not run with a wrong one. */
@@ -124,7 +128,20 @@ agent_init(struct agent *agent)
     agent->jobs = mu_text_make(arena, "%s/jobs", settings.state_folder);
     locks = mu_text_make(arena, "%s/schedules", settings.state_folder);
     (void)mkdir(locks, 0700);
-    agent->lock = mu_text_make(arena, "%s/%s", locks, agent->series);
+    for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
+        agent->forms[i].series =
+            mu_schedule_request_series(arena, agent->id, agent->clone_nodes[i]);
+        agent->locks[i] = mu_text_make(arena, "%s/%s", locks, agent->forms[i].series);
+    }
+}
+
+/* Returns the timer process, or 0. That of release 0.2 holds only one of the locks. */
+static pid_t
+timer_find(const struct agent *agent)
+{
+    pid_t pid = mu_schedule_runs_find_holder(agent->locks[0]);
+
+    return pid > 0 ? pid : mu_schedule_runs_find_holder(agent->locks[1]);
 }
 
 /* Release 0.2 took any file or directory of the database for a zone, and used UTC. Such a
@@ -149,7 +166,6 @@ agent_read(struct agent *agent, const struct mu_zone_database *zones)
     const struct mu_schedule_reader reader = {.arena = &agent->arena, .zones = zones, .err = &err};
     struct mu_schedule *schedule = &agent->schedule;
     MU_VEC(struct mu_pair) params = {0};
-    struct mu_schedule_origin origin;
     struct mu_nss_user user;
     int rc;
 
@@ -165,32 +181,50 @@ agent_read(struct agent *agent, const struct mu_zone_database *zones)
     if (!mu_nss_find_user(schedule->user, &user)) {
         return refuse(OCF_ERR_INSTALLED, "user \"%s\" not found on this node", schedule->user);
     }
-    origin = mu_schedule_request_origin(&agent->arena, schedule, agent->id, agent->clone_node);
-    origin.uid = user.uid;
-    agent->request = mu_schedule_request_make(schedule, &origin);
+    for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
+        struct mu_schedule_origin origin =
+            mu_schedule_request_origin(&agent->arena, schedule, agent->id, agent->clone_nodes[i]);
+
+        origin.uid = user.uid;
+        agent->forms[i].request = mu_schedule_request_make(schedule, &origin);
+        if (!agent->forms[i].request) {
+            return refuse(OCF_ERR_CONFIGURED, "a parameter is not valid UTF-8");
+        }
+    }
     agent->timer = (struct mu_schedule_timer){
         .schedule = schedule,
-        .series = agent->series,
+        .series = agent->forms[0].series,
         .calendar = mu_schedule_timer_calendar(schedule, &agent->arena),
     };
-    return agent->request ? OCF_SUCCESS
-                          : refuse(OCF_ERR_CONFIGURED, "a parameter is not valid UTF-8");
+    return OCF_SUCCESS;
+}
+
+/* The lock lasts until the process exits. */
+static bool
+lock_take(const char *path)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    return fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0;
 }
 
 /* Becomes the process that waits; a byte on 'ready' tells that it has the lock. */
 static _Noreturn void
 become(struct agent *agent, int ready)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int fd;
-
     openlog("muster-schedule", LOG_PID, LOG_DAEMON);
-    fd = open(agent->lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0 || write(ready, "", 1) != 1) {
+    if (!lock_take(agent->locks[0])) {
+        _exit(EXIT_FAILURE);
+    }
+    if (!lock_take(agent->locks[1])) {
+        agent->forms[1] = agent->forms[0]; /* On a full disk, the present form must start. */
+    }
+    if (write(ready, "", 1) != 1) {
         _exit(EXIT_FAILURE);
     }
     (void)close(ready);
-    mu_schedule_loop_run(&agent->timer, agent->request);
+    mu_schedule_loop_run(&agent->timer, agent->forms);
 }
 
 static int
@@ -201,7 +235,7 @@ start(struct agent *agent)
     pid_t pid;
     ssize_t size;
 
-    if (mu_schedule_runs_find_holder(agent->lock) > 0) {
+    if (timer_find(agent) > 0) {
         return OCF_SUCCESS;
     }
     if (pipe(ends) < 0) {
@@ -223,7 +257,7 @@ start(struct agent *agent)
     (void)close(ends[0]);
     return size == 1 ? OCF_SUCCESS
                      : refuse(OCF_ERR_GENERIC, "cannot write and lock \"%s\"",
-                              agent->lock);
+                              agent->locks[0]);
 }
 
 /* The process first: without it no run starts here any more. The timeout of the operation
@@ -233,13 +267,14 @@ stop(const struct agent *agent)
 {
     pid_t pid;
 
-    for (int waited_ms = 0; (pid = mu_schedule_runs_find_holder(agent->lock)) > 0;
-         waited_ms += POLL_MS) {
+    for (int waited_ms = 0; (pid = timer_find(agent)) > 0; waited_ms += POLL_MS) {
         (void)kill(pid, waited_ms < PATIENCE_MS ? SIGTERM : SIGKILL);
         mu_schedule_loop_pause(POLL_MS);
     }
-    while (mu_schedule_runs_stop(agent->jobs, agent->series) > 0) {
-        mu_schedule_loop_pause(POLL_MS);
+    for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
+        while (mu_schedule_runs_stop(agent->jobs, agent->forms[i].series) > 0) {
+            mu_schedule_loop_pause(POLL_MS);
+        }
     }
     return OCF_SUCCESS;
 }
@@ -259,7 +294,7 @@ main(int argc, char **argv)
     openlog("muster-schedule", LOG_PID, LOG_DAEMON);
     agent_init(&agent);
     if (strcmp(action, "monitor") == 0 || strcmp(action, "status") == 0) {
-        return mu_schedule_runs_find_holder(agent.lock) > 0 ? OCF_SUCCESS : OCF_NOT_RUNNING;
+        return timer_find(&agent) > 0 ? OCF_SUCCESS : OCF_NOT_RUNNING;
     }
     if (strcmp(action, "stop") == 0) {
         return stop(&agent);

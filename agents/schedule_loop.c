@@ -19,7 +19,8 @@ enum {
 
 struct loop {
     struct mu_schedule_timer *timer;
-    const json_t *request;
+    struct mu_schedule_form form;
+    struct mu_schedule_form other_form;
     /* From the last answer of the daemon: */
     json_t *answer;
     struct mu_job_series series; /* Its calendar belongs to 'answer'. */
@@ -95,7 +96,7 @@ refresh(struct loop *loop)
 static void
 submit(const struct loop *loop, struct mu_schedule_submission submission)
 {
-    json_t *request = json_deep_copy(loop->request);
+    json_t *request = json_deep_copy(loop->form.request);
     json_t *job = json_object_get(request, "job");
 
     (void)json_object_set_new(job, "due_ms", json_integer(submission.due_ms));
@@ -108,6 +109,26 @@ submit(const struct loop *loop, struct mu_schedule_submission submission)
     json_decref(ask(loop, request));
 }
 
+/* Continues in the other form if the schedule has become a clone, or has ceased to be one. The
+ * due time that has come is then still to be served. */
+static bool
+form_change(struct loop *loop)
+{
+    struct mu_schedule_form former = loop->form;
+
+    if (!json_is_true(json_object_get(loop->answer, "superseded")) ||
+        strcmp(former.series, loop->other_form.series) == 0) {
+        return false;
+    }
+    loop->form = loop->other_form;
+    loop->other_form = former;
+    loop->timer->series = loop->form.series;
+    refresh(loop);
+    mu_schedule_timer_start(loop->timer, loop->has_series ? &loop->series : NULL,
+                            loop->timer->next_s * 1000 - 1);
+    return true;
+}
+
 /* Serves the due time that has come. The clock is read after each wait. */
 static void
 serve(struct loop *loop)
@@ -117,6 +138,9 @@ serve(struct loop *loop)
     bool is_missed;
 
     refresh(loop);
+    if (form_change(loop)) {
+        return;
+    }
     is_missed = mu_schedule_timer_is_missed(loop->timer, mu_clock_wall_ms());
     while (loop->is_busy && loop->timer->schedule->is_queued && !is_missed) {
         mu_schedule_loop_pause(RETRY_MS);
@@ -148,9 +172,10 @@ confirm(struct loop *loop)
 }
 
 void
-mu_schedule_loop_run(struct mu_schedule_timer *timer, const json_t *request)
+mu_schedule_loop_run(struct mu_schedule_timer *timer,
+                     const struct mu_schedule_form forms[MU_SCHEDULE_FORMS_COUNT])
 {
-    struct loop loop = {.timer = timer, .request = request};
+    struct loop loop = {.timer = timer, .form = forms[0], .other_form = forms[1]};
     int64_t started_ms = mu_clock_wall_ms();
     bool is_confirmed = false;
 

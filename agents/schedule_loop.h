@@ -12,8 +12,17 @@
 
 #include "job/schedule_timer.h"
 
-/* 'request' is the submission of a job of the schedule, without a due time. */
-_Noreturn void mu_schedule_loop_run(struct mu_schedule_timer *timer, const json_t *request);
+/* A schedule as a clone instance, or as a plain resource. */
+struct mu_schedule_form {
+    const char *series;
+    const json_t *request; /* The submission of a job, without a due time. */
+};
+
+enum { MU_SCHEDULE_FORMS_COUNT = 2 };
+
+/* Starts in the first form, and changes to the other when the configuration has changed. */
+_Noreturn void mu_schedule_loop_run(struct mu_schedule_timer *timer,
+                                    const struct mu_schedule_form forms[MU_SCHEDULE_FORMS_COUNT]);
 
 void mu_schedule_loop_pause(int64_t span_ms);
 

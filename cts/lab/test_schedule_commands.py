@@ -61,10 +61,32 @@ class Commands(LabTest):
         rows = self.document("schedule", "list", "each")["schedules"]
         self.assertEqual([(row["name"], str(row["last"]["job"])) for row in rows],
                          [("each@node1", jobs[0]), ("each@node2", job)])
+        self.assertEqual(self.row("each@NODE2")["name"], "each@node2")
+        self.assertIn("not found", self.tool("schedule", "list", "off@node2").stderr)
+
+    def test_a_started_schedule_follows_when_it_is_cloned(self):
+        def series():
+            status = json.loads(self.tool("status", "--format", "json").stdout)
+            return sorted(one["name"] for one in status["schedules"]
+                          if one["resource"] == "grown" and one["last_success"])
+
+        def timers():
+            return self.lab.shell("node1", "cat /proc/[0-9]*/environ 2>/dev/null | tr '\\0' '\\n' "
+                                  "| grep -c '^OCF_RESOURCE_INSTANCE=grown' || true").strip()
+
+        self.good("configure", "load", "update", "-", text=(
+            'primitive grown ocf:muster:schedule params when="*:*:*" command=true\n'
+            "location near grown 100: node1\n"))
+        self.lab.wait(lambda: series() == ["grown"], "a run")
+        self.good("configure", "clone", "spread", "grown")
+        self.lab.wait(lambda: series() == ["grown@node1", "grown@node2"], "a run on each node")
+        self.good("resource", "stop", "spread")
+        self.lab.wait(lambda: timers() == "0", "no timer is left")
 
     def test_a_job_that_cannot_start_makes_it_overdue(self):
         self.lab.wait(lambda: self.row("wide")["state"] == "overdue", "it is overdue")
-        self.assertRegex(self.good("schedule", "list", "wide"), r"wide: job \d+ has not started")
+        self.assertRegex(self.good("schedule", "list", "wide"),
+                         r"wide: job \d+ has not started .*needs cpu=9999")
 
     def test_a_stopped_schedule_needs_a_node(self):
         self.assertEqual([self.row("off")[key] for key in ("state", "next")], ["stopped", None])

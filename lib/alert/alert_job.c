@@ -114,7 +114,8 @@ add_failure(struct update *update, const struct mu_job *job)
     const struct mu_state *state = update->input->state;
     struct mu_alert_job_incident *incident;
 
-    if (!*job->series || !mu_job_scene_has_schedule(state, job->series)) {
+    if (!*job->series || !mu_job_scene_has_schedule(state, job->series) ||
+        mu_job_trouble_is_superseded(state, job->series, update->scratch)) {
         if (update->jobs->unreported++ == 0) {
             update->jobs->first_unreported = job->id;
             update->jobs->first_text = mu_arena_strdup(

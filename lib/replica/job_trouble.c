@@ -33,6 +33,19 @@ resource_of(const char *series, struct mu_arena *arena)
     return mu_text_make(arena, "%.*s", (int)strcspn(series, "@"), series);
 }
 
+bool
+mu_job_trouble_is_superseded(const struct mu_state *state, const char *series,
+                             struct mu_arena *arena)
+{
+    const struct mu_config *config = state->config;
+    uint32_t resource =
+        config ? mu_config_find_resource(config, resource_of(series, arena)) : MU_CONFIG_NONE;
+
+    return resource != MU_CONFIG_NONE &&
+           (config->resources[mu_config_outermost(config, resource)].kind == MU_RESOURCE_CLONE) !=
+               (strchr(series, '@') != NULL);
+}
+
 static const char *
 format_time(const struct review *review, int64_t wall_ms)
 {
@@ -180,7 +193,8 @@ mu_job_trouble_list_schedules(const struct mu_state *state, int64_t wall_ms,
         const char *node = strchr(series->name, '@');
         struct mu_schedule_health *health = &items[count];
 
-        if (!mu_job_scene_has_schedule(state, series->name)) {
+        if (!mu_job_scene_has_schedule(state, series->name) ||
+            mu_job_trouble_is_superseded(state, series->name, arena)) {
             continue;
         }
         count++;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "load/load.h"
 #include "replica/job_scene.h"
+#include "replica/job_trouble.h"
 #include "show/job_row.h"
 #include "show/show.h"
 
@@ -364,6 +365,9 @@ series_put(const struct view *view, json_t *answer)
         put(answer, "newest_due_ms",
             named ? number_json(named->newest_due_ms, named->newest_due_ms != INT64_MIN)
                   : json_null());
+        put(answer, "superseded",
+            json_boolean(!view->call->is_own_only &&
+                         mu_job_trouble_is_superseded(view->state, name, view->scratch)));
     }
 }
 

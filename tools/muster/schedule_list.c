@@ -74,8 +74,13 @@ next_find_ms(const struct listing *listing, const struct entry *entry)
 }
 
 static const char *
-reason_of(const struct entry *entry)
+reason_of(struct mu_arena *arena, const struct entry *entry)
 {
+    const char *cause = mu_field_text(entry->job, "reason");
+
+    if (entry->overdue && cause) {
+        return mu_text_make(arena, "%s: %s", entry->overdue, cause);
+    }
     if (entry->overdue || entry->invalid) {
         return entry->overdue ? entry->overdue : entry->invalid;
     }
@@ -101,7 +106,7 @@ entry_json(const struct listing *listing, const struct entry *entry)
     const struct mu_params_context context = {.config = listing->config,
                                               .resource = entry->place.resource,
                                               .now_ms = entry->place.now_ms};
-    const char *reason = reason_of(entry);
+    const char *reason = reason_of(&listing->tool->arena, entry);
 
     return json_pack(
         "{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s, s:s?, s:o, s:O?, s:o, s:o}", "name", entry->name,
@@ -242,6 +247,34 @@ rows_print(struct mu_tool *tool, const json_t *rows)
     mu_output_print(text.data);
 }
 
+/* Adds the rows for an argument NAME or NAME@NODE. Returns an exit code. */
+static int
+argument_add(const struct listing *listing, const char *argument)
+{
+    struct mu_tool *tool = listing->tool;
+    const char *at = strchr(argument, '@');
+    const char *name = mu_arena_strndup(&tool->arena, argument, strcspn(argument, "@"));
+    size_t count = json_array_size(listing->rows);
+    const json_t *node;
+    uint32_t resource;
+    int code = mu_schedule_find(tool, listing->config, name, &resource);
+
+    if (code) {
+        return code;
+    }
+    node = at ? mu_field_find_any_case(json_object_get(listing->status, "nodes"), "name", at + 1)
+              : NULL;
+    if (!at) {
+        schedule_add(listing, resource);
+    } else if (node && mu_schedule_is_cloned(listing->config, resource)) {
+        entry_add(listing, resource, mu_field_text(node, "name"));
+    }
+    return json_array_size(listing->rows) > count
+               ? MU_TOOL_OK
+               : mu_tool_fail(tool, "schedule \"%s\" not found; run \"muster schedule list %s\"",
+                              argument, name);
+}
+
 static int
 rows_make(struct listing *listing, int argc, char **argv)
 {
@@ -255,12 +288,7 @@ rows_make(struct listing *listing, int argc, char **argv)
         code = mu_client_ask(tool, json_pack("{s:s}", "request", "jobs"), &listing->jobs);
     }
     for (int i = 0; !code && i < argc; i++) {
-        uint32_t resource;
-
-        code = mu_schedule_find(tool, listing->config, argv[i], &resource);
-        if (!code) {
-            schedule_add(listing, resource);
-        }
+        code = argument_add(listing, argv[i]);
     }
     for (uint32_t i = 0; !code && argc == 0 && i < listing->config->resources_count; i++) {
         if (mu_schedule_config_is_schedule(&listing->config->resources[i])) {
