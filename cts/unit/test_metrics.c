@@ -68,6 +68,21 @@ START_TEST(an_unknown_result_of_a_schedule_has_no_sample)
 }
 END_TEST
 
+START_TEST(without_quorum_a_schedule_is_not_called_punctual)
+{
+    json_t *status = json_loads(
+        "{\"cluster\": {\"quorate\": false}, \"schedules\": [{\"name\": \"s\","
+        "\"last_outcome\": \"ok\", \"next\": \"1970-01-01T00:01:00.000Z\"}]}",
+        0, NULL);
+
+    mu_metrics_live_add_status(status, &text);
+    json_decref(status);
+    has("muster_schedule_last_run_failed{schedule=\"s\"} 0\n");
+    ck_assert_ptr_null(strstr(text.data, "muster_schedule_overdue{"));
+    ck_assert_ptr_null(strstr(text.data, "muster_schedule_next_run_timestamp_seconds{"));
+}
+END_TEST
+
 START_TEST(steps_add_up)
 {
     static struct mu_counts counts;
@@ -107,6 +122,7 @@ main(void)
     tcase_add_checked_fixture(all, setup, teardown);
     tcase_add_test(all, moving_is_not_broken);
     tcase_add_test(all, an_unknown_result_of_a_schedule_has_no_sample);
+    tcase_add_test(all, without_quorum_a_schedule_is_not_called_punctual);
     tcase_add_test(all, steps_add_up);
     suite_add_tcase(suite, all);
     runner = srunner_create(suite);

@@ -36,14 +36,16 @@ static const struct {
     const char *help;
     const char *field;
     int64_t (*read)(const json_t *schedule, const char *field);
+    bool needs_quorum; /* Without it, the job table can be outdated, and the value is unknown. */
 } gauges[] = {
-    {"muster_schedule_overdue", "Whether a run of a schedule is overdue", "overdue", read_overdue},
+    {"muster_schedule_overdue", "Whether a run of a schedule is overdue", "overdue", read_overdue,
+     true},
     {"muster_schedule_last_run_failed", "Whether the last run of a schedule failed or was lost",
-     "last_outcome", read_failure},
+     "last_outcome", read_failure, false},
     {"muster_schedule_last_success_timestamp_seconds",
-     "When the last successful run of a schedule finished", "last_success", read_seconds},
+     "When the last successful run of a schedule finished", "last_success", read_seconds, false},
     {"muster_schedule_next_run_timestamp_seconds", "When the next run of a schedule is due", "next",
-     read_seconds},
+     read_seconds, true},
 };
 
 void
@@ -51,6 +53,8 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
 {
     const json_t *jobs = json_object_get(status, "jobs");
     const json_t *schedules = json_object_get(status, "schedules");
+    bool lacks_quorum =
+        json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"));
     const json_t *schedule;
     size_t i;
 
@@ -69,7 +73,7 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
         {
             int64_t value = gauges[k].read(schedule, gauges[k].field);
 
-            if (value != NO_SAMPLE) {
+            if (value != NO_SAMPLE && !(gauges[k].needs_quorum && lacks_quorum)) {
                 mu_metric_sample(text, gauges[k].name, "schedule", mu_field_text(schedule, "name"),
                                  value);
             }
