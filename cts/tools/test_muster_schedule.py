@@ -26,7 +26,8 @@ class Values(OnFile):
         for value in ("timezone=Europe", "timezone=zone.tab", "timezone=../../../etc/localtime",
                       "where=there", "missed=all", "overlap=yes", "limit=2x", "retries=1001",
                       "retries=-1", "retry_delay=soon", "random_delay=900d", "directory=tmp",
-                      "shell=bash", "priority=1001", "needs=cpu", "needs=cpu=0",
+                      "shell=bash", "shell=/bin/bash -e", "priority=1001", "needs=cpu",
+                      "needs=cpu=0",
                       "needs=cpu=1,cpu=2", "environment=A=1 B", "environment=A='1",
                       "environment=A=1 A=2", "environment=A=" + "x" * 4090):
             with self.subTest(value=value[:40]):
@@ -63,11 +64,14 @@ class Values(OnFile):
                                 (["when=2020-01-01"], "no due time in the future"),
                                 (["when=daily", "user=no-such-user"], "no-such-user"),
                                 (["when=daily", "needs=memory=1.5G mem=5"], 'capacity "mem"'),
+                                (["when=daily", "environment=PATH=$PATH:/x"], "not expanded"),
                                 (["when=daily", "retry_delay=5m"], "set retries")):
             done = self.run_tool(*SCHEDULE, *values)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertIn(warning, done.stderr)
             self.write("cib.xml", STORED)
+        done = self.run_tool(*SCHEDULE[:-1], "when=daily", 'command=date "+\\%F"')
+        self.assertIn("unlike in a crontab", done.stderr)
 
     def test_preview_prefers_a_schedule_to_a_shorthand(self):
         self.good("configure", "primitive", "daily", *SCHEDULE[3:], "when=02:30",
@@ -77,6 +81,7 @@ class Values(OnFile):
             "Sat 2027-03-27 02:30:00 +01:00\nSun 2027-03-28 03:00:00 +02:00\n")
         self.refused("schedule", "preview", "dayly", holds='"daily"')
         self.refused("schedule", "preview", "hourly", "--from", "02:00", holds="--from")
+        self.refused("schedule", "preview", "hourly", "--from", "2027", holds="--from")
         self.refused("schedule", "preview", "dayly", CIB_file=None, holds="calendar expression",
                      MUSTER_SOCKET=f"{self.folder}/none")
 
@@ -132,6 +137,23 @@ class Import(OnFile):
         for number, part in ((1, "MAILTO"), (2, "@reboot"), (3, '"61"'), (4, "command"),
                              (5, "NAME=VALUE"), (6, "UTF-8"), (9, "Mars")):
             self.assertRegex(omissions, f"tab:{number}: .*{part}")
+
+    def test_other_dialects_are_not_misread(self):
+        found, omissions = self.convert("--user", "nobody", self.write("tab", "\n".join((
+            "0 0 1 * * * seconds", "0 0 1 * * ? quartz", "@monthly 15 cron.monthly run-parts /x",
+            "0 1 * * * root /bin/x", "0 1 * * *\u00a0/bin/x y", "0 2 * * * 7z a\u00a0b",
+            "0 3 * * * rootcheck a"))), code=4)
+        self.assertEqual([one["command"] for one in found.values()],
+                         ["7z a\u00a0b", "rootcheck a"])
+        for number, part in ((1, "seconds"), (2, "seconds"), (3, "anacron"), (4, "--system"),
+                             (5, "no-break")):
+            self.assertRegex(omissions, f"tab:{number}: not imported: .*{part}")
+        for text, cause in (("# a\r0 1 * * * a\r", "carriage return"),
+                            ("#!/bin/sh\nls\n", "script"),
+                            ("[Timer]\nOnCalendar=daily\n", "timer unit")):
+            self.refused("schedule", "import", self.write("other", text), code=1, holds=cause)
+        done = self.run_tool("schedule", "import", self.write("tab", "*/90 * * * * root a\n"))
+        self.assertIn("not every 90 minutes", done.stderr)
 
     def test_the_format_is_not_guessed(self):
         path = self.write("tab", "0 1 * * * nobody report\n")

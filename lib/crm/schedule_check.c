@@ -125,6 +125,30 @@ doubts_check(const struct mu_schedule *schedule, const char *id,
     }
 }
 
+/* Text that a crontab or a shell would change, but a schedule takes literally. */
+static void
+literals_check(const struct mu_schedule *schedule, const char *id, struct mu_report *report)
+{
+    if (strstr(schedule->command, "\\%")) {
+        mu_report_warning(report, NULL, id,
+                          "schedule \"%.80s\": the shell gets the backslash of \"\\%%\" in the "
+                          "command; unlike in a crontab, write \"%%\" without one",
+                          id);
+    }
+    for (uint32_t i = 0; i < schedule->environment_count; i++) {
+        const struct mu_pair *pair = &schedule->environment[i];
+
+        if (strstr(pair->value, mu_text_make(report->arena, "$%s", pair->name)) ||
+            strstr(pair->value, mu_text_make(report->arena, "${%s}", pair->name)) ||
+            strstr(pair->value, "$HOME")) {
+            mu_report_warning(report, NULL, id,
+                              "schedule \"%.80s\": variables are not expanded in the value of "
+                              "%.80s; write the value in full, or set it in the command",
+                              id, pair->name);
+        }
+    }
+}
+
 void
 mu_schedule_check_values(const struct mu_config *config, uint32_t index,
                          const struct mu_verify_options *options, struct mu_report *report)
@@ -146,6 +170,7 @@ mu_schedule_check_values(const struct mu_config *config, uint32_t index,
     }
     if (mu_schedule_config_read(&reader, &place, &schedule) == 0) {
         doubts_check(&schedule, config->resources[index].id, options, report);
+        literals_check(&schedule, config->resources[index].id, report);
         needs_check(&schedule, config->resources[index].id, config, report);
     }
 }

@@ -228,6 +228,10 @@ value_read(const struct value *value, enum parameter parameter, struct mu_schedu
     case DIRECTORY:
         return path_read(value, &schedule->directory);
     case SHELL:
+        if (strpbrk(value->text, " \t")) {
+            return refuse(value, "the path of a shell without options; set them in the command, "
+                                 "as in \"set -e; ...\"");
+        }
         return path_read(value, &schedule->shell);
     case PRIORITY:
         return number_read(value, -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX, &schedule->priority);

@@ -10,6 +10,7 @@
 #include "tools/muster/schedule_import.h"
 
 #define SPACES " \t"
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 enum { TIME_FIELDS_COUNT = 5 };
 
@@ -180,6 +181,29 @@ name_make(const struct crontab *crontab, const char *command)
                : crontab->stem;
 }
 
+/* Returns why the entry 'text' with the command 'command' would be misread, or null. */
+static const char *
+misreading_find(const struct crontab *crontab, const char *text, const char *command)
+{
+    const char *space = strstr(text, NO_BREAK_SPACE);
+    size_t length = strcspn(command, SPACES);
+
+    if (space && space <= command) {
+        return "it contains a no-break space; replace that by a space";
+    }
+    if (crontab->user && length > 0 && strspn(command, "0123456789*?/,-") == length &&
+        command[0] != '-') {
+        return "the command starts like another field of the time; fields for seconds or years, "
+               "and the format of anacron, are not supported";
+    }
+    if (crontab->user && command[length] && length == strlen("root") &&
+        strncmp(command, "root", length) == 0) {
+        return "the command starts with \"root\"; if that is a user, import the file with "
+               "--system, otherwise write the path of the program";
+    }
+    return NULL;
+}
+
 static void
 entry_read(struct crontab *crontab, const struct mu_import_line *line, const char *text)
 {
@@ -188,7 +212,12 @@ entry_read(struct crontab *crontab, const struct mu_import_line *line, const cha
     const char *at = text[0] == '-' ? text + 1 : text;
     const char *when = when_take(crontab->arena, &at);
     const char *user = crontab->user ? crontab->user : field_take(crontab->arena, &at);
+    const char *misreading = misreading_find(crontab, text, at);
 
+    if (misreading) {
+        mu_import_omit(import, line, "not imported: %s", misreading);
+        return;
+    }
     if (!at[0] || at[0] == '-') {
         mu_import_omit(import, line, "not imported: expected a time, %sa command%s",
                        crontab->user ? "then " : "a user and ",
@@ -272,6 +301,28 @@ owner_find(struct crontab *crontab, const char *path, const mu_import_lines *lin
     return MU_TOOL_OK;
 }
 
+/* Refuses the files that are most often taken for a crontab. Returns an exit code. */
+static int
+kind_check(struct mu_tool *tool, const char *path, const mu_import_lines *lines)
+{
+    bool has_entry = false;
+
+    for (size_t i = 0; i < lines->count; i++) {
+        const char *text = lines->items[i].text + strspn(lines->items[i].text, SPACES);
+
+        if (strncmp(text, "[Timer]", strlen("[Timer]")) == 0) {
+            return mu_tool_fail(tool, "cannot import \"%s\" as a crontab: it is a timer unit; "
+                                      "specify a file whose name ends in \".timer\"", path);
+        }
+        has_entry |= is_entry(text);
+    }
+    if (!has_entry && lines->count > 0 && strncmp(lines->items[0].text, "#!", 2) == 0) {
+        return mu_tool_fail(tool, "cannot import \"%s\": it is a script, not a crontab; configure "
+                                  "a schedule with this script as its command", path);
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_import_crontab(struct mu_import *import, const char *path)
 {
@@ -279,6 +330,7 @@ mu_import_crontab(struct mu_import *import, const char *path)
     mu_import_lines lines = {0};
     int code = mu_import_read(import, path, &lines);
 
+    code = code ? code : kind_check(import->tool, path, &lines);
     code = code ? code : owner_find(&crontab, path, &lines);
     crontab.stem = crontab.user ? crontab.user : strcmp(path, "-") ? basename_of(path) : "cron";
     for (size_t i = 0; !code && i < lines.count; i++) {

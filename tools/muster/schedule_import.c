@@ -39,6 +39,10 @@ mu_import_read(struct mu_import *import, const char *path, mu_import_lines *line
     if (strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0) {
         text += strlen(byte_order_mark);
     }
+    if (!strchr(text, '\n') && strchr(text, '\r') && strchr(text, '\r')[1]) {
+        return mu_tool_fail(tool, "cannot import \"%s\": its lines end in a carriage return; "
+                                  "convert it with: tr '\\r' '\\n'", path);
+    }
     while (*text) {
         size_t length = strcspn(text, "\n");
         char *next = text + length + (text[length] ? 1 : 0);
@@ -237,6 +241,10 @@ mu_import_add(struct mu_import *import, const struct mu_import_line *line,
     if (mu_schedule_read(&reader, params.items, (uint32_t)params.count, &schedule) < 0) {
         mu_import_omit(import, line, "not imported: %s", err.text);
         return;
+    }
+    if (mu_calendar_has_long_step(&schedule.due.calendar)) {
+        mu_tool_warn(import->tool, "%s: \"%s\" %s", place_of(arena, line), schedule.when,
+                     MU_CALENDAR_LONG_STEP);
     }
     id = id_make(import, entry->name);
     mu_text_buffer_add(&import->text, "# From %s\n", place_of(arena, line));
