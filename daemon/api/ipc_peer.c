@@ -111,8 +111,8 @@ user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names
         mu_errbuf_set(err,
                       "permission denied: user \"%s\" has no access to the "
                       "cluster; add the user to the group \"%s\" (or \"%s\" "
-                      "for read-only access) and log in again%s%s",
-                      peer->user, MU_GROUP_CHANGE, MU_GROUP_VIEW,
+                      "for read-only access, \"%s\" for jobs only) and log in again%s%s",
+                      peer->user, MU_GROUP_CHANGE, MU_GROUP_VIEW, MU_GROUP_JOB,
                       names->incomplete ? "; " : "",
                       names->incomplete ? names->incomplete : "");
         return false;
