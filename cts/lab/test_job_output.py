@@ -3,7 +3,9 @@
 """Job output travels between nodes outside the Corosync ring, and through the ring if
 the direct connection fails. "job wait" is notified, and survives a daemon restart."""
 
+import json
 import os
+import select
 import shutil
 import signal
 import subprocess
@@ -179,6 +181,43 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
         return process
+
+    def test_the_id_is_printed_before_the_wait(self) -> None:
+        waiter = self.start("job", "submit", "--hold", "--wait", "--", "true")
+        assert waiter.stdout
+        self.assertTrue(select.select([waiter.stdout], [], [], 60)[0])
+        self.good("job", "cancel", waiter.stdout.readline().strip())
+        self.assertEqual(waiter.wait(60), 125)
+
+    def test_output_that_is_elsewhere_is_named(self) -> None:
+        number = self.good("job", "submit", "--wait", "--node", "node2", "--array", "3-4",
+                           "--output", "/run/o-%j-%a-%N", "--", "echo", "x").strip()
+        path = f"/run/o-{number}-4-node2"
+        self.assertIn(f'"{path}" on node "node2"', self.tool("job", "output", f"{number}.4").stderr)
+        self.assertEqual(self.lab.shell("node2", f"cat {path}"), "x\n")
+
+    def test_a_failure_can_be_found(self) -> None:
+        def listed(*words: str) -> list[str]:
+            answer = json.loads(self.good("job", "list", *words, "--format", "json"))
+            return [str(job["id"]) for job in answer["jobs"]]
+
+        submit = ("job", "submit", "--wait", "-n", "sought", "--limit", "150m")
+        bad = self.tool(*submit, "--directory", "/missing", "--", "true").stdout.strip()
+        good = self.good(*submit, "--", "sh", "-c", "true; true").strip()
+        self.assertEqual(listed("--all", "--name", "sought"), [bad, good])
+        self.assertEqual(listed("--failed", "--name", "sought", "--user", "root"), [bad])
+        self.assertEqual(listed("--all", "--user", "nobody"), [])
+        self.assertIn("could not start: working directory", self.tool("job", "output", bad).stderr)
+        self.assertRegex(self.good("job", "show", good),
+                         r"(?s)sh -c 'true; true'\n.*time limit  2h 30m\n.*run time  ")
+
+    def test_habits_of_other_tools_are_warned_of(self) -> None:
+        def warnings(*words: str) -> str:
+            return str(self.tool("job", "submit", "--dry-run", *words, "--", "true").stderr)
+
+        self.assertIn("2200 seconds from now", warnings("--at", "2200"))
+        self.assertIn("repeat the option", warnings("--env", "A=1,B=2"))
+        self.assertEqual(warnings("--at", "90", "--env", "DN=CN=a,OU=b"), "")
 
     def test_wait_is_notified_and_survives_a_restart(self) -> None:
         number = self.submit("until test -e /run/go; do sleep 0.1; done; echo done; exit 7")

@@ -32,7 +32,7 @@ VALUES = {"ZONE": "Asia/Kolkata",
           "TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
           "NAME[=VALUE]": "A=b", "FILE": os.path.abspath(__file__), "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
-LAB_ONLY = ("balance --apply",
+LAB_ONLY = ("balance --apply", "job list --name", "job list --user",
             "schedule run", "schedule import",  # The latter: test_muster_schedule.py.
             "cluster ", "report ", "apply --no-wait", "node drain --deadline",
             "resource move --stay", "status --format oneline", "fence check --watchdog")

@@ -81,6 +81,7 @@ spec_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
         }
         put(row, "folder", mu_show_job_text(spec.folder, scratch));
         put(row, "output", mu_show_job_text(spec.output, scratch));
+        put(row, "output_pattern", json_boolean(spec.is_output_pattern));
         put(row, "script_size", json_integer((json_int_t)strlen(spec.script)));
     }
     put(row, "command", words);
@@ -209,6 +210,7 @@ mu_show_job_redact(json_t *row)
 {
     (void)json_object_del(row, "folder");
     (void)json_object_del(row, "output");
+    (void)json_object_del(row, "output_pattern");
     (void)json_object_del(row, "script_size");
     put(row, "command", json_array());
     put(row, "environment", json_array());

@@ -277,11 +277,38 @@ jobs_ask(struct mu_tool *tool, bool is_all, json_t **ret_jobs)
     return code ? code : archived_add(tool, highest, ret_jobs);
 }
 
+/* Returns the jobs that --user, --name and --failed select. Takes the reference. */
+static json_t *
+jobs_select(struct mu_tool *tool, json_t *jobs)
+{
+    const char *user = mu_arguments_text(tool, "--user");
+    const char *name = mu_arguments_text(tool, "--name");
+    bool needs_failure = mu_arguments_has(tool, "--failed");
+    json_t *selected = json_array();
+    json_t *job;
+    size_t i;
+
+    json_array_foreach(jobs, i, job)
+    {
+        const json_t *parts = json_object_get(job, "parts");
+        bool has_failed = mu_field_number(parts, "failed") + mu_field_number(parts, "lost") > 0 ||
+                          mu_field_is_true(job, "expired");
+
+        if ((!user || mu_field_is(job, "user", user)) &&
+            (!name || mu_field_is(job, "name", name)) && (!needs_failure || has_failed)) {
+            (void)json_array_append(selected, job);
+        }
+    }
+    json_decref(jobs);
+    return selected;
+}
+
 int
 mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
 {
-    bool is_all = mu_arguments_has(tool, "--all");
+    bool is_all = mu_arguments_has(tool, "--all") || mu_arguments_has(tool, "--failed");
     json_t *jobs = NULL;
+    size_t count;
     int code;
 
     if (argc > 0) {
@@ -291,10 +318,16 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
                              argv[0]);
     }
     code = tool->file ? mu_error_needs_cluster(tool) : jobs_ask(tool, is_all, &jobs);
+    count = json_array_size(jobs);
+    jobs = jobs_select(tool, jobs);
     if (code || mu_tool_answer(tool, json_pack("{s:O}", "jobs", jobs))) {
         ; /* All is said. */
     } else if (json_array_size(jobs) > 0) {
         mu_job_look_write(tool, jobs, "State");
+    } else if (count > 0) {
+        mu_output_line(is_all ? "No job matches."
+                              : "No waiting or running job matches. To include finished jobs, "
+                                "add --all.");
     } else {
         mu_output_line(is_all
                            ? "No jobs."

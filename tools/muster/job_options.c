@@ -13,6 +13,7 @@
 #include "job/due.h"
 #include "job/job.h"
 #include "job/need.h"
+#include "job/shell_words.h"
 #include "job/task_list.h"
 #include "sys/nss.h"
 #include "sys/zone.h"
@@ -185,6 +186,10 @@ take_moment(struct form *form, const char *option, const char *name)
             mu_error_invalid(form->tool, value, option, "a time in the future");
     } else {
         put(form, name, json_integer(wall_ms));
+        if (strlen(value) == strlen("HHMM") && !value[strspn(value, "0123456789")]) {
+            mu_tool_warn(form->tool, "%s %s means %s seconds from now; write a time of day as "
+                                     "HH:MM", option, value, value);
+        }
     }
 }
 
@@ -329,6 +334,16 @@ take_after(struct form *form, const char *option, const char *name)
     json_decref(after);
 }
 
+/* Whether 'text' looks like the rest of Slurm's "--export A=1,B=2". */
+static bool
+has_second_variable(const char *text)
+{
+    const char *comma = text + strcspn(text, ",=");
+    size_t length = *comma == ',' ? mu_shell_words_variable_length(comma + 1) : 0;
+
+    return length > 0 && isupper((unsigned char)comma[1]) && comma[1 + length] == '=';
+}
+
 /* --env NAME takes it from here, and keeps it out of the list of processes. */
 static void
 take_environment(struct form *form)
@@ -354,6 +369,10 @@ take_environment(struct form *form)
         if (strncmp(name, "MUSTER_JOB", strlen("MUSTER_JOB")) == 0) {
             mu_tool_warn(form->tool, "--env %s: names that start with MUSTER_JOB are reserved, "
                          "and the job's own variables take precedence; use another name", name);
+        }
+        if (equals && has_second_variable(text)) {
+            mu_tool_warn(form->tool, "--env %s: the comma and what follows are part of the value; "
+                                     "to set several variables, repeat the option", name);
         }
         put_named(form, environment, name, mu_job_request_bytes(text, &form->tool->arena));
     }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "job/spec.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -308,14 +309,38 @@ follow(struct reader *reader)
     return code;
 }
 
+/* Returns the name of the job's output file for 'run'. */
+static const char *
+file_name(const struct reader *reader, const json_t *run)
+{
+    const char *name = mu_field_text(reader->job, "name");
+    const struct mu_job_order order = {
+        .job = reader->task.id,
+        .index = (uint32_t)mu_field_number(run, "part"),
+        .name = name ? name : "",
+        .node = mu_field_text(run, "node"),
+        .spec = {.output = mu_field_text(reader->job, "output"),
+                 .is_output_pattern = mu_field_is_true(reader->job, "output_pattern")}};
+
+    return mu_job_order_output(&order, &reader->tool->arena);
+}
+
 /* Tells where output is that this command does not print. */
 static void
 hints_print(const struct reader *reader)
 {
     const json_t *job = reader->job;
     long long tasks = mu_field_number(json_object_get(job, "parts"), "all");
+    const json_t *run = run_find(reader, 0, true);
 
-    if (mu_field_text(job, "output")) {
+    if (mu_field_is(run, "how", "refused") && mu_field_text(run, "text") &&
+        is_in_state(reader, "ended")) {
+        mu_tool_warn(reader->tool, "job %s could not start: %s", task_name(reader),
+                     mu_field_text(run, "text"));
+    } else if (mu_field_text(job, "output") && mu_field_text(run, "node")) {
+        mu_tool_warn(reader->tool, "job %s writes its output to \"%s\" on node \"%s\"",
+                     task_name(reader), file_name(reader, run), mu_field_text(run, "node"));
+    } else if (mu_field_text(job, "output")) {
         mu_tool_warn(reader->tool, "job %s writes its output to \"%s\" on the node that runs it",
                      task_name(reader), mu_field_text(job, "output"));
     } else if (tasks > 1 && reader->task.index < 0) {

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "job/shell_words.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -44,6 +45,25 @@ joined(struct mu_tool *tool, const json_t *texts)
     return text.data;
 }
 
+/* As a shell would read it, so that the limits of each argument are visible. */
+static const char *
+command_of(struct mu_tool *tool, const json_t *words)
+{
+    struct mu_text_buffer text;
+    const json_t *word;
+    size_t i;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    json_array_foreach(words, i, word)
+    {
+        if (json_is_string(word)) {
+            mu_text_buffer_add(&text, "%s%s", i ? " " : "",
+                               mu_shell_words_quote(&tool->arena, json_string_value(word)));
+        }
+    }
+    return text.data;
+}
+
 static const char *
 needs_of(struct mu_tool *tool, json_t *needs)
 {
@@ -61,15 +81,27 @@ needs_of(struct mu_tool *tool, json_t *needs)
     return text.data;
 }
 
+/* "2h 30m", where mu_time_span() would round to "2h". Null for 0. */
 static const char *
-span_of(struct mu_tool *tool, const json_t *job, const char *name)
+span_text(struct mu_tool *tool, int64_t span_ms)
 {
-    char text[MU_TIME_SIZE] = "";
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{.ms = 86400000, .name = "d"}, {.ms = 3600000, .name = "h"},
+                 {.ms = 60000, .name = "m"},    {.ms = 1000, .name = "s"},
+                 {.ms = 1, .name = "ms"}};
+    struct mu_text_buffer text;
 
-    if (mu_field_number(job, name) > 0) {
-        mu_time_span(mu_field_number(job, name), text);
+    mu_text_buffer_init(&text, &tool->arena);
+    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+        if (span_ms >= units[i].ms) {
+            mu_text_buffer_add(&text, "%s%lld%s", text.data ? " " : "",
+                               (long long)(span_ms / units[i].ms), units[i].name);
+            span_ms %= units[i].ms;
+        }
     }
-    return mu_arena_strdup(&tool->arena, text);
+    return text.data;
 }
 
 /* Empty for 0. */
@@ -229,6 +261,29 @@ reason_of(struct mu_tool *tool, const json_t *job)
     return mu_job_text_reason(tool, job);
 }
 
+/* Of the last run, if the answer is about one task. The table's clock ticks once a second. */
+static const char *
+run_time_of(struct mu_tool *tool, const json_t *job)
+{
+    const json_t *ends = json_object_get(job, "ends");
+    const json_t *end = json_array_get(ends, json_array_size(ends) - 1);
+    const char *since = mu_field_text(end, "since");
+    const char *ended = mu_field_text(end, "ended");
+    int64_t since_ms;
+    int64_t ended_ms;
+
+    if ((!json_object_get(job, "task") &&
+         mu_field_number(json_object_get(job, "parts"), "all") > 1) ||
+        !mu_field_is_true(end, "final") || mu_field_is(end, "how", "refused") ||
+        mu_field_is(end, "how", "lost") || json_array_size(json_object_get(job, "runs")) > 0 ||
+        !since || !ended || mu_time_parse(since, &since_ms) < 0 ||
+        mu_time_parse(ended, &ended_ms) < 0) {
+        return NULL;
+    }
+    return ended_ms - since_ms < 1500 ? "about 1s or less"
+                                      : span_text(tool, (ended_ms - since_ms + 500) / 1000 * 1000);
+}
+
 static void
 write_job(struct mu_tool *tool, const json_t *job)
 {
@@ -241,7 +296,7 @@ write_job(struct mu_tool *tool, const json_t *job)
     write_field("reason", reason_of(tool, job));
     write_field("tasks", mu_job_text_progress(tool, job));
     write_array(tool, job);
-    write_field("command", joined(tool, json_object_get(job, "command")));
+    write_field("command", command_of(tool, json_object_get(job, "command")));
     if (mu_field_number(job, "script_size") > 0) {
         write_field("script",
                     mu_text_make(&tool->arena, "%s bytes", number_of(tool, job, "script_size")));
@@ -258,9 +313,9 @@ write_job(struct mu_tool *tool, const json_t *job)
     write_field("after", joined(tool, json_object_get(job, "after")));
     write_field("on failure", joined(tool, json_object_get(job, "after_failure")));
     write_field("after any", joined(tool, json_object_get(job, "after_any")));
-    write_field("time limit", span_of(tool, job, "limit_ms"));
+    write_field("time limit", span_text(tool, mu_field_number(job, "limit_ms")));
     write_field("retries", number_of(tool, job, "retries"));
-    write_field("retry delay", span_of(tool, job, "retry_delay_ms"));
+    write_field("retry delay", span_text(tool, mu_field_number(job, "retry_delay_ms")));
     write_field("not before", mu_field_text(job, "not_before"));
     write_field("start by", mu_field_text(job, "begin_by"));
     write_field("schedule", mu_field_text(job, "schedule"));
@@ -268,6 +323,7 @@ write_job(struct mu_tool *tool, const json_t *job)
                 mu_field_is_true(job, "manual") ? "run manually" : mu_field_text(job, "due"));
     write_field("submitted", mu_field_text(job, "submitted"));
     write_field("finished", mu_field_text(job, "ended"));
+    write_field("run time", run_time_of(tool, job));
     write_runs(tool, job);
     if (mu_field_is(task, "state", "waiting")) {
         mu_output_format("  task %lld waiting\n", (long long)mu_field_number(task, "index"));

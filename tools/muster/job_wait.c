@@ -2,6 +2,7 @@
 #include "tools/muster/job_wait.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <time.h>
 
 #include "client/connection.h"
@@ -78,13 +79,15 @@ int
 mu_job_wait_ask(struct mu_tool *tool, struct mu_job_patience *patience, json_t *request,
                 struct mu_client_answer *answer)
 {
-    int64_t give_up_ms = patience->has_answered ? mu_tool_now_ms() + RESTART_MS : 0;
-    struct mu_connection *ipc;
+    bool is_newly_away = patience->has_answered; /* The request may have waited long before. */
+    int64_t give_up_ms = 0;
+    struct mu_connection *ipc = NULL;
     int error;
     int code;
 
     while (is_daemon_away(error = ask_quietly(request, answer_ms(patience), &answer->result))) {
-        give_up_ms = error == -EAGAIN ? mu_tool_now_ms() + RESTART_MS : give_up_ms;
+        give_up_ms = is_newly_away || error == -EAGAIN ? mu_tool_now_ms() + RESTART_MS : give_up_ms;
+        is_newly_away = false;
         if (mu_tool_now_ms() >= least(give_up_ms, patience->until_ms)) {
             break;
         }
@@ -216,6 +219,7 @@ mu_job_look_wait(struct mu_tool *tool, const uint64_t *ids, size_t ids_count)
         .until_ms = tool->timeout_ms >= 0 ? mu_tool_now_ms() + tool->timeout_ms : INT64_MAX};
     int first = MU_TOOL_OK;
 
+    (void)fflush(stdout); /* An ID that was printed must survive an interrupt. */
     for (size_t i = 0; i < ids_count; i++) {
         int status = MU_TOOL_OK;
         int code = wait_for(tool, ids[i], &patience, &status);
