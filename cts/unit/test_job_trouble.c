@@ -242,6 +242,17 @@ START_TEST(a_failing_schedule_is_reported_hourly_until_it_succeeds)
 }
 END_TEST
 
+START_TEST(the_trouble_of_a_job_is_reported_for_a_day)
+{
+    const struct mu_job unfinished = {.ended_ms = 0};
+    const struct mu_job finished = {.ended_ms = HOUR};
+
+    ck_assert(mu_job_trouble_is_recent(&unfinished, (int64_t)2 * DAY));
+    ck_assert(mu_job_trouble_is_recent(&finished, HOUR + DAY - 1));
+    ck_assert(!mu_job_trouble_is_recent(&finished, HOUR + DAY));
+}
+END_TEST
+
 START_TEST(many_failed_jobs_make_few_messages)
 {
     run(submit("", 1, 0), 0);
@@ -284,6 +295,7 @@ main(void)
     tcase_add_test(tcase, a_run_may_delay_the_next_ones_for_an_hour);
     tcase_add_test(tcase, an_overdue_schedule_is_one_incident);
     tcase_add_test(tcase, a_failing_schedule_is_reported_hourly_until_it_succeeds);
+    tcase_add_test(tcase, the_trouble_of_a_job_is_reported_for_a_day);
     tcase_add_test(tcase, many_failed_jobs_make_few_messages);
     tcase_add_test(tcase, a_node_that_takes_over_repeats_nothing);
     suite_add_tcase(suite, tcase);

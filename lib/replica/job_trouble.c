@@ -18,6 +18,7 @@ enum {
     GRACE_MS_MAX = 60 * 1000,
     /* A run may overlap later due times for this long before it counts as hanging. */
     OVERLAP_MS = 3600 * 1000,
+    RECENT_MS = 24 * 3600 * 1000,
 };
 
 struct review {
@@ -213,6 +214,12 @@ bool
 mu_job_trouble_has_failed(const struct mu_job *job)
 {
     return job->ended_ms != 0 && (job->counts.failed + job->counts.lost > 0 || job->has_expired);
+}
+
+bool
+mu_job_trouble_is_recent(const struct mu_job *job, int64_t wall_ms)
+{
+    return job->ended_ms == 0 || wall_ms - job->ended_ms < RECENT_MS;
 }
 
 /* Returns the newest run with which a task of 'job' failed, if the table still has it. */

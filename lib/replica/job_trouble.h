@@ -39,6 +39,9 @@ bool mu_job_trouble_is_superseded(const struct mu_state *state, const char *seri
 /* Tells whether 'job' has finished without success, other than by a user's cancellation. */
 bool mu_job_trouble_has_failed(const struct mu_job *job);
 
+/* Tells whether status still reports the trouble of 'job': until a day after it has finished. */
+bool mu_job_trouble_is_recent(const struct mu_job *job, int64_t wall_ms);
+
 struct mu_job_failure {
     const char *text;     /* "job 7 (backup) failed: exited with status 2 on node1" */
     const char *node;     /* Of the last run that failed; null: unknown. */

@@ -4,8 +4,6 @@
 #include "replica/job_trouble.h"
 #include "show/show.h"
 
-enum { DAY_MS = 24 * 3600 * 1000 };
-
 json_t *
 mu_job_status_count(const struct mu_sight *sight)
 {
@@ -17,7 +15,7 @@ mu_job_status_count(const struct mu_sight *sight)
 
     for (uint32_t i = 0; jobs && i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
-        bool is_recent = job->ended_ms == 0 || sight->wall_ms - job->ended_ms < DAY_MS;
+        bool is_recent = mu_job_trouble_is_recent(job, sight->wall_ms);
 
         running += job->running;
         waiting += job->ended_ms == 0 ? mu_job_waiting(job) : 0;

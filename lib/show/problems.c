@@ -586,7 +586,7 @@ add_jobs(struct report *report)
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
 
-        if (job->counts.lost == 0) {
+        if (job->counts.lost == 0 || !mu_job_trouble_is_recent(job, report->sight->wall_ms)) {
             continue;
         }
         add(report,
@@ -598,7 +598,7 @@ add_jobs(struct report *report)
                                      "its node failed",
                                      job->id, job->name),
                 .next = "the job is not retried automatically, because "
-                        "it might have partly completed",
+                        "it might have partly completed; this notice ends after a day",
                 .clear = mu_text_make(report->arena,
                                       "muster job retry %" PRIu64, job->id),
                 .since_ms = job->ended_ms});
