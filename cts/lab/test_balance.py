@@ -45,6 +45,12 @@ class Balance(LabTest):
         self.assertEqual([(one["resource"], one["from"]["node"]) for one in answer["moves"]],
                          [("search", "node1")])
         self.assertGreaterEqual(answer["nodes"][0]["overloaded_ms"], overload.HOLD_S * 1000)
+        self.assertRegex(self.ask("balance"), r"What uses the CPU of node1\n.*search \d+%")
+        self.wait(lambda: "load balancing would move search from node1" in
+                  self.ask("--dry-run", "configure", "property", "balance=auto"),
+                  "the preview names the move")
+        self.assertNotIn("load balancing would",
+                         self.ask("--dry-run", "configure", "property", "balance=off"))
         self.assertEqual(self.records(), [])
 
         self.ask("configure", "property", "balance=auto")
@@ -82,6 +88,14 @@ class Balance(LabTest):
         memory = needs["resources"][0]["memory"]["proposed"]
         self.assertGreater(memory, 0)
         self.assertEqual(self.ask("resource", "utilization", "db", "show", "memory"), f"{memory}\n")
+
+        self.ask("node", "utilization", "node1", "delete", "memory")
+        self.ask("node", "standby", "node1")
+        self.settle("node3")
+        self.lab.halt("node1")
+        self.wait(lambda: 'node "node1" reports no load and gets no capacity "memory"' in
+                  self.done("balance", "needs", "--quiet", node="node3").stderr,
+                  "a node that would get no capacity is reported")
 
 
 if __name__ == "__main__":

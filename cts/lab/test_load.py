@@ -77,8 +77,12 @@ class Load(LabTest):
         self.assertGreaterEqual(loads["node2"]["cpu_capacity_milli"], 1000)
         self.assertEqual(loads["node1"]["memory_total_mib"], 400)
         self.assertLess(self.usage("hog")["memory_mib"], 150)
-        self.assertRegex(self.good("status", "--full"), r"node1 .*cpu \d+%, memory \d+%")
+        status = self.good("status", "--full")
+        self.assertRegex(status, r"node1 .*cpu \d+%, memory \d+%")
+        self.assertRegex(status, r"LOAD OF node1\n(  .*\n)*  pressure .*\n(  .*\n)*"
+                                 r"  resource  hog: cpu .*, memory 1\d\d MiB")
         metrics = self.good("metrics")
+        self.assertIn("\nmuster_balance_paused 0\n", metrics)
         self.assertIn('\nmuster_node_cpu_capacity_cores{node="node1"} 0.5\n', metrics)
         self.assertIn('\nmuster_node_memory_capacity_bytes{node="node1"} 419430400\n', metrics)
         self.assertIn('\nmuster_resource_memory_used_bytes{node="node1",resource="hog"} 1', metrics)
@@ -98,11 +102,21 @@ class Load(LabTest):
 
     def test_3_doubtful_rules_are_reported(self):
         for rule, warning in (("-50: #load-cpu gt 80", "negative score"),
+                              ("50: #load-cpu lt 80", "exceeds resource-stickiness"),
                               ("50: #load-cpu lt 0.8", "from 0 to 100"),
                               ("50: '#load-mem' lt 80", "not a built-in node attribute")):
             done = self.tool("--dry-run", "configure", "load", "update", "-",
                              text=f"location doubt idle rule {rule}\n")
             self.assertIn(warning, done.stderr)
+        done = self.done("--dry-run", "configure", "load", "update", "-", text=(
+            "rsc_defaults resource-stickiness=100\nlocation fine idle rule 50: #load-cpu lt 80\n"))
+        self.assertNotIn("#load-cpu", done.stderr)
+
+    def test_3_a_pause_without_an_end_is_reported(self):
+        done = self.done("configure", "property", "balance=auto", "balance-paused-until=tomorrow")
+        self.assertIn("is not a time", done.stderr)
+        self.assertIn("\nmuster_balance_paused 1\n", self.good("metrics"))
+        self.good("configure", "property", "balance=off")
 
     def test_4_the_history_survives_a_restart_and_a_stopped_node_is_unknown(self):
         observed_ms = self.usage("hog")["observed_ms"]

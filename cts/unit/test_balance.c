@@ -162,7 +162,20 @@ START_TEST(unknown_load_is_no_target)
     world.is_unknown[2] = true;
     (void)assert_move("web", "n2");
     world.is_unknown[1] = true;
-    (void)assert_obstacle(MU_BALANCE_NO_TARGET);
+    ck_assert_str_eq(assert_obstacle(MU_BALANCE_NO_TARGET)->remedy,
+                     "if n2 runs release 0.2, upgrade it");
+    ck_assert_str_eq(decide()->nodes[1].state, "reports no load");
+}
+END_TEST
+
+START_TEST(the_remedy_for_a_missing_target_is_not_to_wait_in_vain)
+{
+    world.foreign[1].cpu_milli = 3900;
+    world_configure(&world, "node 3: n3 attributes standby=on");
+    ck_assert_str_eq(assert_obstacle(MU_BALANCE_NO_TARGET)->remedy, "muster node online n3");
+    ck_assert_str_eq(decide()->nodes[2].state, "standby");
+    world_configure(&world, "node 3: n3 attributes standby=off maintenance=true");
+    ck_assert_str_eq(assert_obstacle(MU_BALANCE_NO_TARGET)->remedy, "muster node ready n3");
 }
 END_TEST
 
@@ -342,6 +355,10 @@ START_TEST(needs_come_from_measurements)
     ck_assert_int_eq(needs.items[3].proposed[MU_BALANCE_MEMORY], 1000);
     ck_assert_int_eq(needs.items[3].observed_ms, WORLD_HOLD_MS);
     ck_assert_int_eq(needs.items[5].proposed[MU_BALANCE_CPU], 0);
+    ck_assert(mu_balance_needs_exclude(&needs, &needs.items[1], MU_BALANCE_MEMORY));
+    ck_assert(!mu_balance_needs_exclude(&needs, &needs.items[0], MU_BALANCE_MEMORY));
+    needs.count = 3; /* Without the resources. */
+    ck_assert(!mu_balance_needs_exclude(&needs, &needs.items[1], MU_BALANCE_MEMORY));
 }
 END_TEST
 
@@ -361,6 +378,7 @@ main(void)
     tcase_add_test(all, a_default_configuration_gets_a_remedy);
     tcase_add_test(all, nothing_moves_in_a_troubled_cluster);
     tcase_add_test(all, unknown_load_is_no_target);
+    tcase_add_test(all, the_remedy_for_a_missing_target_is_not_to_wait_in_vain);
     tcase_add_test(all, colocated_resources_move_together);
     tcase_add_test(all, the_target_needs_capacity);
     tcase_add_test(all, a_saturated_node_hides_demand);

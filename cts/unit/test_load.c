@@ -206,6 +206,29 @@ START_TEST(an_unknown_figure_is_never_shown_as_zero)
 }
 END_TEST
 
+START_TEST(the_shares_of_a_node_add_up)
+{
+    struct mu_load_resource resources[] = {{.id = "ip"},
+                                           {.id = "web", .cpu_milli = 200, .memory_mib = 900},
+                                           {.id = "db", .cpu_milli = 400, .memory_mib = 100}};
+    struct mu_load load = {.cpu_capacity_milli = 2000,
+                           .cpu_used_milli = 2000,
+                           .cpu_jobs_milli = 200,
+                           .memory_total_mib = 1000,
+                           .memory_available_mib = 50,
+                           .resources = resources,
+                           .resources_count = 3};
+
+    ck_assert_str_eq(mu_load_text_shares(&load, false, &arena),
+                     "db 20%, web 10%, other processes 60%");
+    ck_assert_str_eq(mu_load_text_shares(&load, true, &arena),
+                     "web 90%, db 10%, other processes 0%");
+    resources[2].cpu_milli = MU_LOAD_UNKNOWN;
+    ck_assert_str_eq(mu_load_text_shares(&load, false, &arena),
+                     "web 10%, other resources and processes 80%");
+}
+END_TEST
+
 static struct mu_load_resource
 record(struct mu_load_history *history, int32_t amount, int64_t wall_ms)
 {
@@ -320,6 +343,7 @@ main(void)
     tcase_add_test(tcase, a_report_survives_the_wire_and_json);
     tcase_add_test(tcase, only_a_change_of_five_per_cent_is_news);
     tcase_add_test(tcase, an_unknown_figure_is_never_shown_as_zero);
+    tcase_add_test(tcase, the_shares_of_a_node_add_up);
     tcase_add_test(tcase, the_percentile_ignores_rare_peaks_and_forgets_after_a_week);
     tcase_add_test(tcase, a_stored_history_is_read_only_if_it_is_intact);
     tcase_add_test(tcase, a_level_follows_only_a_clear_and_lasting_change);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/time.h"
 #include "load/level.h"
 
 static bool
@@ -12,6 +13,41 @@ is_percentage(const char *value)
     int64_t number;
 
     return mu_text_parse_int64(value, &number) == 0 && number >= 0 && number <= 100;
+}
+
+/* Returns a score as a number, or 0 if it is not valid. */
+static int64_t
+score_read(const char *score)
+{
+    int64_t number;
+
+    if (score && mu_text_casecmp(score + (score[0] == '+'), "INFINITY") == 0) {
+        return INT64_MAX;
+    }
+    return score && mu_text_parse_int64(score, &number) == 0 ? number : 0;
+}
+
+/* Returns whether 'score' exceeds every stickiness in the configuration of 'location'. It is
+ * false for a group, in which the stickiness of the members adds up. */
+static bool
+beats_stickiness(const struct mu_doc_element *location, int64_t score)
+{
+    const struct mu_doc_element *top = location;
+
+    while (mu_doc_parent(top)) {
+        top = mu_doc_parent(top);
+    }
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        if (mu_text_equal_or_null(mu_doc_get(one, "name"), "resource-stickiness") &&
+            score_read(mu_doc_get(one, "value")) >= score) {
+            return false;
+        }
+        if (mu_doc_is(one, "group") &&
+            mu_text_equal_or_null(mu_doc_get(one, "id"), mu_doc_get(location, "rsc"))) {
+            return false;
+        }
+    }
+    return score > 0;
 }
 
 /* Returns what is wrong with the use of a load attribute in 'expression', or null. */
@@ -41,7 +77,27 @@ fault_find(const struct mu_doc_element *expression, const char *name)
         return "is in a rule with a negative score, so the resource can stop if that rule holds "
                "on every node; give the nodes with a low load a positive score instead";
     }
+    if (mu_doc_is(mu_doc_parent(rule), "rsc_location") &&
+        beats_stickiness(mu_doc_parent(rule), score_read(score))) {
+        return "is in a rule whose score exceeds resource-stickiness, so a resource that causes "
+               "the load can move back and forth; lower the score, and see muster-balance(8)";
+    }
     return NULL;
+}
+
+static void
+pause_check(const struct mu_doc_element *pair, const char *id, struct mu_report *report)
+{
+    const char *value = mu_doc_get(pair, "value");
+    int64_t wall_ms;
+
+    if (mu_text_equal_or_null(mu_doc_get(pair, "name"), "balance-paused-until") && value &&
+        *value && mu_time_parse(value, &wall_ms) < 0) {
+        mu_report_warning(report, NULL, id,
+                          "balance-paused-until=%.40s is not a time such as 2027-01-31T18:00:00Z, "
+                          "so the pause lasts until you run \"muster balance resume\"",
+                          value);
+    }
 }
 
 void
@@ -55,6 +111,9 @@ mu_load_check(const struct mu_doc_element *object, const char *subject, struct m
         if (fault) {
             mu_report_warning(report, NULL, mu_doc_get(object, "id"), "%s: \"%.40s\" %s", subject,
                               name, fault);
+        }
+        if (mu_doc_is(object, "cluster_property_set")) {
+            pause_check(one, mu_doc_get(object, "id"), report);
         }
     }
 }

@@ -3,12 +3,12 @@
 #define MU_CRM_LOAD_CHECK_H
 
 /* Load check: warns of rules about #load-cpu, #load-memory and #load-io that cannot match, or
- * that turn a high load into an outage. */
+ * that turn a high load into an outage or into endless moves, and of a pause without an end. */
 
 #include "crm/report.h"
 #include "doc/doc.h"
 
-/* Checks the rules within 'object', which messages call 'subject'. */
+/* Checks the rules and properties within 'object', which messages call 'subject'. */
 void mu_load_check(const struct mu_doc_element *object, const char *subject,
                    struct mu_report *report);
 

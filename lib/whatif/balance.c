@@ -26,7 +26,8 @@ struct host {
     const struct mu_load *load;
     int64_t used[MU_BALANCE_METRICS_COUNT];
     int64_t capacity[MU_BALANCE_METRICS_COUNT];
-    const char *unfit; /* Why it is no target, or null. */
+    const char *unfit;  /* Why it is no target, or null. */
+    const char *remedy; /* For 'unfit'; null if waiting can help. */
     bool is_settling;
     bool is_done; /* As a source. */
 };
@@ -179,19 +180,42 @@ is_settling(const struct mu_balance_scene *scene, const char *node)
     return false;
 }
 
+/* Finds what keeps a node from being a target until a user acts. */
+static void
+state_find(struct search *search, uint32_t index)
+{
+    const struct mu_plan_node *state = &search->scene.plan->nodes_before[index];
+    struct mu_arena *arena = search->scene.arena;
+    struct mu_balance_node *node = &search->nodes[index];
+    struct host *host = &search->hosts[index];
+
+    if (!state->is_online || state->is_shutting_down) {
+        node->state = state->is_online ? "shutting down" : "offline";
+        host->unfit = mu_text_make(arena, "is %s", node->state);
+        host->remedy = mu_text_make(arena, "start the cluster on %s", node->name);
+    } else if (state->is_in_maintenance) {
+        node->state = "maintenance";
+        host->unfit = "is in maintenance";
+        host->remedy = mu_text_make(arena, "muster node ready %s", node->name);
+    } else if (state->is_standby || state->is_standby_on_fail) {
+        node->state = "standby";
+        host->unfit = "is in standby";
+        host->remedy = state->is_standby_on_fail
+                           ? mu_text_make(arena, "clean up the failed resource on %s", node->name)
+                           : mu_text_make(arena, "muster node online %s", node->name);
+    } else if (!host->load) {
+        node->state = "reports no load";
+        host->unfit = node->state;
+        host->remedy = mu_text_make(arena, "if %s runs release 0.2, upgrade it", node->name);
+    }
+}
+
 static const char *
 unfit_find(const struct search *search, uint32_t index)
 {
-    const struct mu_plan_node *state = &search->scene.plan->nodes_before[index];
     const struct mu_balance_node *node = &search->nodes[index];
     const struct host *host = &search->hosts[index];
 
-    if (!state->is_online || state->is_shutting_down) {
-        return "is offline";
-    }
-    if (state->is_standby || state->is_standby_on_fail || state->is_in_maintenance) {
-        return state->is_in_maintenance ? "is in maintenance" : "is in standby";
-    }
     if (node->percent[MU_BALANCE_CPU] < 0 || node->percent[MU_BALANCE_MEMORY] < 0) {
         return "has an unknown load";
     }
@@ -231,7 +255,8 @@ node_read(struct search *search, uint32_t index)
         }
     }
     host->is_settling = is_settling(&search->scene, name);
-    host->unfit = unfit_find(search, index);
+    state_find(search, index);
+    host->unfit = host->unfit ? host->unfit : unfit_find(search, index);
     host->is_done = node->overloaded_ms == 0;
 }
 
@@ -516,6 +541,7 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
 static struct mu_balance_obstacle *
 targets_check(const struct search *search, uint32_t from)
 {
+    const char *remedy = NULL;
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, search->scene.arena);
@@ -526,10 +552,13 @@ targets_check(const struct search *search, uint32_t from)
         if (i != from) {
             mu_text_buffer_add(&text, "%s%s %s", text.length ? "; " : "", search->nodes[i].name,
                                search->hosts[i].unfit);
+            remedy = remedy ? remedy : search->hosts[i].remedy;
         }
     }
-    return mu_balance_obstacle(search->scene.arena, MU_BALANCE_NO_TARGET,
-                               "wait, or make another node available",
+    if (!remedy) {
+        remedy = text.length ? "wait, or add a node" : "add a node";
+    }
+    return mu_balance_obstacle(search->scene.arena, MU_BALANCE_NO_TARGET, remedy,
                                "no node can take work: %s",
                                text.length ? text.data : "the cluster has only one node");
 }

@@ -89,6 +89,7 @@ struct mu_balance_node {
     int64_t overloaded_ms;                     /* 0: it is not overloaded. */
     enum mu_balance_metric metric;             /* What it is short of, if so. */
     bool is_online;
+    const char *state; /* Such as "standby", if it takes no work until a user acts; or null. */
 };
 
 struct mu_balance {

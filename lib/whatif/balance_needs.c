@@ -87,3 +87,15 @@ mu_balance_needs(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     return (struct mu_balance_needs){.items = items, .count = count};
 }
+
+bool
+mu_balance_needs_exclude(const struct mu_balance_needs *needs, const struct mu_balance_need *node,
+                         enum mu_balance_metric metric)
+{
+    for (uint32_t i = 0; node->is_node && node->proposed[metric] < 0 && i < needs->count; i++) {
+        if (!needs->items[i].is_node && needs->items[i].proposed[metric] > 0) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -32,4 +32,9 @@ const char *mu_balance_need_name(enum mu_balance_metric metric);
 struct mu_balance_needs mu_balance_needs(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                          const struct mu_loads *loads);
 
+/* Returns whether 'node', an item of 'needs', has no measured capacity of 'metric' while a
+ * resource is to need some. Unless the node declares a capacity, it cannot run that resource. */
+bool mu_balance_needs_exclude(const struct mu_balance_needs *needs,
+                              const struct mu_balance_need *node, enum mu_balance_metric metric);
+
 #endif /* MU_WHATIF_BALANCE_NEEDS_H */

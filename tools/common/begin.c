@@ -108,6 +108,6 @@ mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
         mu_tool_say(edit->tool,
                     "new cluster: added rsc_defaults resource-stickiness=1, so "
                     "that resources stay where they are running; set "
-                    "resource-stickiness=0 to allow rebalancing");
+                    "resource-stickiness=0 to spread them whenever a node joins");
     }
 }

@@ -3,8 +3,11 @@
 
 #include "base/text.h"
 #include "load/level.h"
+#include "show/balance.h"
+#include "show/hazard.h"
 #include "show/loads.h"
 #include "tools/common/client.h"
+#include "whatif/balance_auto.h"
 #include "whatif/inject.h"
 
 static void
@@ -75,4 +78,41 @@ mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc
     }
     json_decref(answer);
     return snapshot;
+}
+
+/* Returns false if the daemon does not answer. */
+static bool
+input_complete(struct mu_balance_input *input, struct mu_arena *arena)
+{
+    json_t *load = mu_client_try("load");
+    json_t *status = load ? mu_client_try_status() : NULL;
+    json_t *revisions = status ? mu_client_try("revisions") : NULL;
+    const bool is_complete = revisions;
+
+    input->loads = mu_show_loads_read(json_object_get(load, "nodes"), arena);
+    input->facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
+    input->history = mu_show_balance_history(revisions, arena);
+    json_decref(load);
+    json_decref(status);
+    json_decref(revisions);
+    return is_complete;
+}
+
+const char *
+mu_load_preview_move(struct mu_tool *tool, const struct mu_snapshot *snapshot)
+{
+    const struct mu_balance_policy policy = mu_balance_policy(snapshot->config, snapshot->now_ms);
+    struct mu_balance_input input = {.snapshot = snapshot};
+    const struct mu_balance_move *move;
+
+    if (policy.mode != MU_BALANCE_AUTO || tool->file || tool->is_partial ||
+        !input_complete(&input, &tool->arena) ||
+        !mu_balance_is_due(&policy, &input.loads, &input.history, 0)) {
+        return NULL;
+    }
+    move = mu_balance_step(&tool->arena, &input, 0).move;
+    return move ? mu_text_make(&tool->arena, "load balancing would move %s from %s to %s by %s",
+                               move->members, move->from.node, move->to.node,
+                               move->is_live ? "live migration" : "stop and start")
+                : NULL;
 }

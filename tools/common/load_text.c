@@ -2,13 +2,22 @@
 #include "tools/common/load_text.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "show/loads.h"
 #include "tools/common/field.h"
+#include "tools/common/table.h"
 
 /* A shorter overload is a peak, as when a resource starts. */
 enum { OVERLOAD_SHOWN_MS = 10000 };
+enum { SHARES_SHOWN_MAX = 5 };
+
+struct share {
+    const char *id;
+    int32_t amount;
+};
 
 void
 mu_load_text_attach(json_t *status, const json_t *answer)
@@ -120,4 +129,75 @@ mu_load_text_resource(const json_t *node, const char *id, struct mu_arena *arena
         }
     }
     return report ? usage_text(MU_LOAD_UNKNOWN, MU_LOAD_UNKNOWN, arena) : NULL;
+}
+
+void
+mu_load_text_write(const json_t *status, bool is_color, struct mu_text_buffer *text)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        const json_t *report = json_object_get(node, "load");
+        const struct mu_load load = mu_show_load_read(report, text->arena);
+
+        if (!json_is_object(report)) {
+            continue;
+        }
+        mu_table_paint(is_color, MU_TABLE_BOLD, mu_text_make(text->arena, "LOAD OF %s", load.node),
+                       text);
+        mu_text_buffer_add(text, "\n%s", mu_load_text_details(node, text->arena));
+        for (uint32_t k = 0; k < load.resources_count; k++) {
+            const struct mu_load_resource *one = &load.resources[k];
+
+            mu_text_buffer_add(text, "  resource  %s: %s\n", one->id,
+                               usage_text(one->cpu_milli, one->memory_mib, text->arena));
+        }
+    }
+}
+
+static int
+share_cmp(const void *a, const void *b)
+{
+    const struct share *left = a;
+    const struct share *right = b;
+
+    if (left->amount != right->amount) {
+        return left->amount > right->amount ? -1 : 1;
+    }
+    return strcmp(left->id, right->id);
+}
+
+const char *
+mu_load_text_shares(const struct mu_load *load, bool is_memory, struct mu_arena *arena)
+{
+    const int32_t capacity = is_memory ? load->memory_total_mib : load->cpu_capacity_milli;
+    int32_t rest = is_memory ? mu_load_other_memory_mib(load) : mu_load_other_cpu_milli(load);
+    struct share *shares = mu_arena_new(arena, struct share, load->resources_count + 1);
+    bool has_unlisted = false;
+    struct mu_text_buffer text;
+
+    for (uint32_t i = 0; i < load->resources_count; i++) {
+        const struct mu_load_resource *one = &load->resources[i];
+
+        shares[i] = (struct share){one->id, is_memory ? one->memory_mib : one->cpu_milli};
+    }
+    qsort(shares, load->resources_count, sizeof(*shares), share_cmp);
+    mu_text_buffer_init(&text, arena);
+    for (uint32_t i = 0; i < load->resources_count; i++) {
+        const int32_t percent = mu_load_percent(shares[i].amount, capacity);
+
+        if (i < SHARES_SHOWN_MAX && percent > 0) {
+            mu_text_buffer_add(&text, "%s %" PRId32 "%%, ", shares[i].id, percent);
+            /* Resources are sampled less often than the node, so their sum can exceed it. */
+            rest = rest > shares[i].amount ? rest - shares[i].amount : 0;
+        } else {
+            has_unlisted = has_unlisted || percent != 0;
+        }
+    }
+    mu_text_buffer_add(&text, "%s %s",
+                       has_unlisted ? "other resources and processes" : "other processes",
+                       figure_text(mu_load_percent(rest, capacity), "%", arena));
+    return text.data;
 }

@@ -91,3 +91,12 @@ mu_metrics_load_add(const json_t *answer, struct mu_text_buffer *text)
         family_add(&FAMILIES[i], json_object_get(answer, "nodes"), text);
     }
 }
+
+void
+mu_metrics_load_add_pause(bool is_paused, struct mu_text_buffer *text)
+{
+    static const char name[] = "muster_balance_paused";
+
+    mu_text_buffer_add(text, "# TYPE %s gauge\n# HELP %s %s\n%s %d\n", name, name,
+                       "Whether automatic load balancing is paused", name, is_paused);
+}

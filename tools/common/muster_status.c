@@ -878,6 +878,9 @@ mu_muster_status_render(const json_t *status,
     }
     write_resources(&page);
     write_jobs(&page);
+    if (view->is_full && !view->is_quiet) {
+        mu_load_text_write(status, view->is_color, text);
+    }
 }
 
 const char *

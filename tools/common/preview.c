@@ -14,6 +14,7 @@
 #include "show/show.h"
 #include "tools/common/audit_run.h"
 #include "tools/common/lease_preview.h"
+#include "tools/common/load_preview.h"
 #include "tools/common/output.h"
 #include "tools/common/scrub.h"
 #include "tools/common/snapshot.h"
@@ -527,6 +528,7 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     struct mu_arena *arena = &edit->tool->arena;
     struct mu_snapshot *later = NULL;
     const struct mu_plan *next = NULL;
+    const char *move = edit->reverts_to ? NULL : mu_load_preview_move(edit->tool, snapshot);
 
     if (edit->reverts_to) {
         later = mu_inject_plan(arena, snapshot, plan);
@@ -535,6 +537,9 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     }
     if (answer) {
         (void)json_object_set_new(answer, "plan", mu_preview_plan_json(arena, snapshot, plan));
+        if (move) {
+            (void)json_object_set_new(answer, "balance", json_string(move));
+        }
         if (next) {
             (void)json_object_set_new(answer, "next_plan",
                                       mu_preview_plan_json(arena, later, next));
@@ -546,6 +551,10 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
                       "reverted, and ",
                       text);
         write_outcome(later, next, text);
+    } else if (move) {
+        mu_text_buffer_add(text, "%s\n", move);
+        write_actions(edit->tool, snapshot, plan, "apart from that, ", text);
+        write_outcome(snapshot, plan, text);
     } else {
         mu_preview_plan(edit->tool, snapshot, plan, text);
     }

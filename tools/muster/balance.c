@@ -16,6 +16,7 @@
 #include "tools/common/diagnostic.h"
 #include "tools/common/error.h"
 #include "tools/common/live.h"
+#include "tools/common/load_text.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
@@ -94,28 +95,34 @@ percent_text(struct mu_tool *tool, int32_t percent)
 }
 
 static void
-nodes_write(struct mu_tool *tool, const struct mu_balance *balance, struct mu_text_buffer *text)
+nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct mu_loads *loads,
+            struct mu_text_buffer *text)
 {
     struct mu_table table = {.arena = &tool->arena,
-                             .columns_count = 4,
-                             .dispensable = 4,
+                             .columns_count = 5,
+                             .dispensable = 5,
                              .width = tool->width,
                              .is_color = tool->is_color};
 
-    *mu_table_add(&table) = (struct mu_table_row){
-        .is_heading = true,
-        .cells = {{.text = "NODE"}, {.text = "CPU"}, {.text = "MEMORY"}, {.text = "STATE"}}};
+    *mu_table_add(&table) = (struct mu_table_row){.is_heading = true,
+                                                  .cells = {{.text = "NODE"},
+                                                            {.text = "CPU"},
+                                                            {.text = "MEMORY"},
+                                                            {.text = "CPU PRESSURE"},
+                                                            {.text = "STATE"}}};
     for (uint32_t i = 0; i < balance->nodes_count; i++) {
         const struct mu_balance_node *node = &balance->nodes[i];
+        const struct mu_load *load = node->is_online ? mu_loads_find(loads, node->name) : NULL;
         struct mu_table_row *row = mu_table_add(&table);
 
         row->cells[0].text = node->name;
         row->cells[1].text = percent_text(tool, node->percent[MU_BALANCE_CPU]);
         row->cells[2].text = percent_text(tool, node->percent[MU_BALANCE_MEMORY]);
-        row->cells[3].text = node->is_online ? NULL : "offline";
+        row->cells[3].text = percent_text(tool, load ? load->pressure_cpu : MU_LOAD_UNKNOWN);
+        row->cells[4].text = node->state;
         if (node->overloaded_ms > 0) {
-            row->cells[3].color = MU_TABLE_YELLOW;
-            row->cells[3].text = mu_text_make(&tool->arena, "short of %s for %s",
+            row->cells[4].color = MU_TABLE_YELLOW;
+            row->cells[4].text = mu_text_make(&tool->arena, "short of %s for %s",
                                               mu_balance_metric_name(node->metric),
                                               mu_balance_span(&tool->arena, node->overloaded_ms));
         }
@@ -124,6 +131,24 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, struct mu_te
                        mu_balance_mode_name(balance->policy.mode), balance->policy.threshold,
                        mu_balance_span(&tool->arena, balance->policy.hold_ms));
     mu_table_write(&table, text);
+}
+
+static void
+shares_write(struct mu_tool *tool, const struct mu_balance *balance, const struct mu_loads *loads,
+             struct mu_text_buffer *text)
+{
+    for (uint32_t i = 0; i < balance->nodes_count; i++) {
+        const struct mu_balance_node *node = &balance->nodes[i];
+
+        if (node->overloaded_ms > 0) {
+            mu_text_buffer_add(text, "\nWhat uses the %s of %s\n%*s",
+                               mu_balance_metric_name(node->metric), node->name, INDENT, "");
+            mu_table_wrap(mu_load_text_shares(mu_loads_find(loads, node->name),
+                                              node->metric == MU_BALANCE_MEMORY, &tool->arena),
+                          INDENT, INDENT, tool->width, text);
+            mu_text_buffer_add(text, "\n");
+        }
+    }
 }
 
 /* A remedy is not wrapped, so that it can be pasted. */
@@ -186,13 +211,14 @@ calm_text(const struct mu_balance *balance)
 }
 
 static void
-text_print(struct mu_tool *tool, const struct mu_balance *balance,
+text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct mu_loads *loads,
            const struct mu_balance_obstacle *delay)
 {
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
-    nodes_write(tool, balance, &text);
+    nodes_write(tool, balance, loads, &text);
+    shares_write(tool, balance, loads, &text);
     for (uint32_t i = 0; i < balance->moves_count; i++) {
         const struct mu_balance_move *move = &balance->moves[i];
 
@@ -238,7 +264,7 @@ moves_run(struct mu_tool *tool)
     }
     answer = mu_show_balance(balance, delay, &tool->arena);
     if (!tool->is_json) {
-        text_print(tool, balance, delay);
+        text_print(tool, balance, &input.loads, delay);
     }
     if (is_applied) {
         code = mu_muster_balance_apply(tool, &input, balance, answer);

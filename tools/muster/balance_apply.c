@@ -97,6 +97,11 @@ move_make(struct mu_tool *tool, struct change *change)
     code = mu_cib_edit_run(tool, move_add, change);
     tool->message = own_message;
     mu_tool_speak(tool, voice);
+    if (!code && !tool->is_json) {
+        mu_output_format("moving %s to %s; the move continues if this command is interrupted\n",
+                         change->move->members, change->move->to.node);
+        (void)fflush(stdout);
+    }
     code = code ? code : move_await(tool, change);
     if (!code && !tool->is_json) {
         mu_output_format("%s moved to %s in %s\n", change->move->members, change->move->to.node,
@@ -115,8 +120,8 @@ nothing_report(struct mu_tool *tool, const struct mu_balance *balance)
         is_wanted = is_wanted || balance->nodes[i].overloaded_ms > 0;
     }
     if (is_wanted && balance->obstacles_count > 1) {
-        return mu_tool_fail(tool, "cannot move any resource: %u conditions are missing; run "
-                                  "\"muster balance\" to list them with their remedies",
+        return mu_tool_fail(tool, "cannot move any resource: %u conditions are missing; the "
+                                  "output lists them with their remedies",
                             balance->obstacles_count);
     }
     if (is_wanted && balance->obstacles_count > 0) {

@@ -27,6 +27,7 @@ struct proposal {
     json_t *nodes;
     json_t *resources;
     int64_t shortest_ms; /* Of the observations; INT64_MAX: there is none. */
+    bool has_change;
 };
 
 /* Sets one value, and adds it to 'row' and to 'changes'. Returns 0 or a negative errno. */
@@ -50,6 +51,7 @@ value_propose(struct proposal *proposal, const struct mu_balance_need *need,
     if (need->proposed[metric] < 0 || mu_text_equal(declared ? declared : "0", value.value)) {
         return 0;
     }
+    proposal->has_change = true;
     mu_text_buffer_add(changes, "%s%s=%s%s%s%s", changes->length ? " " : "", name, value.value,
                        declared ? " (was " : "", declared ? declared : "", declared ? ")" : "");
     return (need->is_node ? mu_edit_node : mu_edit_resource)(proposal->cib, need->name, &value,
@@ -88,6 +90,28 @@ need_propose(struct proposal *proposal, const struct mu_balance_need *need)
     return error;
 }
 
+/* The scheduler takes a missing capacity for 0, so the node would be lost for failover. */
+static void
+exclusions_warn(const struct proposal *proposal, const struct mu_balance_needs *needs)
+{
+    for (uint32_t i = 0; i < needs->count; i++) {
+        const struct mu_balance_need *need = &needs->items[i];
+
+        for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
+            const char *name = mu_balance_need_name(metric);
+
+            if (mu_balance_needs_exclude(needs, need, metric) &&
+                !mu_edit_get(proposal->cib, need->name, MU_EDIT_UTILIZATION, name)) {
+                mu_tool_warn(proposal->tool,
+                             "node \"%s\" reports no load and gets no capacity \"%s\", so it "
+                             "cannot run resources that need any unless placement-strategy is "
+                             "\"default\"; first run \"muster node utilization %s set %s AMOUNT\"",
+                             need->name, name, need->name, name);
+            }
+        }
+    }
+}
+
 static void
 summary_print(const struct proposal *proposal, const struct mu_snapshot *snapshot,
               const char *revision)
@@ -107,10 +131,14 @@ summary_print(const struct proposal *proposal, const struct mu_snapshot *snapsho
         mu_text_buffer_add(&text,
                            "With placement-strategy=default, the values affect only jobs.\n");
     }
-    mu_text_buffer_add(&text,
-                       "Save the configuration from standard output in FILE, then run:\n"
-                       "  muster plan FILE\n  muster apply --if-revision %s FILE\n",
-                       revision);
+    if (proposal->has_change) {
+        mu_text_buffer_add(&text,
+                           "Save the configuration from standard output in FILE, then run:\n"
+                           "  muster plan FILE\n  muster apply --if-revision %s FILE\n",
+                           revision);
+    } else {
+        mu_text_buffer_add(&text, "No change is proposed.\n");
+    }
     (void)fflush(stdout);
     mu_output_write(stderr, text.data);
 }
@@ -148,6 +176,8 @@ proposal_print(struct proposal *proposal, const struct mu_snapshot *snapshot,
             summary_print(proposal, snapshot, revision);
         }
     }
+    (void)fflush(stdout);
+    exclusions_warn(proposal, &needs);
     return MU_TOOL_OK;
 }
 

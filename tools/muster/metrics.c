@@ -19,6 +19,7 @@
 #include "tools/common/metrics_load.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
+#include "whatif/balance.h"
 
 enum { ASK_MS = 10 * 1000 };
 
@@ -459,6 +460,13 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
     /* Without the status, every resource would be reported as stopped. */
     if (!mu_field_is_true(answer, "status_hidden")) {
         add_state(metrics, &classic);
+    }
+    if (!tool->file && !tool->is_partial) {
+        const struct mu_balance_policy policy =
+            mu_balance_policy(classic.snapshot->config, classic.snapshot->now_ms);
+
+        mu_metrics_load_add_pause(policy.mode == MU_BALANCE_AUTO && policy.paused_until_ms != 0,
+                                  &metrics->live);
     }
     add_locations(metrics, classic.snapshot->config);
     if (classic.origin.changed_ms > 0) {
