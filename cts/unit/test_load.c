@@ -67,6 +67,16 @@ START_TEST(the_first_reading_knows_no_cpu_usage)
 }
 END_TEST
 
+START_TEST(a_counter_that_decreases_gives_no_rate)
+{
+    const int64_t hour_us = (int64_t)60 * MINUTE_MS * 1000;
+
+    ck_assert_int_eq(mu_load_rate(4 * hour_us, 4 * hour_us + 8000000, 2000), 4000);
+    /* One of four tasks has ended. */
+    ck_assert_int_eq(mu_load_rate(4 * hour_us, 3 * hour_us, 2000), MU_LOAD_UNKNOWN);
+}
+END_TEST
+
 START_TEST(jobs_do_not_overload_a_node)
 {
     struct mu_load load;
@@ -336,6 +346,7 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 300);
     tcase_add_test(tcase, the_first_reading_knows_no_cpu_usage);
+    tcase_add_test(tcase, a_counter_that_decreases_gives_no_rate);
     tcase_add_test(tcase, jobs_do_not_overload_a_node);
     tcase_add_test(tcase, jobs_without_a_cgroup_make_the_verdict_unknown);
     tcase_add_test(tcase, a_dip_shortens_an_overload_and_a_pause_ends_it);

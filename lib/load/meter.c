@@ -26,10 +26,10 @@ mu_load_mib(int64_t bytes)
 int32_t
 mu_load_rate(int64_t before_us, int64_t now_us, int64_t elapsed_ms)
 {
-    if (before_us < 0 || now_us < 0 || elapsed_ms <= 0) {
+    if (before_us < 0 || now_us < before_us || elapsed_ms <= 0) {
         return MU_LOAD_UNKNOWN;
     }
-    return figure((now_us >= before_us ? now_us - before_us : now_us) / elapsed_ms);
+    return figure((now_us - before_us) / elapsed_ms);
 }
 
 int32_t
@@ -80,10 +80,7 @@ at_most(int32_t value, int32_t limit)
 static void
 cpu_take(struct mu_load_meter *meter, const struct mu_load_counters *now, int64_t elapsed_ms)
 {
-    /* The node's counter restarts only if another set of CPUs is counted. */
-    int32_t used = now->cpu_us < meter->last.cpu_us
-                       ? MU_LOAD_UNKNOWN
-                       : mu_load_rate(meter->last.cpu_us, now->cpu_us, elapsed_ms);
+    int32_t used = mu_load_rate(meter->last.cpu_us, now->cpu_us, elapsed_ms);
 
     meter->cpu_used_milli = mu_load_smooth(meter->cpu_used_milli, SMOOTH_MS,
                                            at_most(used, now->cpu_capacity_milli), elapsed_ms);

@@ -39,7 +39,8 @@ struct mu_load mu_load_meter_take(struct mu_load_meter *meter,
                                   const struct mu_load_counters *counters,
                                   struct mu_load_policy policy);
 
-/* Returns the CPU usage between two readings of a counter, which may have restarted from 0. */
+/* Returns the CPU usage between two readings of a counter. It is unknown if the counter has
+ * decreased, as the sum of a job's cgroups does when one of them is removed. */
 int32_t mu_load_rate(int64_t before_us, int64_t now_us, int64_t elapsed_ms);
 
 /* Returns the mean of 'average', which counts for 'past_ms', and 'value', which counts for
