@@ -177,6 +177,35 @@ START_TEST(a_machine_needs_neither_cgroups_nor_pressure)
 }
 END_TEST
 
+/* Returns the busy time of one CPU, of which the kernel has sampled almost nothing. */
+static int64_t
+guest_busy_us(const char *uptime, int64_t idle_s)
+{
+    struct mu_load_counters counters;
+    struct mu_text_buffer stat;
+
+    mu_text_buffer_init(&stat, &arena);
+    mu_text_buffer_add(&stat, "cpu  9 9 9 9 9 9 9 9 9 9\n");
+    for (int i = 0; i < 1024; i++) {
+        mu_text_buffer_add(&stat, "cpu%d 1 0 0 %lld 0 0 0 0 0 0\n", i,
+                           (long long)idle_s * sysconf(_SC_CLK_TCK));
+    }
+    file_put(".", "stat", stat.data);
+    file_put(".", "uptime", uptime);
+    counters = mu_load_host_read(&host);
+    return counters.cpu_us / (counters.cpu_capacity_milli / 1000);
+}
+
+START_TEST(a_guest_that_misses_samples_is_busy_unless_it_is_idle)
+{
+    (void)host_read();
+    ck_assert_int_eq(guest_busy_us("100.05 0.00\n", 90), 10050000);
+    ck_assert_int_eq(guest_busy_us("102.05 0.00\n", 90), 12050000);
+    /* Rounding does not turn the counter back. */
+    ck_assert_int_eq(guest_busy_us("104.04 0.00\n", 92), 12050000);
+}
+END_TEST
+
 START_TEST(a_container_has_the_limits_and_usage_of_its_cgroup)
 {
     struct mu_load_counters counters;
@@ -216,6 +245,7 @@ main(void)
     tcase_add_test(tcase, processes_are_found_by_environment_parent_unit_and_command);
     tcase_add_test(tcase, the_time_of_an_ended_child_counts_once);
     tcase_add_test(tcase, a_machine_needs_neither_cgroups_nor_pressure);
+    tcase_add_test(tcase, a_guest_that_misses_samples_is_busy_unless_it_is_idle);
     tcase_add_test(tcase, a_container_has_the_limits_and_usage_of_its_cgroup);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);

@@ -12,6 +12,10 @@
 /* The columns of a CPU in /proc/stat; those of guests follow, and are part of USER and NICE. */
 enum { USER, NICE, SYSTEM, IDLE, IOWAIT, IRQ, SOFTIRQ, STEAL, COLUMNS_COUNT };
 
+/* Per CPU: a smaller decrease of the busy time comes from rounding, or from a delay between
+ * reading two files. */
+enum { JITTER_US = 500 * 1000 };
+
 static bool
 has_file(const char *directory, const char *file)
 {
@@ -38,6 +42,7 @@ mu_load_host_init(struct mu_load_host *host, const char *proc)
     char self[MU_CGROUP_PATH_SIZE];
 
     host->proc = proc;
+    host->busy_us = 0;
     (void)mu_text_format(self, sizeof(self), "%s/self", proc);
     container_find(self, MU_CGROUP_UNIFIED, &host->unified);
     container_find(self, MU_CGROUP_CPU, &host->cpu);
@@ -84,27 +89,67 @@ quota_read(const struct mu_cgroup_hierarchy *cpu)
                : -1;
 }
 
-/* Returns the busy time of the CPUs in 'allowed', or -1. Stolen time is not available, so it
- * counts as busy. */
-static int64_t
-machine_cpu_us(struct mu_load_host *host, const cpu_set_t *allowed)
+/* The sums of the CPUs that the daemon may use. */
+struct times {
+    int64_t cpus_count;
+    int64_t busy_us;
+    int64_t idle_us;
+};
+
+static struct times
+times_read(struct mu_load_host *host, const cpu_set_t *allowed)
 {
-    int64_t ticks = 0;
-    bool is_known = false;
+    int64_t tick_us = 1000000 / sysconf(_SC_CLK_TCK);
+    struct times times = {0};
 
     (void)mu_cgroup_read(host->proc, "stat", host->stat, sizeof(host->stat));
     for (char *at = strstr(host->stat, "\ncpu"); at && isdigit((unsigned char)at[4]);
          at = strstr(at, "\ncpu")) {
         size_t number = strtoul(at + 4, &at, 10);
 
-        for (int i = 0; i < COLUMNS_COUNT && (!allowed || CPU_ISSET(number, allowed)); i++) {
-            int64_t value = strtoll(at, &at, 10);
+        if (allowed && !CPU_ISSET(number, allowed)) {
+            continue;
+        }
+        times.cpus_count++;
+        for (int i = 0; i < COLUMNS_COUNT; i++) {
+            int64_t *sum = i == IDLE || i == IOWAIT ? &times.idle_us : &times.busy_us;
 
-            ticks += i == IDLE || i == IOWAIT ? 0 : value;
-            is_known = true;
+            *sum += strtoll(at, &at, 10) * tick_us;
         }
     }
-    return is_known ? ticks * (1000000 / sysconf(_SC_CLK_TCK)) : -1;
+    return times;
+}
+
+/* Returns the time since boot, or -1. The file has seconds with two decimals. */
+static int64_t
+uptime_us(const struct mu_load_host *host)
+{
+    char text[64];
+
+    return mu_cgroup_read(host->proc, "uptime", text, sizeof(text)) > 0
+               ? number_after(text, "") * 1000000 + number_after(text, ".") * 10000
+               : -1;
+}
+
+/* Returns the time for which the CPUs in 'allowed' were not idle, or -1. The kernel measures
+ * idle time but samples busy time, and a guest misses samples while its host is busy. Stolen
+ * time is not available, so it counts as busy whether the host reports it or not. */
+static int64_t
+machine_cpu_us(struct mu_load_host *host, const cpu_set_t *allowed)
+{
+    struct times times = times_read(host, allowed);
+    int64_t busy_us = uptime_us(host) * times.cpus_count - times.idle_us;
+
+    if (times.cpus_count == 0) {
+        return -1;
+    }
+    if (busy_us < 0 || times.idle_us == 0) {
+        return times.busy_us; /* A sandbox imitates these files. */
+    }
+    if (busy_us > host->busy_us || host->busy_us - busy_us > times.cpus_count * JITTER_US) {
+        host->busy_us = busy_us;
+    }
+    return host->busy_us;
 }
 
 static void

@@ -14,6 +14,7 @@
 struct mu_load_host {
     const char *proc;
     struct mu_cgroup_hierarchy unified, cpu, cpuacct, memory;
+    int64_t busy_us;    /* The last reading of the machine. */
     char stat[1 << 17]; /* Room for /proc/stat with a thousand CPUs. */
 };
 
