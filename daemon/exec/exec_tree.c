@@ -23,6 +23,7 @@ enum {
     STAT_SIZE_MAX = 1024,
     EMPTY_READS_COUNT_MAX = 8,
     EMPTY_PAUSE_NS = 500 * 1000,
+    KERNEL_THREAD_FLAG = 0x200000, /* PF_KTHREAD */
 };
 
 /* What /proc says about one process. */
@@ -33,6 +34,7 @@ struct process {
     pid_t session;
     uint64_t start_ticks;
     bool is_dead; /* A zombie: nothing is left but its number. */
+    bool is_kernel; /* It never has an environment, so waiting for one is in vain. */
     bool is_member;
 };
 
@@ -77,6 +79,7 @@ process_read(pid_t pid, struct process *ret_process)
     struct process process = {.pid = pid};
     ssize_t size = file_read(pid, "stat", text, sizeof(text) - 1);
     const char *rest;
+    unsigned flags;
     char state;
 
     if (size <= 0) {
@@ -86,13 +89,14 @@ process_read(pid_t pid, struct process *ret_process)
     rest = strrchr(text, ')');
     if (!rest ||
         sscanf(rest + 1,
-               " %c %d %d %d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d "
+               " %c %d %d %d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d "
                "%*d %*d %*d %" SCNu64,
-               &state, &process.parent, &process.group, &process.session,
-               &process.start_ticks) != 5) {
+               &state, &process.parent, &process.group, &process.session, &flags,
+               &process.start_ticks) != 6) {
         return false;
     }
     process.is_dead = state == 'Z' || state == 'X';
+    process.is_kernel = (flags & KERNEL_THREAD_FLAG) != 0;
     *ret_process = process;
     return true;
 }
@@ -147,6 +151,7 @@ scan_read(struct scan *scan, uint64_t ticks_min)
             scan->capacity = capacity;
         }
         if (process_read((pid_t)pid, &scan->processes[scan->count]) &&
+            !scan->processes[scan->count].is_kernel &&
             scan->processes[scan->count].start_ticks >= ticks_min) {
             scan->count++;
         }
