@@ -50,10 +50,16 @@ class Limits(LabTest):
         self.assertIn("out of memory: the job declares 10 MiB", shown)
         self.assertEqual(self.finish("--need", "memory=100", *command)[0], 0)
 
-    def test_only_declared_cpu_is_a_limit(self):
+    def test_only_declared_cpu_is_a_limit_and_the_user_can_read_it(self):
         self.require_cgroups()
-        self.assertEqual(self.finish("--need", "cpu=2", "--", "sh", "-c", QUOTA)[1], "200000\n")
-        self.assertIn(self.finish("--", "sh", "-c", QUOTA)[1], ("-1\n", "max\n"))
+        command = ["--user", "ann", "--", "sh", "-c", QUOTA]
+        self.assertEqual(self.finish("--need", "cpu=2", *command)[1], "200000\n")
+        self.assertIn(self.finish(*command)[1], ("-1\n", "max\n"))
+
+    def test_a_user_can_open_standard_output_by_name(self):
+        script = "echo out >/dev/stdout; echo err >/dev/stderr"
+        self.assertEqual(self.finish("--user", "ann", "--", "sh", "-c", script)[:2],
+                         (0, "out\nerr\n"))
 
     def test_pam_applies_with_and_without_its_file(self):
         self.lab.shell("node1", "test -e /etc/pam.d/muster-job")

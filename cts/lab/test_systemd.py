@@ -429,6 +429,8 @@ class Systemd(unittest.TestCase):
                      "the job runs in a scope").split("/")[1]
         self.assertEqual(run(f"systemctl is-active {scope}"), "active")
         self.assertEqual(run("systemctl show -p CPUWeight --value musterjobs.slice"), "10")
+        self.assertEqual(run(f"systemctl show -p CPUWeight --value {scope}"), "100")
+        self.assertNotEqual(run("systemctl show -p TasksMax --value musterjobs.slice"), "infinity")
         return job
 
     def check_job_has_survived(self, job):

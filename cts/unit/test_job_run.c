@@ -431,7 +431,7 @@ END_TEST
 /* Either the limit is enforced, or the result says that it is not. */
 START_TEST(enforces_declared_memory)
 {
-    struct mu_job_order order = order_make(1, "exec dd if=/dev/zero of=/dev/null bs=64M count=1");
+    struct mu_job_order order = order_make(1, "dd if=/dev/zero of=/dev/null bs=64M count=1; true");
 
     order.memory_mib = 10;
     mu_job_run_begin(runner, &order);
@@ -450,6 +450,28 @@ START_TEST(enforces_declared_memory)
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(end.rc, 0);
     ck_assert_str_eq(end.text, "");
+}
+END_TEST
+
+START_TEST(does_not_charge_a_task_for_the_files_of_the_previous_one)
+{
+    char paths[2][64];
+    int32_t rcs[2];
+
+    for (int i = 0; i < 2; i++) {
+        struct mu_job_order order = order_make((uint64_t)i + 1, "head -c 12000000 /dev/zero");
+
+        snprintf(paths[i], sizeof(paths[i]), "/dev/shm/muster-job-run.%d.%d", (int)getpid(), i);
+        order.spec.output = paths[i];
+        order.memory_mib = 20;
+        mu_job_run_begin(runner, &order);
+        wait_for_end();
+        rcs[i] = end.how == MU_JOB_EXITED ? end.rc : -1;
+    }
+    unlink(paths[0]);
+    unlink(paths[1]);
+    ck_assert_int_eq(rcs[0], 0);
+    ck_assert_int_eq(rcs[1], 0);
 }
 END_TEST
 
@@ -653,6 +675,7 @@ main(void)
     tcase_add_test(tcase, a_late_stop_does_not_hit_the_next_run);
     tcase_add_test(tcase, expands_the_name_of_the_output_file);
     tcase_add_test(tcase, enforces_declared_memory);
+    tcase_add_test(tcase, does_not_charge_a_task_for_the_files_of_the_previous_one);
     tcase_add_test(tcase, serves_and_succeeds_a_daemon_of_the_previous_release);
     tcase_add_test(tcase, a_bulk_array_evicts_only_its_own_output);
     tcase_add_test(tcase, output_can_be_followed_around_the_ring_buffer);

@@ -30,6 +30,7 @@ enum {
     FILES_TIMEOUT_S = 60, /* For the working directory and the output file. */
     OWN_VARIABLES_COUNT_MAX = 16,
     SCRIPT_FD_MIN = 100, /* Above the descriptors that scripts redirect. */
+    RANGE_CLOSE_ON_EXEC = 1 << 2, /* CLOSE_RANGE_CLOEXEC of Linux 5.11. */
     EXIT_NOT_RUN = 126,
     EXIT_NOT_FOUND = 127,
 };
@@ -217,11 +218,13 @@ user_become(const struct mu_job_session *session)
             return false;
         }
     }
-    /* The wrappers of the C library would signal the threads of the supervisor. */
+    /* The wrappers of the C library would signal the threads of the supervisor. Its memory must
+     * not be the user's to open in /proc, whatever fs.suid_dumpable says. */
     return geteuid() != 0 ||
            (syscall(SYS_setgroups, session->groups_count, session->groups) == 0 &&
             syscall(SYS_setresgid, session->gid, session->gid, session->gid) == 0 &&
-            syscall(SYS_setresuid, session->uid, session->uid, session->uid) == 0);
+            syscall(SYS_setresuid, session->uid, session->uid, session->uid) == 0 &&
+            prctl(PR_SET_DUMPABLE, 0) == 0);
 }
 
 SHARES_MEMORY static bool
@@ -274,6 +277,8 @@ child_prepare(void *context)
     if (!files_open(launch)) {
         return -errno;
     }
+    /* Modules of PAM and the name service may have opened files as root. */
+    (void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, RANGE_CLOSE_ON_EXEC);
     if (launch->script_fd >= 0) {
         (void)fcntl(launch->script_fd, F_SETFD, 0);
     }

@@ -16,6 +16,7 @@ enum {
     PATH_SIZE = MU_CGROUP_PATH_SIZE,
     NAME_SIZE = 64,
     PERIOD_US = 100 * 1000, /* The kernel's default. */
+    WEIGHT_DEFAULT = 100,
     WEIGHT_MAX = 10000,
     /* A nice value counts only within a cgroup. This weight of all jobs together equals nice 10;
      * musterjobs.slice has the same. */
@@ -46,13 +47,21 @@ controllers_enable(int version, const char *directory)
     }
 }
 
-/* 'weight' is on the scale of v2, where the default is 100. */
+/* Busy tasks share the CPUs in proportion to their needs. */
+static int64_t
+weight_of(int32_t cpu)
+{
+    int64_t weight = (int64_t)(cpu > 0 ? cpu : 1) * WEIGHT_DEFAULT;
+
+    return weight < WEIGHT_MAX ? weight : WEIGHT_MAX;
+}
+
+/* 'weight' is on the scale of v2. */
 static void
 weight_set(int version, const char *directory, int64_t weight)
 {
-    weight = weight < WEIGHT_MAX ? weight : WEIGHT_MAX;
     (void)mu_cgroup_write(directory, version == 2 ? "cpu.weight" : "cpu.shares", "%" PRId64,
-                          version == 2 ? weight : weight * 1024 / 100);
+                          version == 2 ? weight : weight * 1024 / WEIGHT_DEFAULT);
 }
 
 static bool
@@ -162,7 +171,7 @@ cpu_limit(struct mu_job_confine_place *place, int32_t cpu)
     }
     /* The attributes of a scope's own cgroup are systemd's. */
     if (place->origin[0]) {
-        weight_set(place->version, place->directory, (int64_t)cpu * 100);
+        weight_set(place->version, place->directory, weight_of(cpu));
     }
     rc = mu_cgroup_write(task, place->version == 2 ? "cpu.max" : "cpu.cfs_quota_us", "%" PRId64,
                          (int64_t)cpu * PERIOD_US);
@@ -190,14 +199,16 @@ memory_limit(struct mu_job_confine_place *place, int32_t memory_mib, char ret_ta
 }
 
 static bool
-scope_enter(struct mu_job_confinement *confinement, const char *name, uint64_t job)
+scope_enter(struct mu_job_confinement *confinement, const char *name,
+            const struct mu_job_order *order)
 {
     char unit[NAME_SIZE];
     char description[NAME_SIZE];
 
     (void)mu_text_format(unit, sizeof(unit), "%s.scope", name);
-    (void)mu_text_format(description, sizeof(description), "Muster job %" PRIu64, job);
-    if (mu_job_scope_enter(unit, description, &confinement->scope_error) < 0) {
+    (void)mu_text_format(description, sizeof(description), "Muster job %" PRIu64, order->job);
+    if (mu_job_scope_enter(unit, description, (uint64_t)weight_of(order->cpu),
+                           &confinement->scope_error) < 0) {
         return false;
     }
     places_find(confinement, unit);
@@ -218,7 +229,7 @@ mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job
     (void)!getrandom(&unique, sizeof(unique), GRND_NONBLOCK);
     (void)mu_text_format(name, sizeof(name), MU_JOB_CGROUP_PREFIX "%" PRIu64 "-%016" PRIx64,
                          order->job, unique);
-    if (!mu_job_cgroup_has_systemd() || !scope_enter(confinement, name, order->job)) {
+    if (!mu_job_cgroup_has_systemd() || !scope_enter(confinement, name, order)) {
         places_create(confinement, name);
     }
     confinement->is_cpu_limited =
@@ -231,17 +242,43 @@ mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job
     }
 }
 
-bool
+static bool
+counter_has_grown(const char *directory, const char *file, const char *key, int64_t *count)
+{
+    int64_t before = *count;
+
+    return mu_cgroup_counter(directory, file, key, count) == 0 && *count > before;
+}
+
+enum mu_job_oom
 mu_job_confine_take_oom(struct mu_job_confinement *confinement)
 {
     int version = confinement->places[MU_JOB_CGROUP_MEMORY].version;
-    int64_t before = confinement->oom_kills_count;
+    const char *directory = confinement->memory_directory;
+    const char *file = version == 2 ? "memory.events" : "memory.oom_control";
 
-    return version != 0 &&
-           mu_cgroup_counter(confinement->memory_directory,
-                             version == 2 ? "memory.events" : "memory.oom_control", "oom_kill",
-                             &confinement->oom_kills_count) == 0 &&
-           confinement->oom_kills_count > before;
+    if (version == 0 ||
+        !counter_has_grown(directory, file, "oom_kill", &confinement->oom_kills_count)) {
+        return MU_JOB_OOM_NONE;
+    }
+    return confinement->is_memory_limited &&
+                   (version == 1 ||
+                    counter_has_grown(directory, file, "oom", &confinement->oom_limits_count))
+               ? MU_JOB_OOM_LIMIT
+               : MU_JOB_OOM_NODE;
+}
+
+/* Files that a run leaves in a tmpfs stay charged to its cgroup, and cannot be reclaimed. */
+bool
+mu_job_confine_is_reusable(const struct mu_job_confinement *confinement)
+{
+    int64_t left_bytes = 0;
+
+    if (confinement->is_memory_limited) {
+        (void)!mu_cgroup_counter(confinement->memory_directory, "memory.stat", "shmem",
+                                 &left_bytes);
+    }
+    return left_bytes == 0 && !confinement->scope_error.text[0];
 }
 
 void

@@ -28,16 +28,27 @@ struct mu_job_confinement {
     struct mu_job_confine_place places[MU_JOB_CGROUP_ROLES_COUNT];
     char memory_directory[MU_CGROUP_PATH_SIZE]; /* The memory cgroup of the commands. */
     int64_t oom_kills_count;
+    int64_t oom_limits_count; /* How often the job's own limit has run out. */
     bool is_memory_limited;
     bool is_cpu_limited;
     struct mu_errbuf scope_error; /* Why there is no scope although systemd runs, or empty. */
+};
+
+/* Why the kernel has killed a process. */
+enum mu_job_oom {
+    MU_JOB_OOM_NONE,
+    MU_JOB_OOM_LIMIT, /* The job has exceeded its own limit. v1 cannot tell, and assumes so. */
+    MU_JOB_OOM_NODE,  /* The node, or all jobs together, had no memory left. */
 };
 
 /* Confines the calling process as far as the node allows; the members tell how far that is. */
 void mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job_order *order);
 
 /* Tells whether the kernel has killed a process for lack of memory since the last call. */
-bool mu_job_confine_take_oom(struct mu_job_confinement *confinement);
+enum mu_job_oom mu_job_confine_take_oom(struct mu_job_confinement *confinement);
+
+/* Tells whether the next run would be confined as well as in new cgroups. */
+bool mu_job_confine_is_reusable(const struct mu_job_confinement *confinement);
 
 /* Leaves and removes the cgroups, which must contain no other process. */
 void mu_job_confine_leave(const struct mu_job_confinement *confinement);

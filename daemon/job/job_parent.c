@@ -112,7 +112,8 @@ start_up(const char *directory)
 
     (void)!write(fd, "0", 1); /* Not that of musterd. */
     (void)close(fd);
-    (void)umask(077);
+    /* Runtimes such as Java read their limits from the cgroups. Files get explicit modes. */
+    (void)umask(022);
     (void)signal(SIGALRM, on_lookup_timeout);
     (void)signal(SIGXFSZ, SIG_IGN);
     (void)sigemptyset(&signals);
@@ -145,22 +146,24 @@ shut_down(void)
 
 /* Returns what the user must know about the limits of the run that has just finished. */
 static const char *
-limits_describe(void)
+limits_describe(enum mu_job_oom oom)
 {
     const struct mu_job_order *order = &self.order;
     bool lacks_memory = order->memory_mib > 0 && !self.confinement.is_memory_limited;
     bool lacks_cpu = order->cpu > 0 && !self.confinement.is_cpu_limited;
 
-    if (mu_job_confine_take_oom(&self.confinement)) {
-        return self.confinement.is_memory_limited
-                   ? mu_text_make(&self.run_arena,
-                                  "out of memory: the job declares %" PRId32
-                                  " MiB; raise it with \"--need memory=MIB\"",
-                                  order->memory_mib)
-                   : mu_text_make(&self.run_arena,
-                                  "out of memory on %s; declare what the job needs with "
-                                  "\"--need memory=MIB\"",
-                                  order->node);
+    if (oom == MU_JOB_OOM_LIMIT) {
+        return mu_text_make(&self.run_arena,
+                            "out of memory: the job declares %" PRId32
+                            " MiB; raise it with \"--need memory=MIB\"",
+                            order->memory_mib);
+    }
+    if (oom == MU_JOB_OOM_NODE) {
+        return mu_text_make(&self.run_arena, "out of memory on %s; %s", order->node,
+                            self.confinement.is_memory_limited
+                                ? "the job was within its own limit, so check the memory of the "
+                                  "node and the limit of all its jobs"
+                                : "declare what the job needs with \"--need memory=MIB\"");
     }
     if (lacks_memory || lacks_cpu) {
         return mu_text_make(&self.run_arena,
@@ -194,6 +197,8 @@ command_run(void)
         return refusal_make(mu_text_make(&self.run_arena, "no pipe: %s", strerror(errno)));
     }
     (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    /* Only the owner of a pipe can open it as /dev/stdout or /dev/stderr. */
+    (void)!fchown(ends[1], self.session.uid, self.session.gid);
     mu_job_run_marker(self.order.number, marker);
     pid = mu_job_command_start(&(struct mu_job_command){.order = &self.order,
                                                         .session = &self.session,
@@ -216,7 +221,14 @@ command_run(void)
     (void)close(ends[0]);
     (void)close(ends[1]);
     if (result.how != MU_JOB_REFUSED) {
-        result.text = limits_describe();
+        enum mu_job_oom oom = mu_job_confine_take_oom(&self.confinement);
+
+        result.text = limits_describe(oom);
+        /* A script may go on after the kernel has killed the process that does its work. */
+        if (oom == MU_JOB_OOM_LIMIT && result.how == MU_JOB_EXITED && result.rc == 0) {
+            result.how = MU_JOB_SIGNALLED;
+            result.rc = SIGKILL;
+        }
     }
     return result;
 }
@@ -326,7 +338,7 @@ serve(void)
         reply.is_reusable = reply.error == 0 && self.is_set_up && self.order.parts > 1 &&
                             !self.order.schedule[0] && self.record.header.how != MU_JOB_REFUSED &&
                             !self.session.is_supervisor_timed &&
-                            !self.confinement.scope_error.text[0];
+                            mu_job_confine_is_reusable(&self.confinement);
         (void)mu_text_format(reply.scope_error, sizeof(reply.scope_error), "%s",
                              self.confinement.scope_error.text);
         memcpy(reply.cgroup, self.record.header.cgroup, sizeof(reply.cgroup));

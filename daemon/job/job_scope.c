@@ -12,6 +12,7 @@
 #define SERVICE "org.freedesktop.systemd1"
 #define OBJECT "/org/freedesktop/systemd1"
 #define MANAGER SERVICE ".Manager"
+#define DIRECT_ADDRESS "unix:path=/run/systemd/private"
 
 enum { TIMEOUT_MS = 10 * 1000 };
 
@@ -52,13 +53,27 @@ start_wait(sd_bus *bus, const struct start *start)
     return rc < 0 ? rc : start->rc;
 }
 
+/* D-Bus is optional. Without it, root reaches systemd as systemctl does. */
+static int
+bus_open(sd_bus **ret_bus)
+{
+    int rc = sd_bus_open_system(ret_bus);
+
+    if (rc < 0 && sd_bus_new(ret_bus) >= 0 && sd_bus_set_address(*ret_bus, DIRECT_ADDRESS) >= 0 &&
+        sd_bus_start(*ret_bus) >= 0) {
+        return 0;
+    }
+    return rc;
+}
+
 int
-mu_job_scope_enter(const char *name, const char *description, struct mu_errbuf *err)
+mu_job_scope_enter(const char *name, const char *description, uint64_t cpu_weight,
+                   struct mu_errbuf *err)
 {
     struct start start = {.name = name, .rc = -EINPROGRESS};
     sd_bus_error error = SD_BUS_ERROR_NULL;
     sd_bus *bus = NULL;
-    int rc = sd_bus_open_system(&bus);
+    int rc = bus_open(&bus);
 
     if (rc >= 0) {
         (void)sd_bus_set_method_call_timeout(bus, (uint64_t)TIMEOUT_MS * 1000);
@@ -69,11 +84,12 @@ mu_job_scope_enter(const char *name, const char *description, struct mu_errbuf *
     if (rc >= 0) {
         /* With Delegate=, an OOM kill does not stop the scope; see systemd.scope(5). */
         rc = sd_bus_call_method(bus, SERVICE, OBJECT, MANAGER, "StartTransientUnit", &error, NULL,
-                                "ssa(sv)a(sa(sv))", name, "fail", 7,
+                                "ssa(sv)a(sa(sv))", name, "fail", 8,
                                 "Description", "s", description,
                                 "Slice", "s", MU_JOB_CGROUP_SLICE,
                                 "PIDs", "au", 1, (uint32_t)getpid(),
                                 "Delegate", "b", 1,
+                                "CPUWeight", "t", cpu_weight,
                                 "TasksMax", "t", UINT64_MAX,
                                 "CollectMode", "s", "inactive-or-failed",
                                 "Before", "as", 1, "musterd.service",

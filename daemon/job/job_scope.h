@@ -8,11 +8,13 @@
  * musterd.service, and is stopped after that service when the node shuts down. systemd
  * discards it when it is empty. */
 
+#include <stdint.h>
+
 #include "base/attr.h"
 #include "base/errbuf.h"
 
 /* Starts the unit 'name' and waits for it, at most 20 s. 0 or negative errno. */
-MU_NODISCARD int mu_job_scope_enter(const char *name, const char *description,
+MU_NODISCARD int mu_job_scope_enter(const char *name, const char *description, uint64_t cpu_weight,
                                     struct mu_errbuf *err);
 
 #endif /* MU_DAEMON_JOB_JOB_SCOPE_H */

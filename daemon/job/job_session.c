@@ -75,6 +75,7 @@ pam_begin(struct mu_job_session *session)
 {
     static const struct pam_conv conversation = {.conv = on_conversation};
     static const char stack[] = "account required pam_unix.so broken_shadow\n"
+                                "session optional pam_keyinit.so force revoke\n"
                                 "session required pam_limits.so\n";
     const struct mu_atomic_file file = {.directory_fd = AT_FDCWD, .name = SERVICE, .mode = 0600};
 

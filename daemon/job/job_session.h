@@ -4,9 +4,9 @@
 
 /* Job session: looks up the user of a job, checks the account and opens a PAM session.
  *
- * The PAM service is "muster-job". If it has no file, a built-in stack of pam_unix and pam_limits
- * applies. A supervisor that is not root cannot switch users, and does not use PAM. Calls can
- * block on the name service, so the caller sets a deadline. */
+ * The PAM service is "muster-job". If it has no file, a built-in stack of pam_unix, pam_keyinit
+ * and pam_limits applies. A supervisor that is not root cannot switch users, and does not use PAM.
+ * Calls can block on the name service, so the caller sets a deadline. */
 
 #include <stdbool.h>
 #include <sys/resource.h>
