@@ -50,6 +50,8 @@ enum {
     MU_FEATURE_UNCLEAN_HISTORY = 8,
     /* A fencing can end by the expiry of the target's lease. */
     MU_FEATURE_LEASE = 8,
+    /* A node that shuts down accounts for the resources that have migrated to it. */
+    MU_FEATURE_ARRIVAL = 8,
     /* Batches of job entries are appended to a journal file, and a step can hold several. */
     MU_FEATURE_JOB_JOURNAL = 8,
 };

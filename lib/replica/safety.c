@@ -6,6 +6,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/params.h"
+#include "replica/feature.h"
 
 /* A live move brings a resource to a node before anything is done on that node.
  * However it ended, it may be there, until something later on the node itself
@@ -591,11 +592,30 @@ are_runs_awaited(const struct mu_state *state)
     return state->is_complete && !is_maintenance_mode(state);
 }
 
+/* Returns a resource that a live migration may have brought to 'node', and that is managed or
+ * not, as asked; or null. The node's own history does not show it. */
+static const char *
+arrival_find(const struct mu_state *state, const struct mu_state_node *node, bool is_for_managed)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_ARRIVAL && i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (row->slot == MU_SLOT_LAST && is_arriving(state, node, row->op.resource, row) &&
+            is_managed(state, row->op.resource) == is_for_managed) {
+            return row->op.resource;
+        }
+    }
+    return NULL;
+}
+
 bool
 mu_safety_may_leave(const struct mu_state *state,
                     const struct mu_state_node *node, struct mu_errbuf *err)
 {
     const char *unseen = unseen_find(state, node);
+    const char *arrival = arrival_find(state, node, true);
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
@@ -627,6 +647,10 @@ mu_safety_may_leave(const struct mu_state *state,
                           row->op.resource);
             return false;
         }
+    }
+    if (arrival) {
+        mu_errbuf_set(err, "resource \"%s\" might have migrated to the node", arrival);
+        return false;
     }
     if (unseen) {
         mu_errbuf_set(err, "resource \"%s\" has not been probed on the node",
@@ -676,7 +700,10 @@ mu_safety_is_left_alone(const struct mu_state *state,
         }
         is_any = true;
     }
-    return is_any;
+    if (arrival_find(state, node, true)) {
+        return is_all;
+    }
+    return is_any || arrival_find(state, node, false);
 }
 
 bool
