@@ -3,8 +3,8 @@
 """Fails for an option that is accepted and that nothing obeys.
 
 For each row of lib/model/option.def there is a scenario (cts/sched), a story
-(cts/script) or a call of a fence agent that sets the option, and that comes out
-differently when the same value stands under a name that means nothing. Where
+(cts/script), a call of a fence agent or a decision about load or jobs that sets the option,
+and that comes out differently when the same value stands under a name that means nothing. Where
 the table says that there is nothing that could obey, none does. What is only told
 about an option is no obedience.
 
@@ -26,6 +26,7 @@ SOURCE = os.environ.get("srcdir", ".")
 SCENARIO = "cts/sched/run_sched"
 STORY = "cts/script/run_script"
 CALL = "cts/options/fence_call"
+DECISION = "cts/options/decision"
 
 # A name that nothing knows; the one of fence devices stays away from agents.
 UNHEARD = {"DEVICE": "pcmk_unheard"}
@@ -37,6 +38,15 @@ CALLS = {"pcmk_%s_action": ["off", "pcmk_off_action=cut"],
          "enable-acl": ["asked", "enable-acl=true"],
          "pe-input-series-max": ["every", "pe-input-series-max=7"],
          "fencing-check-interval": ["every", "fencing-check-interval=5min"]}
+
+# What only counts when there is load or there are jobs: a scene of decision.c, and a value.
+DECISIONS = {("CLUSTER", "balance"): ("overload", "auto"),
+             ("CLUSTER", "balance-paused-until"): ("auto", "2099-01-01T00:00:00Z"),
+             ("CLUSTER", "balance-threshold"): ("auto", "95%"),
+             ("CLUSTER", "balance-hold"): ("auto", "15min"),
+             ("RESOURCE", "balance"): ("resource", "true"),
+             ("CLUSTER", "job-user-limit"): ("jobs", "1"),
+             ("CLUSTER", "job-aging-time"): ("jobs", "1min")}
 
 OPERATIONS = r"<op\b[^>]*/>|<op\b.*?</op>|<op_defaults>.*?</op_defaults>"
 # Where options of a scope stand.
@@ -96,9 +106,17 @@ def differs(program: str, path: str) -> bool:
     return done.returncode == 1
 
 
-def answer_of(words: list[str]) -> str:
-    return subprocess.run([CALL, *words], capture_output=True, text=True,
+def answer_of(program: str, words: list[str]) -> str:
+    return subprocess.run([program, *words], capture_output=True, text=True,
                           check=True).stdout
+
+
+def call_of(option: table.Option) -> typing.Optional[tuple[str, list[str]]]:
+    """The program and the arguments that try the option, if no file does."""
+    if (option.scope, option.name) in DECISIONS:
+        scene, value = DECISIONS[option.scope, option.name]
+        return DECISION, [scene, f"{option.name}={value}"]
+    return (CALL, CALLS[option.name]) if option.name in CALLS else None
 
 
 class Evidence:
@@ -131,12 +149,13 @@ class Evidence:
 
     def find(self, option: table.Option) -> typing.Optional[str]:
         """The first thing that shows that somebody obeys, or None."""
-        if option.name in CALLS:
-            words = CALLS[option.name]
+        call = call_of(option)
+        if call:
+            program, words = call
             unheard = UNHEARD.get(option.scope, "unheard")
             others = [re.sub("^[^=]+(?==)", unheard, word) for word in words]
-            return (None if answer_of(words) == answer_of(others)
-                    else f"{SOURCE}/{CALL} {' '.join(words)}")
+            return (None if answer_of(program, words) == answer_of(program, others)
+                    else f"{SOURCE}/{program} {' '.join(words)}")
         for path, program, bare in self.mutate(option):
             if differs(program, bare):
                 return path

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Prints what the coordinator decides if one option is set: decision SCENE NAME=VALUE
+ *
+ *     overload    a node is overloaded; the option is a cluster property
+ *     auto        the same with balance=auto
+ *     resource    the same, but the option is a meta attribute of the resource that could move
+ *     jobs        two users compete for two CPUs; the option is a cluster property
+ *
+ * Only decisions are printed, never a setting, so that reading an option is not enough. */
+
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "cts/unit/balance_world.h"
+#include "replica/job_scene.h"
+
+enum { FIRST_SUBMISSION_MS = 1000, NOW_MS = 121000 };
+
+static const char *scene_name;
+static const char *option;
+static struct world world;
+
+/* Node n1 has used 85 % of its CPUs for ten minutes, and n2 is idle. */
+static void
+balance_print(void)
+{
+    const bool is_meta = strcmp(scene_name, "resource") == 0;
+    const bool is_auto = strcmp(scene_name, "overload") != 0;
+    struct mu_balance_input input;
+    struct mu_balance_step step;
+
+    world_configure(&world, mu_text_make(&world.arena,
+                                         "primitive power stonith:fence_dummy\n"
+                                         "primitive web ocf:heartbeat:Dummy meta %s\n"
+                                         "primitive db ocf:heartbeat:Dummy\n"
+                                         "rsc_defaults resource-stickiness=100\n"
+                                         "location l1 web 9: n1\nlocation l2 db 9: n1\n"
+                                         "property %s %s\n",
+                                         is_meta ? option : "balance=true",
+                                         is_auto ? "balance=auto" : "", is_meta ? "" : option));
+    world_configure(&world, "delete l1 l2");
+    world_demand(&world, "web", 1600, 1000);
+    world_demand(&world, "db", 1800, 1000);
+    input = world_input(&world);
+    (void)printf("n1 is %s\n", mu_load_is_overloaded(&world.loads[0]) ? "overloaded" : "calm");
+    (void)printf("%u moves are proposed\n", mu_balance_decide(&world.arena, &input)->moves_count);
+    step = mu_balance_step(&world.arena, &input, 0);
+    if (step.action == MU_BALANCE_MOVE) {
+        (void)printf("%s moves to %s\n", step.move->members, step.move->to.node);
+    }
+}
+
+static void
+job_submit(struct mu_state *state, const char *user, int32_t priority, int64_t wall_ms)
+{
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
+                                       .wall_ms = wall_ms,
+                                       .job = {.name = "work",
+                                               .user = user,
+                                               .queue = "",
+                                               .node = "",
+                                               .resource = "",
+                                               .series = "",
+                                               .priority = priority,
+                                               .parts = 2}};
+
+    ck_assert_int_eq(mu_job_table_apply(&state->jobs, state->arena, &world.arena, 1, &entry).error,
+                     0);
+}
+
+/* Job 1 has waited for two minutes. Job 2 is new, and root has given it a higher priority. */
+static void
+jobs_print(void)
+{
+    static struct mu_state state;
+    static struct mu_arena state_arena;
+    static struct mu_arena config_arena;
+    const int length = (int)strcspn(option, "=");
+    const char *xml = mu_text_make(
+        &world.arena,
+        "<configuration><crm_config><cluster_property_set id=\"o\">"
+        "<nvpair id=\"i\" name=\"%.*s\" value=\"%s\"/></cluster_property_set></crm_config>"
+        "<nodes><node id=\"1\" uname=\"n1\"><utilization id=\"u\">"
+        "<nvpair id=\"c\" name=\"cpu\" value=\"2\"/></utilization></node></nodes>"
+        "<resources/><constraints/></configuration>",
+        length, option, option + length + 1);
+    struct mu_state_node *node;
+    struct mu_job_entry *entries;
+    struct mu_job_scene scene;
+    struct mu_errbuf err = {0};
+    uint32_t count;
+
+    mu_arena_init(&state_arena, 1 << 26);
+    mu_arena_init(&config_arena, 1 << 26);
+    mu_state_init(&state, &state_arena, &config_arena);
+    node = mu_state_add_node(&state, 1, "n1");
+    node->state = MU_NODE_STATE_ACTIVE;
+    node->boot_id = "n1";
+    state.is_quorate = true;
+    state.is_complete = true;
+    ck_assert_msg(
+        mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                            &err) == 0,
+        "%s", err.text);
+    job_submit(&state, "ann", 0, FIRST_SUBMISSION_MS);
+    job_submit(&state, "root", 5, NOW_MS);
+    scene = mu_job_scene_make(&state, NULL, NOW_MS, &world.arena);
+    count = mu_job_pick(&scene, &world.arena, 8, &entries);
+    for (uint32_t i = 0; i < count; i++) {
+        ck_assert_int_eq(entries[i].type, MU_JOB_ENTRY_GRANT);
+        (void)printf("task %u.%u starts\n", (unsigned)entries[i].id, entries[i].part);
+    }
+    mu_arena_done(&config_arena);
+    mu_arena_done(&state_arena);
+}
+
+/* The assertions of the fixture work only inside a test. */
+START_TEST(decide)
+{
+    world_init(&world, 2);
+    if (strcmp(scene_name, "jobs") == 0) {
+        jobs_print();
+    } else {
+        balance_print();
+    }
+    world_done(&world);
+}
+END_TEST
+
+int
+main(int argc, char **argv)
+{
+    Suite *suite;
+    TCase *tcase;
+    SRunner *runner;
+    int failed;
+
+    if (argc != 3 || !strchr(argv[2], '=')) {
+        (void)fputs("usage: decision overload|auto|resource|jobs NAME=VALUE\n", stderr);
+        return 2;
+    }
+    scene_name = argv[1];
+    option = argv[2];
+    suite = suite_create("decision");
+    tcase = tcase_create("decision");
+    runner = srunner_create(suite);
+    tcase_add_test(tcase, decide);
+    suite_add_tcase(suite, tcase);
+    srunner_set_fork_status(runner, CK_NOFORK);
+    srunner_run_all(runner, CK_SILENT);
+    failed = srunner_ntests_failed(runner);
+    if (failed > 0) {
+        srunner_print(runner, CK_NORMAL);
+    }
+    srunner_free(runner);
+    return failed > 0;
+}
