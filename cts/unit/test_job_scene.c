@@ -246,6 +246,50 @@ START_TEST(schedules_belong_to_the_configuration)
 }
 END_TEST
 
+static uint64_t
+scheduled_submit(const char *series, const char *resource)
+{
+    struct mu_job job = {.name = "night",
+                         .user = "ann",
+                         .queue = "",
+                         .node = "",
+                         .resource = resource,
+                         .series = series,
+                         .due_ms = 1000,
+                         .parts = 1};
+    struct mu_job_answer answer =
+        apply((struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job});
+
+    ck_assert_int_eq(answer.error, 0);
+    return answer.id;
+}
+
+START_TEST(waiting_job_of_a_deleted_schedule_is_cancelled)
+{
+    const uint64_t running = scheduled_submit("busy", "busy");
+    struct mu_job_entry entry = {
+        .type = MU_JOB_ENTRY_GRANT, .id = running, .part = 1, .node_id = 1};
+    uint64_t orphans[2];
+
+    ck_assert_int_eq(apply(entry).error, 0);
+    (void)scheduled_submit("db", "db");   /* Configured, but stopped. */
+    (void)scheduled_submit("db@b", "db"); /* The same as a clone. */
+    (void)scheduled_submit("best", "");   /* It can still run. */
+    (void)scheduled_submit("", "later");  /* Not of a schedule. */
+    ck_assert(!mu_job_scene_find_orphan(&state, &entry));
+    orphans[0] = scheduled_submit("gone", "gone");
+    orphans[1] = scheduled_submit("each@b", "each");
+    for (size_t i = 0; i < 2; i++) {
+        ck_assert(mu_job_scene_find_orphan(&state, &entry));
+        entry.wall_ms = 2000;
+        ck_assert_int_eq(mu_job_table_apply(&state.jobs, &arena, &scratch, 100, &entry).error, 0);
+        ck_assert_int_eq(mu_job_outcome(mu_job_table_find(&state.jobs, orphans[i])),
+                         MU_JOB_OUTCOME_CANCELLED);
+    }
+    ck_assert(!mu_job_scene_find_orphan(&state, &entry));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -262,6 +306,7 @@ main(void)
     tcase_add_test(tcase, life_is_over_by_proof);
     tcase_add_test(tcase, limits_come_from_the_configuration);
     tcase_add_test(tcase, schedules_belong_to_the_configuration);
+    tcase_add_test(tcase, waiting_job_of_a_deleted_schedule_is_cancelled);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

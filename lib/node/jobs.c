@@ -424,8 +424,8 @@ is_order_waiting(const struct mu_core *core)
     return false;
 }
 
-/* Room for as many of each kind as one message takes. They are large, and the
- * coordinator looks many times a second. */
+/* Room for as many of each kind as one message takes, and for one more. They are large,
+ * and the coordinator looks many times a second. */
 static struct mu_job_entry *
 entries_new(struct mu_core *core, size_t runs, size_t series, size_t picked)
 {
@@ -587,6 +587,8 @@ pick_consider(struct mu_core *core)
                           picked_count);
     count = runs_review(core, entries);
     count += series_review(core, mu_coordination_wall_ms(core), entries + count);
+    /* One is enough: its cancellation changes the table, which causes the next pick. */
+    count += mu_job_scene_find_orphan(&core->state, entries + count);
     for (uint32_t i = 0; i < picked_count; i++) {
         entries[count++] = picked[i];
     }

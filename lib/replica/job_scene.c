@@ -360,6 +360,32 @@ mu_job_scene_has_schedule(const struct mu_state *state, const char *name)
            mu_config_find_resource(state->config, resource) != MU_CONFIG_NONE;
 }
 
+/* A job with where=best names no resource, and can run without its schedule. */
+static bool
+is_bound_to_schedule(const struct mu_job *job)
+{
+    size_t length = strcspn(job->series, "@");
+
+    return length > 0 && strncmp(job->resource, job->series, length) == 0 &&
+           !job->resource[length];
+}
+
+bool
+mu_job_scene_find_orphan(const struct mu_state *state, struct mu_job_entry *ret_entry)
+{
+    for (uint32_t i = 0; state->config && i < state->jobs.jobs_count; i++) {
+        const struct mu_job *job = &state->jobs.jobs[i];
+
+        if (job->ended_ms == 0 && job->running == 0 && *job->series &&
+            is_bound_to_schedule(job) && !mu_job_scene_has_schedule(state, job->series)) {
+            *ret_entry = (struct mu_job_entry){
+                .type = MU_JOB_ENTRY_WORD, .word = MU_JOB_CANCEL, .id = job->id, .user = "root"};
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *
 scene_obstacle(const struct mu_state *state, const struct mu_config_options *options)
 {

@@ -31,4 +31,8 @@ bool mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_
  * a clone RESOURCE@NODE. There must be a configuration. */
 bool mu_job_scene_has_schedule(const struct mu_state *state, const char *name);
 
+/* Finds a job that waits to run with a schedule that was deleted, and so can never start.
+ * Returns whether there is one, and the entry that cancels it. */
+bool mu_job_scene_find_orphan(const struct mu_state *state, struct mu_job_entry *ret_entry);
+
 #endif /* MU_REPLICA_JOB_SCENE_H */
