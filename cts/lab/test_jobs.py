@@ -78,6 +78,7 @@ class BadInput(JobTest):
         alone = self.submit("--user", "ann", "--node", "node2", "--", "true")
         self.assertEqual(self.tool("job", "wait", alone).returncode, 125)
         self.assertIn("user ann is not known on node2", self.good("job", "show", alone))
+        self.assertNotIn("other nodes", self.good("job", "show", alone))
         # Each other node is tried, until one can run it.
         known = self.submit("--user", "ann", "--need", "cpu=4", "--", "id", "-un")
         self.assertEqual(self.tool("job", "wait", known).returncode, 0)
@@ -127,10 +128,16 @@ class BadInput(JobTest):
         self.refused("single tasks can only", "job", "hold", "1.1")
         for text, *words in (('did you mean "node1"', "--node", "nod1"),
                              ('resource "wbe" not found', "--with", "wbe"),
+                             ("the largest node, has only", "--need", "memory=900T"),
+                             ("node2 has only", "--need", "cpu=9999", "--node", "node2"),
                              ('capacity "gpu"', "--need", "gpu=1")):
             done = self.tool("job", "submit", "--dry-run", *words, "--", "true")
             self.assertEqual(done.returncode, 0)
             self.assertIn(text, done.stderr)
+        done = self.tool("job", "submit", "--dry-run", "--need", "memory=1", "--", "true")
+        self.assertEqual(done.stderr, "")
+        done = self.tool("configure", "property", "--dry-run", "job-queue-n=atonce=1")
+        self.assertRegex(done.stdout + done.stderr, 'limit "atonce" .* use at-once or per-node')
 
     def test_a_calendar_that_never_comes_is_refused(self):
         done = self.tool("configure", "primitive", "never", "ocf:muster:schedule", "params",

@@ -443,6 +443,12 @@ pair_effect_check(struct verify *verify, const char *id,
     }
 }
 
+static bool
+is_queue_limit(const char *text)
+{
+    return strncmp(text, "at-once=", 8) == 0 || strncmp(text, "per-node=", 9) == 0;
+}
+
 /* Tells whether 'pair' gives limits to a queue of jobs, as job-queue-night="at-once=4
  * per-node=1" does; warns when they cannot be read. */
 static bool
@@ -453,11 +459,12 @@ queue_check(struct verify *verify, const char *id,
     const char *name = mu_doc_get(pair, "name");
     const char *value = mu_doc_get(pair, "value");
     const char *at = value ? value : "";
+    int key_length;
 
     if (strncmp(name, prefix, strlen(prefix)) != 0) {
         return false;
     }
-    while (strncmp(at, "at-once=", 8) == 0 || strncmp(at, "per-node=", 9) == 0) {
+    while (is_queue_limit(at)) {
         const char *number = strchr(at, '=') + 1;
         size_t length = strspn(number, "0123456789");
 
@@ -467,7 +474,13 @@ queue_check(struct verify *verify, const char *id,
         at = number + length;
         at += strspn(at, " ");
     }
-    if (*at || !value || !*value) {
+    key_length = (int)strcspn(at, "= ");
+    if (at[key_length] == '=' && !is_queue_limit(at)) {
+        mu_report_warning(verify->report, NULL, id,
+                          "%s: unknown queue limit \"%.*s\" in %.80s; use at-once or per-node, "
+                          "as in \"at-once=4 per-node=1\"",
+                          verify->subject, key_length < 80 ? key_length : 80, at, name);
+    } else if (*at || !value || !*value) {
         mu_report_warning(verify->report, NULL, id,
                           "%s: invalid queue limits %.80s=\"%.80s\": "
                           "expected a value such as \"at-once=4 per-node=1\"",

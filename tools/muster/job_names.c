@@ -4,8 +4,18 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "doc/doc.h"
+#include "job/job.h"
+#include "model/config.h"
+#include "model/rule.h"
+#include "show/loads.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+
+struct cluster {
+    const struct mu_config *config;
+    struct mu_loads loads;
+};
 
 /* Whether any element of 'items' has 'name' as its field 'key', or is an instance of it. */
 static bool
@@ -53,19 +63,89 @@ places_warn(struct mu_tool *tool, const char *node, const char *resource)
     json_decref(status);
 }
 
-/* A name that occurs nowhere in the configuration is no utilization attribute of a node. */
-static void
-need_warn(struct mu_tool *tool, const char *name)
+/* Returns the capacity 'name' of 'node', as declared or else as measured. Negative: unknown. */
+static int64_t
+capacity_of(const struct mu_config_node *node, const struct mu_loads *loads, const char *name)
 {
-    json_t *cib = mu_client_try("cib");
-    const char *xml = mu_field_text(cib, "xml");
+    const struct mu_rule_input input = {.now_ms = mu_tool_now_ms()};
+    const char *declared = mu_config_lookup(&node->utilization, name, &input, NULL);
+    const struct mu_load *load = mu_loads_find(loads, node->name);
+    int32_t amount;
 
-    if (xml && !strstr(xml, mu_text_make(&tool->arena, " name=\"%s\"", name))) {
+    if (declared && mu_text_parse_score(declared, &amount) == 0) {
+        return amount;
+    }
+    if (strcmp(name, "memory") == 0) {
+        return load ? load->memory_total_mib : -1;
+    }
+    if (strcmp(name, "cpu") == 0) {
+        return load && load->cpu_capacity_milli > 0 ? (load->cpu_capacity_milli + 999) / 1000 : -1;
+    }
+    return 0;
+}
+
+/* 'only' is the node that the job is bound to, or null. A node of unknown size might do. */
+static void
+need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
+          struct mu_job_need need)
+{
+    const char *unit = strcmp(need.name, "memory") == 0 ? " MiB" : "";
+    const char *largest = NULL;
+    int64_t most = -1;
+
+    for (uint32_t i = 0; i < cluster->config->nodes_count; i++) {
+        const struct mu_config_node *node = &cluster->config->nodes[i];
+        const int64_t capacity = capacity_of(node, &cluster->loads, need.name);
+
+        if (only && strcmp(only, node->name) != 0) {
+            continue;
+        }
+        if (capacity < 0 || capacity >= need.amount) {
+            return;
+        }
+        if (capacity > most) {
+            most = capacity;
+            largest = node->name;
+        }
+    }
+    if (most == 0 && !only) {
         mu_tool_warn(tool,
                      "no node has the capacity \"%s\"; the job waits until you run \"muster node "
                      "utilization NODE set %s AMOUNT\"",
-                     name, name);
+                     need.name, need.name);
+    } else if (largest) {
+        mu_tool_warn(tool,
+                     "the job needs %s=%d%s, but %s%s has only %lld%s; it waits until you add "
+                     "capacity, or cancel it and submit it with a smaller --need",
+                     need.name, need.amount, unit, largest, only ? "" : ", the largest node,",
+                     (long long)most, unit);
     }
+}
+
+static void
+needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
+{
+    json_t *cib = mu_client_try("cib");
+    const char *xml = mu_field_text(cib, "xml");
+    struct cluster cluster = {0};
+    struct mu_doc *doc = NULL;
+
+    if (xml &&
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, NULL) == 0 &&
+        mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &cluster.config, NULL) == 0) {
+        json_t *load = mu_client_try("load");
+        const char *name;
+        json_t *amount;
+
+        cluster.loads = mu_show_loads_read(json_object_get(load, "nodes"), &tool->arena);
+        json_object_foreach(needs, name, amount)
+        {
+            need_warn(tool, &cluster, only,
+                      (struct mu_job_need){name, (int32_t)json_integer_value(amount)});
+        }
+        json_decref(load);
+    }
+    mu_doc_free(doc);
     json_decref(cib);
 }
 
@@ -74,16 +154,12 @@ mu_job_names_warn(struct mu_tool *tool, json_t *job)
 {
     const char *node = mu_field_text(job, "node");
     const char *resource = mu_field_text(job, "resource");
-    const char *name;
-    json_t *amount;
+    json_t *needs = json_object_get(job, "needs");
 
     if (node || resource) {
         places_warn(tool, node, resource);
     }
-    json_object_foreach(json_object_get(job, "needs"), name, amount)
-    {
-        if (strcmp(name, "cpu") != 0 && strcmp(name, "memory") != 0) {
-            need_warn(tool, name);
-        }
+    if (json_object_size(needs) > 0) {
+        needs_warn(tool, needs, node);
     }
 }

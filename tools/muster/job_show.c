@@ -201,13 +201,13 @@ write_usage(struct mu_tool *tool, const json_t *job)
 }
 
 static void
-write_end(struct mu_tool *tool, const json_t *end)
+write_end(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
     const char *node = mu_field_text(end, "node");
 
     mu_output_format("  task %lld on %s at %s: %s\n", (long long)mu_field_number(end, "part"),
                      node ? node : "a removed node", mu_field_text(end, "ended"),
-                     mu_job_text_end(tool, end));
+                     mu_job_text_end(tool, job, end));
 }
 
 static bool
@@ -238,7 +238,7 @@ write_runs(struct mu_tool *tool, const json_t *job)
     }
     for (i = 0; i < first && failures < ENDS_SHOWN_MAX; i++) {
         if (is_unsuccessful(json_array_get(ends, i))) {
-            write_end(tool, json_array_get(ends, i));
+            write_end(tool, job, json_array_get(ends, i));
             failures++;
         }
     }
@@ -247,7 +247,7 @@ write_runs(struct mu_tool *tool, const json_t *job)
                          tool->is_full ? "" : "; use --full to show them");
     }
     for (i = first; i < count; i++) {
-        write_end(tool, json_array_get(ends, i));
+        write_end(tool, job, json_array_get(ends, i));
     }
 }
 

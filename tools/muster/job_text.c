@@ -52,8 +52,18 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
     return text.data;
 }
 
+/* What follows an end that is not the outcome of its task. */
+static const char *
+sequel(const json_t *job, const json_t *end)
+{
+    if (!mu_field_is(end, "how", "refused")) {
+        return "; will be restarted";
+    }
+    return mu_field_text(job, "node") ? "" : "; trying other nodes";
+}
+
 const char *
-mu_job_text_end(struct mu_tool *tool, const json_t *end)
+mu_job_text_end(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
     const char *text = mu_field_text(end, "text");
     long long code = mu_field_number(end, "code");
@@ -72,11 +82,8 @@ mu_job_text_end(struct mu_tool *tool, const json_t *end)
     } else if (mu_field_is(end, "how", "stopped")) {
         how = "stopped";
     }
-    return mu_text_make(
-        &tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
-        mu_field_is_true(end, "final")       ? ""
-        : mu_field_is(end, "how", "refused") ? "; trying other nodes"
-                                             : "; will be restarted");
+    return mu_text_make(&tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
+                        mu_field_is_true(end, "final") ? "" : sequel(job, end));
 }
 
 const char *
@@ -96,8 +103,8 @@ mu_job_text_reason(struct mu_tool *tool, const json_t *job)
         return mu_field_text(job, "reason");
     }
     if (mu_field_number(json_object_get(job, "parts"), "all") == 1) {
-        return mu_job_text_end(tool, failure);
+        return mu_job_text_end(tool, job, failure);
     }
     return mu_text_make(&tool->arena, "task %lld %s", (long long)mu_field_number(failure, "part"),
-                        mu_job_text_end(tool, failure));
+                        mu_job_text_end(tool, job, failure));
 }

@@ -15,8 +15,8 @@ const char *mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
 /* "99 ok, 1 failed"; empty for a job with one task. */
 const char *mu_job_text_progress(struct mu_tool *tool, const json_t *job);
 
-/* How a run finished, such as "failed with exit status 7". */
-const char *mu_job_text_end(struct mu_tool *tool, const json_t *end);
+/* How a run of 'job' finished, such as "failed with exit status 7". */
+const char *mu_job_text_end(struct mu_tool *tool, const json_t *job, const json_t *end);
 
 /* Why a job waits, has failed or was cancelled; null if there is nothing to say. */
 const char *mu_job_text_reason(struct mu_tool *tool, const json_t *job);
