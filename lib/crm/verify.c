@@ -20,6 +20,7 @@
 #include "crm/schedule_check.h"
 #include "crm/twin_check.h"
 #include "crm/values.h"
+#include "crm/verify_queue.h"
 #include "crm/workspace.h"
 #include "model/config.h"
 #include "model/device.h"
@@ -443,52 +444,6 @@ pair_effect_check(struct verify *verify, const char *id,
     }
 }
 
-static bool
-is_queue_limit(const char *text)
-{
-    return strncmp(text, "at-once=", 8) == 0 || strncmp(text, "per-node=", 9) == 0;
-}
-
-/* Tells whether 'pair' gives limits to a queue of jobs, as job-queue-night="at-once=4
- * per-node=1" does; warns when they cannot be read. */
-static bool
-queue_check(struct verify *verify, const char *id,
-            const struct mu_doc_element *pair)
-{
-    static const char prefix[] = "job-queue-";
-    const char *name = mu_doc_get(pair, "name");
-    const char *value = mu_doc_get(pair, "value");
-    const char *at = value ? value : "";
-    int key_length;
-
-    if (strncmp(name, prefix, strlen(prefix)) != 0) {
-        return false;
-    }
-    while (is_queue_limit(at)) {
-        const char *number = strchr(at, '=') + 1;
-        size_t length = strspn(number, "0123456789");
-
-        if (length == 0) {
-            break;
-        }
-        at = number + length;
-        at += strspn(at, " ");
-    }
-    key_length = (int)strcspn(at, "= ");
-    if (at[key_length] == '=' && !is_queue_limit(at)) {
-        mu_report_warning(verify->report, NULL, id,
-                          "%s: unknown queue limit \"%.*s\" in %.80s; use at-once or per-node, "
-                          "as in \"at-once=4 per-node=1\"",
-                          verify->subject, key_length < 80 ? key_length : 80, at, name);
-    } else if (*at || !value || !*value) {
-        mu_report_warning(verify->report, NULL, id,
-                          "%s: invalid queue limits %.80s=\"%.80s\": "
-                          "expected a value such as \"at-once=4 per-node=1\"",
-                          verify->subject, name, value ? value : "");
-    }
-    return true;
-}
-
 static void
 unknown_option(struct verify *verify, const char *id,
                enum mu_option_scope scope, const char *name)
@@ -524,7 +479,8 @@ meta_check(struct verify *verify, const struct mu_doc_element *object,
                 continue;
             }
             if (!is_shared &&
-                (scope != MU_SCOPE_CLUSTER || !queue_check(verify, id, pair))) {
+                (scope != MU_SCOPE_CLUSTER ||
+                 !mu_verify_queue(verify->report, verify->subject, id, pair))) {
                 unknown_option(verify, id, scope, name);
             }
         }
