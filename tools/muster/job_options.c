@@ -458,5 +458,9 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
                      ret_paths->directory);
     }
     ret_paths->directory = ret_paths->directory ? ret_paths->directory : folder;
+    if (tool->timeout_ms >= 0 && !tool->is_waiting) {
+        mu_tool_warn(tool, "--timeout limits only the wait of this command; to limit the run "
+                           "time of the job, use --limit");
+    }
     return form->code;
 }
