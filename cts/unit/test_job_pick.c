@@ -215,13 +215,15 @@ START_TEST(the_stock_of_tasks_follows_the_recent_rate)
 }
 END_TEST
 
-START_TEST(extra_slots_need_memory_and_an_implied_cpu)
+START_TEST(extra_slots_need_memory_and_a_plain_job)
 {
     struct mu_load *load = world_add_measured_node(2000, 0);
     struct mu_job job = world_job("ann", 100);
 
     if (_i == 0) {
         load->memory_jobs_mib = 400;
+    } else if (_i == 1) {
+        job.is_once = true;
     } else {
         world_add_need(&job, "cpu", 1);
         job.has_options = job.is_cpu_declared = true;
@@ -626,7 +628,7 @@ placement_add(TCase *tcase)
     tcase_add_test(tcase, a_need_for_measured_memory_takes_a_cpu);
     tcase_add_test(tcase, short_tasks_get_extra_slots);
     tcase_add_test(tcase, the_stock_of_tasks_follows_the_recent_rate);
-    tcase_add_loop_test(tcase, extra_slots_need_memory_and_an_implied_cpu, 0, 2);
+    tcase_add_loop_test(tcase, extra_slots_need_memory_and_a_plain_job, 0, 3);
     tcase_add_test(tcase, a_node_starts_extra_tasks_when_a_cpu_is_free);
     tcase_add_test(tcase, the_last_short_tasks_avoid_a_slow_node);
 }

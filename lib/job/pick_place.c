@@ -59,7 +59,9 @@ may_share_cpu(const struct mu_pick *pick, const struct mu_pick_host *host,
         return pick->scene->wall_ms - turn->since_ms >= MU_PICK_SCHEDULE_WAIT_MS &&
                host->scheduled < (int64_t)host->cpu->room->capacity + SCHEDULE_EXTRA_SLOTS;
     }
-    return turn->is_short && has_extra_slot(host, turn);
+    /* A node keeps no stock of these, and would start them all at once; see prefetch.h. */
+    return turn->is_short && !turn->job->is_once && !*turn->job->resource &&
+           has_extra_slot(host, turn);
 }
 
 /* 'ret_share' is the smallest share of anything needed that would remain. */
