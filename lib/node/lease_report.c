@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "node/core_private.h"
 #include "node/revocation.h"
+#include "replica/fence_lease.h"
 
 /* Arming, and a restart of the guard, take less time. */
 static const int64_t SETTLE_MS = 2000;
@@ -19,19 +20,12 @@ static const int64_t GIVE_BACK_MS = 200;
 
 enum { ATTRIBUTES_COUNT = 8 };
 
-static struct mu_lease_status
-published_read(const struct mu_state_node *node)
-{
-    return mu_lease_read_status(&(struct mu_status_node){
-        .attributes = node->attributes, .attributes_count = node->attributes_count});
-}
-
 bool
 mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
 {
     const struct mu_state_node *found = mu_state_find_node_by_name(&core->state, node);
 
-    return found && published_read(found).state == MU_LEASE_LAPSED;
+    return found && mu_fence_lease_status(found).state == MU_LEASE_LAPSED;
 }
 
 /* Starts '*since' unless it runs. Tells whether it has lasted; if not, asks for a step then. */
@@ -203,7 +197,7 @@ publish(struct mu_core *core, const struct mu_state_node *self,
         own->differs = own->sent = (struct mu_instant){0};
         return;
     }
-    if (!has_lasted(core, &own->differs, settle_ms(published_read(self).state, status)) ||
+    if (!has_lasted(core, &own->differs, settle_ms(mu_fence_lease_status(self).state, status)) ||
         (own->sent.ms != 0 && !has_lasted(core, &own->sent, RESEND_MS))) {
         return;
     }
@@ -220,7 +214,7 @@ report_consider(struct mu_core *core, const struct mu_state_node *self)
     struct mu_core_lease_report *own = &core->lease_report;
     bool is_waiting = !mu_arming_is_open(core) && mu_execution_has_waiting_work(core);
     bool is_busy = core->arming.was_holding && !is_waiting;
-    bool is_lapsed = published_read(self).state == MU_LEASE_LAPSED;
+    bool is_lapsed = mu_fence_lease_status(self).state == MU_LEASE_LAPSED;
     const char *block = block_explain(core, is_waiting);
     struct mu_lease_status status = status_make(core, block);
 

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/device.h"
-#include "model/lease.h"
 #include "replica/fence_private.h"
 
 /* A failed request harms no device, so it is repeated soon and for ever. */
@@ -17,6 +16,13 @@ enum {
     RANKS_COUNT = 3,
     ID_ATTEMPT_BITS = 24,
 };
+
+struct mu_lease_status
+mu_fence_lease_status(const struct mu_state_node *node)
+{
+    return mu_lease_read_status(&(struct mu_status_node){
+        .attributes = node->attributes, .attributes_count = node->attributes_count});
+}
 
 static struct mu_lease_status
 status_of(const struct mu_state *state, uint32_t node_id, struct mu_arena *arena)

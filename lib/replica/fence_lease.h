@@ -12,6 +12,7 @@
  * Invariant: only a guard's proof ends a fencing by lease. The "#lease" attributes choose the
  * executor and explain a failure; they never count as proof. */
 
+#include "model/lease.h"
 #include "replica/body.h"
 #include "replica/state.h"
 
@@ -23,6 +24,9 @@ struct mu_fence_lease {
     int64_t delay_ms; /* Split delay, pcmk_delay_base, pcmk_delay_max, priority-fencing-delay. */
     bool is_off;
 };
+
+/* Returns what 'node' has published in its "#lease" attributes; the strings are borrowed. */
+struct mu_lease_status mu_fence_lease_status(const struct mu_state_node *node);
 
 /* Returns how many requests the guard of 'executor_id' is to work on now, on 'arena'; at most
  * MU_MEMBERS_COUNT_MAX. Any applied message can change them, a TICK too. */

@@ -5,9 +5,9 @@
 
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/lease.h"
 #include "model/rule.h"
 #include "replica/feature.h"
+#include "replica/fence_lease.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
 
@@ -64,9 +64,7 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
         return "node is in standby";
     }
     if (mu_state_level(making->state) >= MU_FEATURE_LEASE &&
-        mu_lease_read_status(&(struct mu_status_node){.attributes = node->attributes,
-                                                      .attributes_count = node->attributes_count})
-                .state == MU_LEASE_LAPSED) {
+        mu_fence_lease_status(node).state == MU_LEASE_LAPSED) {
         return "node has no lease";
     }
     if (mu_safety_is_said_of(making->state, node, "maintenance")) {

@@ -16,7 +16,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "model/lease.h"
+#include "replica/fence_lease.h"
 #include "replica/job_trouble.h"
 #include "show/notes.h"
 #include "show/show.h"
@@ -287,13 +287,6 @@ node_state_text(enum mu_node_state state)
                                                : mu_state_node_word(state);
 }
 
-static struct mu_lease_status
-lease_of(const struct mu_state_node *node)
-{
-    return mu_lease_read_status(&(struct mu_status_node){
-        .attributes = node->attributes, .attributes_count = node->attributes_count});
-}
-
 /* The version of the state makes the id, as a lease can change many times in one view. */
 static void
 compare_lease(struct pass *pass, const struct mu_state_node *node, const struct seen_node *seen)
@@ -303,7 +296,7 @@ compare_lease(struct pass *pass, const struct mu_state_node *node, const struct 
         [MU_LEASE_LAPSED] = "has no lease",
         [MU_LEASE_DEGRADED] = "is armed, but cannot be fenced by lease",
         [MU_LEASE_ARMED] = "is armed"};
-    const struct mu_lease_status lease = lease_of(node);
+    const struct mu_lease_status lease = mu_fence_lease_status(node);
     const struct about about = {.kind = "lease", .node = node->name};
     char text[LINE_SIZE];
     struct link link;
@@ -949,7 +942,7 @@ remember_nodes(struct mu_notes *history, const struct mu_state *state)
 
     for (uint32_t i = 0; i < state->nodes_count && count < MU_NODES_COUNT_MAX;
          i++) {
-        const struct mu_lease_status lease = lease_of(&state->nodes[i]);
+        const struct mu_lease_status lease = mu_fence_lease_status(&state->nodes[i]);
 
         kept[count] = (struct seen_node){
             .id = state->nodes[i].id, .lease = lease.state, .has_reset = *lease.last_reset};

@@ -16,6 +16,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/fence.h"
+#include "replica/fence_lease.h"
 #include "replica/job_trouble.h"
 #include "replica/safety.h"
 #include "show/hazard.h"
@@ -352,13 +353,10 @@ add_unclean(struct report *report, const struct mu_state_node *node)
 static const char *
 lost_next(const struct mu_state_node *node)
 {
-    const struct mu_status_node status = {.attributes = node->attributes,
-                                          .attributes_count = node->attributes_count};
-
     if (!mu_state_is_left_alone(node)) {
         return "the node will be fenced unless musterd returns shortly";
     }
-    return mu_lease_read_status(&status).state == MU_LEASE_UNARMED
+    return mu_fence_lease_status(node).state == MU_LEASE_UNARMED
                ? "the node is disarmed; if musterd has not returned when maintenance ends, a fence "
                  "device must fence the node, or you must confirm that it is off"
                : "the node will be fenced if musterd has not returned when maintenance ends";
