@@ -543,6 +543,7 @@ is_kept(uint64_t number)
 START_TEST(a_bulk_array_evicts_only_its_own_output)
 {
     const struct timespec long_ago[2] = {{.tv_sec = 1}, {.tv_sec = 1}};
+    char kept[52] = "";
     struct stat status;
     int64_t size;
 
@@ -558,10 +559,11 @@ START_TEST(a_bulk_array_evicts_only_its_own_output)
     ck_assert_int_eq(stat(record_of(1), &status), 0);
     size = status.st_blocks * 512 > 4096 ? status.st_blocks * 512 : 4096;
     ck_assert_int_eq(mu_job_tidy(folder, 10 * size), 0);
+    /* gcc 12 at -O2 miscompiles a comparison of is_kept() with a test for these ranges. */
     for (uint64_t number = 1; number <= 51; number++) {
-        ck_assert_msg(is_kept(number) == (number <= 4 || (number >= 44 && number <= 50)), "run %d",
-                      (int)number);
+        kept[number - 1] = is_kept(number) ? 'k' : '-';
     }
+    ck_assert_str_eq(kept, "kkkk---------------------------------------kkkkkkk-");
 }
 END_TEST
 
