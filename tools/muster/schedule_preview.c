@@ -97,9 +97,9 @@ from_read(struct mu_tool *tool, const struct mu_due *due, int64_t *ret_from_s)
         *ret_from_s = wall_ms / 1000;
         return MU_TOOL_OK;
     }
-    /* A bare number is rather meant as a year or a time of day than as seconds. */
-    if (text[strspn(text, "0123456789")] && mu_text_parse_user_duration(text, &span_ms) == 0 &&
-        span_ms >= 0 && span_ms < wall_ms) {
+    /* Four digits are rather meant as a year or a time of day than as seconds. */
+    if ((strlen(text) != strlen("YYYY") || text[strspn(text, "0123456789")]) &&
+        mu_text_parse_user_duration(text, &span_ms) == 0 && span_ms >= 0 && span_ms < wall_ms) {
         *ret_from_s = (wall_ms + span_ms) / 1000;
         return MU_TOOL_OK;
     }
