@@ -2,6 +2,7 @@
 #include "tools/common/metrics_load.h"
 
 #include "tools/common/field.h"
+#include "tools/common/metric.h"
 #include "tools/common/metrics_live.h"
 
 #define MILLI 0.001
@@ -79,8 +80,8 @@ family_add(const struct family *family, const json_t *nodes, struct mu_text_buff
         }
     }
     if (samples.length > 0) {
-        mu_text_buffer_add(text, "# TYPE %s gauge\n# HELP %s %s\n%s", family->name, family->name,
-                           family->help, samples.data);
+        mu_metric_head(text, family->name, "gauge", family->help);
+        mu_text_buffer_add(text, "%s", samples.data);
     }
 }
 
@@ -97,6 +98,6 @@ mu_metrics_load_add_pause(bool is_paused, struct mu_text_buffer *text)
 {
     static const char name[] = "muster_balance_paused";
 
-    mu_text_buffer_add(text, "# TYPE %s gauge\n# HELP %s %s\n%s %d\n", name, name,
-                       "Whether automatic load balancing is paused", name, is_paused);
+    mu_metric_head(text, name, "gauge", "Whether automatic load balancing is paused");
+    mu_text_buffer_add(text, "%s %d\n", name, is_paused);
 }
