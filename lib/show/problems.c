@@ -595,10 +595,14 @@ add_jobs(struct report *report)
                                      "job %" PRIu64 " (%s) was lost when "
                                      "its node failed",
                                      job->id, job->name),
-                .next = "the job is not retried automatically, because "
-                        "it might have partly completed; this notice ends after a day",
-                .clear = mu_text_make(report->arena,
-                                      "muster job retry %" PRIu64, job->id),
+                .next = job->is_once
+                            ? "the job might have partly completed and cannot be retried; submit "
+                              "a new job if needed; this notice ends after a day"
+                            : "the job is not retried automatically, because it might have "
+                              "partly completed; this notice ends after a day",
+                .clear = job->is_once
+                             ? NULL
+                             : mu_text_make(report->arena, "muster job retry %" PRIu64, job->id),
                 .since_ms = job->ended_ms});
     }
 }
