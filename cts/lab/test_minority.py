@@ -47,6 +47,9 @@ class ThreeNodes(Minority):
         self.good("site", "ticket", "grant", "lasting")
         self.lab.run("node1", f"{PCMK}/crm_ticket", "-t", "leased", "-g", "--force",
                      "-S", "expires", "-v", "1000")
+        # The reply does not wait for node3's disk.
+        self.lab.wait(lambda: self.lab.run("node3", "grep", "-q", "leased", "/var/lib/muster/epoch",
+                                           check=False).returncode == 0, "node3 has both tickets")
         self.lab.cut("node3")
         self.wait_fenced("node3")
         self.assertTrue(self.status()["fencing"][0]["cause"])

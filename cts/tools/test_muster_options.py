@@ -213,7 +213,8 @@ class Options(OnFile):
                                    ("configure access", "-v", "--full"),
                                    ("status", "--message=why", "--message")):
             plain, done = (self.run_tool(*line.split(), *more) for more in ([], [option, option]))
-            self.assertEqual((done.returncode, done.stdout), (plain.returncode, plain.stdout))
+            self.assertEqual(done.returncode, plain.returncode)
+            self.assertEqual(*(re.sub("Last updated: .*", "", run.stdout) for run in (done, plain)))
             self.assertEqual(done.stderr.count(f'"{name}" has no effect on "{line}"'), 1, line)
         for line in ("-F -w node show", "node show --full", "configure show -v", "why --full",
                      "ra info Dummy --full", "node standby alpha -F -w -v -m why"):
