@@ -38,7 +38,7 @@ struct mu_config_reader {
     MU_VEC(const struct mu_doc_element *) elements;
     struct mu_index named_index; /* Id to 'named'. */
     MU_VEC(struct mu_config_named) named;
-    struct mu_index nodes_index; /* Name to config->nodes. */
+    MU_VEC(struct mu_config_node) nodes; /* Become config->nodes. */
     MU_VEC(struct mu_config_warning) warnings;
     MU_VEC(struct mu_config_fault) faults; /* What LENIENT has let pass. */
     struct mu_index blocks_index; /* Id to 'blocks': sets used again by id-ref
@@ -163,6 +163,9 @@ void mu_config_ops_read(struct mu_config_reader *reader,
                         const struct mu_doc_element *element,
                         const struct mu_doc_element *template,
                         struct mu_config_resource *resource);
+/* config_implied.c: adds the connections of guest nodes to the resources, makes a node of
+ * every connection, and ties connections, containers and nodes together. */
+void mu_config_implied_add(struct mu_config_reader *reader);
 /* config_bundle.c. */
 const struct mu_config_bundle *
 mu_config_bundle_read(struct mu_config_reader *reader,
