@@ -17,7 +17,7 @@ import time
 from typing import Any, NamedTuple
 
 from muster_lab import kernel
-from muster_lab.place import LabError, Places, node_names
+from muster_lab.place import LabError, Places, worker_names
 
 CLONE_NEWCGROUP = 0x2000000
 CONTROLLERS = frozenset(("cpu", "cpuacct", "memory"))
@@ -41,8 +41,9 @@ class Hierarchy(NamedTuple):
     top: str  # The cgroup of the lab.
 
 
-def parse_limits(option: str, text: str | None, count: int) -> dict[str, float]:
+def parse_limits(option: str, text: str | None, names: list[str]) -> dict[str, float]:
     """Return the limits of --cpus or --memory by node name."""
+    count = len(names)
     words = text.split(",") if text is not None else ["max"]
     if len(words) not in (1, count):
         raise LabError(f'invalid value "{text}" for {option}: expected one value for all'
@@ -53,7 +54,7 @@ def parse_limits(option: str, text: str | None, count: int) -> dict[str, float]:
         if word != "max" and not (re.fullmatch(pattern, word) and least <= float(word) < 1e8):
             raise LabError(f'invalid value "{word}" for {option}: expected a number of'
                            f' {unit}, at least {least}, or "max"')
-    return {node: float(word) for node, word in zip(node_names(count), words * count, strict=False)
+    return {node: float(word) for node, word in zip(names, words * count, strict=False)
             if word != "max"}
 
 
@@ -120,7 +121,7 @@ class Cgroups:
 
     def __init__(self, options: dict[str, Any], places: Places) -> None:
         self.places = places
-        self.nodes = node_names(options["count"])
+        self.nodes = frozenset(worker_names(options))
         self.limits = {"cpu": options["cpus"], "memory": options["memory"]}
         self.name = f"muster-lab.{options['lab']}.{os.urandom(4).hex()}"
         self.hierarchies: list[Hierarchy] = []
