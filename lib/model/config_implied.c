@@ -61,22 +61,6 @@ is_cloned(const struct implied *implied, uint32_t index)
     return false;
 }
 
-/* Returns one block of those 'pairs' that have a value. */
-static struct mu_config_blocks
-blocks_make(struct mu_arena *arena, const struct mu_pair *pairs, size_t count)
-{
-    struct mu_config_block *block = mu_arena_new(arena, struct mu_config_block, 1);
-    struct mu_pair *kept = mu_arena_new(arena, struct mu_pair, count);
-
-    for (size_t i = 0; i < count; i++) {
-        if (pairs[i].value) {
-            kept[block->pairs_count++] = pairs[i];
-        }
-    }
-    block->pairs = kept;
-    return (struct mu_config_blocks){.blocks = block, .count = block->pairs_count > 0 ? 1 : 0};
-}
-
 static struct mu_config_op
 op_make(struct mu_arena *arena, const char *id, const char *name, int64_t interval_ms,
         const char *timeout)
@@ -85,7 +69,7 @@ op_make(struct mu_arena *arena, const char *id, const char *name, int64_t interv
         .id = mu_text_make(arena, "%s-%s-interval-%s", id, name, interval_ms > 0 ? "30s" : "0"),
         .name = name,
         .interval_ms = interval_ms,
-        .meta = blocks_make(arena, &(struct mu_pair){"timeout", timeout}, 1),
+        .meta = mu_config_blocks_make(arena, &(struct mu_pair){"timeout", timeout}, 1),
     };
 }
 
@@ -116,8 +100,8 @@ connection_make(struct mu_arena *arena, const struct mu_config_resource *contain
         .class_name = "ocf",
         .provider = "pacemaker",
         .type = "remote",
-        .params = blocks_make(arena, params, sizeof(params) / sizeof(params[0])),
-        .meta = blocks_make(arena, meta, sizeof(meta) / sizeof(meta[0])),
+        .params = mu_config_blocks_make(arena, params, sizeof(params) / sizeof(params[0])),
+        .meta = mu_config_blocks_make(arena, meta, sizeof(meta) / sizeof(meta[0])),
         .ops = ops,
         .ops_count = 2,
         .is_implied = true,

@@ -141,6 +141,10 @@ struct mu_config_blocks
 mu_config_blocks_read(struct mu_config_reader *reader,
                       const struct mu_config_blocks_source *source);
 
+/* Returns one block of those 'pairs' that have a value. */
+struct mu_config_blocks mu_config_blocks_make(struct mu_arena *arena, const struct mu_pair *pairs,
+                                              size_t count);
+
 /* Judges typed values of meta attributes, of options. */
 void mu_config_blocks_check_meta(struct mu_config_reader *reader,
                                  const struct mu_doc_element *owner);
@@ -167,9 +171,14 @@ void mu_config_ops_read(struct mu_config_reader *reader,
  * every connection, and ties connections, containers and nodes together. */
 void mu_config_implied_add(struct mu_config_reader *reader);
 /* config_bundle.c. */
-const struct mu_config_bundle *
-mu_config_bundle_read(struct mu_config_reader *reader,
-                      const struct mu_doc_element *element);
+struct mu_config_bundle *mu_config_bundle_read(struct mu_config_reader *reader,
+                                               const struct mu_doc_element *element);
+/* config_bundle_parts.c: completes the bundle 'resource', which will be the last one so far, at
+ * 'index'. Returns its children, on the scratch arena. */
+const struct mu_config_resource *mu_config_bundle_imply(struct mu_config_reader *reader,
+                                                        const struct mu_doc_element *element,
+                                                        struct mu_config_resource *resource,
+                                                        uint32_t index);
 void mu_config_constraints_read(struct mu_config_reader *reader);
 void mu_config_alerts_read(struct mu_config_reader *reader);
 
