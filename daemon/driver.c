@@ -346,6 +346,11 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_api_count_jobs(driver->api, effect->jobs_applied.finished);
         mu_job_archiver_applied(driver->archiver, &effect->jobs_applied);
         break;
+    case MU_EFFECT_LINK_OPEN:
+    case MU_EFFECT_LINK_SEND:
+    case MU_EFFECT_LINK_CLOSE:
+    case MU_EFFECT_LINK_ASK:
+        break;
     case MU_EFFECT_GUARD_ORDER:
         mu_guard_link_send(driver->guard, effect->guard_order);
         break;

@@ -433,6 +433,10 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_NODE_QUERY:
     case MU_EFFECT_NODE_REPLY:
     case MU_EFFECT_JOBS_APPLIED:
+    case MU_EFFECT_LINK_OPEN:
+    case MU_EFFECT_LINK_SEND:
+    case MU_EFFECT_LINK_CLOSE:
+    case MU_EFFECT_LINK_ASK:
     case MU_EFFECT_CHANGED:
         break;
     case MU_EFFECT_JOB_BEGIN:
@@ -577,6 +581,7 @@ note_event(struct mu_sim *sim, uint32_t node, const struct mu_event *event)
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
     case MU_EVENT_LOAD:
+    case MU_EVENT_LINK:
         break;
     }
 }

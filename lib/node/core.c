@@ -183,6 +183,8 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_LOAD:
         mu_loads_measured(core, event->load);
         break;
+    case MU_EVENT_LINK:
+        break;
     case MU_EVENT_SHUTDOWN:
         if (event->is_cluster_shutdown) {
             core->cluster_shutdown = core->now;

@@ -23,6 +23,7 @@
 #include "model/op.h"
 #include "model/zone.h"
 #include "node/site.h"
+#include "node/link_io.h"
 #include "replica/request.h"
 
 enum mu_event_type {
@@ -46,6 +47,7 @@ enum mu_event_type {
     MU_EVENT_GUARD_LINK,  /* The connection to the guard was made, is lost or has failed. */
     MU_EVENT_GUARD_REPORT, /* From the connected guard. */
     MU_EVENT_LOAD,        /* A measurement of this node that all members shall have. */
+    MU_EVENT_LINK,        /* Something has happened on the link to a remote node. */
 };
 
 struct mu_node_id_name {
@@ -188,6 +190,7 @@ struct mu_event {
         struct mu_event_guard_link guard_link;
         const struct mu_guard_report *guard_report;
         const struct mu_load *load;
+        struct mu_event_link link;
     };
 };
 
