@@ -153,6 +153,7 @@ request_log(const struct mu_request *request)
         [MU_REQUEST_FAIL] = "a simulated failure",
         [MU_REQUEST_FORCE_START] = "a forced start",
         [MU_REQUEST_WITHDRAW] = NULL,
+        [MU_REQUEST_FENCE_RELEASE] = "the release of the fencing pause",
     };
     const char *word = words[request->type];
     bool is_fencing = request->type == MU_REQUEST_FENCE || request->type == MU_REQUEST_CONFIRM;

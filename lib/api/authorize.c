@@ -267,6 +267,7 @@ path_of(const struct mu_request *change, struct mu_arena *arena)
         return "/cib/status/tickets";
     case MU_REQUEST_FORCE_START:
     case MU_REQUEST_WITHDRAW:
+    case MU_REQUEST_FENCE_RELEASE:
         return "/cib/status";
     case MU_REQUEST_CONFIG:
     case MU_REQUEST_NODE_QUERY:

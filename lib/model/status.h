@@ -157,6 +157,7 @@ struct mu_status_node {
                                           'is_process_up', 'join', 'expected' and 'is_held'. */
     const char *avoid; /* The member that has just lost or failed to reach this remote node, or
                           null: another one is tried first. */
+    bool is_reconnect_delayed; /* Its connection has just failed: it is not started yet. */
     const struct mu_pair *attributes; /* Transient ones, sorted by name;
                                   fail counts are among them under the names
                                   fail-count-RSC#OP_MS, last-failure-... */

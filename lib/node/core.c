@@ -502,6 +502,8 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
         mu_core_add(core, MU_EFFECT_JOBS_APPLIED)->jobs_applied =
             (struct mu_effect_jobs_applied){.batch = outcome->index, .finished = outcome->finished};
         break;
+    case MU_OUTCOME_LINK:
+        break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);
         effect->trace = outcome->trace;

@@ -207,7 +207,10 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_RECURRING:
     case MU_MSG_REQUEST:
     case MU_MSG_JOBS:
+    case MU_MSG_LINKS:
         break;
+    case MU_MSG_LOADS:
+        return;
     }
     if (!core->membership.is_decided) {
         return;

@@ -933,7 +933,7 @@ is_promise_unknown(const struct mu_core *core)
 static void
 promised_send(struct mu_core *core)
 {
-    struct mu_body_promised promised = {core->storage.promised_epoch};
+    struct mu_body_promised promised = {.epoch = core->storage.promised_epoch};
 
     if (core->phase == MU_CORE_ACTIVE &&
         core->storage.promised_epoch == core->state.epoch) {

@@ -216,6 +216,8 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
     case MU_MSG_VIEW:
     case MU_MSG_SNAPSHOT:
     case MU_MSG_LOAD:
+    case MU_MSG_LOADS:
+    case MU_MSG_LINKS:
         break; /* These belong to lib/node. */
     }
 }

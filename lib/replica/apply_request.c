@@ -12,6 +12,7 @@
 #include "model/ticket_edit.h"
 #include "replica/apply.h"
 #include "replica/fence.h"
+#include "replica/remotes.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -457,6 +458,32 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
     return 0;
 }
 
+static int
+release_do(struct mu_apply *apply, const struct mu_body_request *body, struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    uint32_t count = 0;
+
+    if (!mu_remotes_count_unreachable(state).is_paused) {
+        mu_errbuf_set(err, "fencing is not paused; nothing to release");
+        return 0;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (mu_remotes_is_unreachable(node)) {
+            node->remote.is_released = true;
+            count++;
+        }
+    }
+    mu_errbuf_set(err, "released the fencing of %u unreachable remote node%s", count,
+                  count == 1 ? "" : "s");
+    mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, "user \"%s\" %s", body->user,
+                   err->text);
+    mu_apply_touch(apply);
+    return 0;
+}
+
 static struct mu_status_ticket *
 ticket_find(const struct mu_state *state, const char *id)
 {
@@ -617,6 +644,8 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
     case MU_REQUEST_WITHDRAW:
         mu_apply_withdraw(apply, body);
         return 0;
+    case MU_REQUEST_FENCE_RELEASE:
+        return release_do(apply, body, err);
     }
     mu_unreachable();
 }

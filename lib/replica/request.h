@@ -27,6 +27,8 @@ enum mu_request_type {
                                   go on without them. */
     MU_REQUEST_WITHDRAW,       /* A daemon withdraws its proposal, which has timed
                                   out; never from a client. */
+    MU_REQUEST_FENCE_RELEASE,  /* End the fencing pause for the remote nodes that are
+                                  unreachable now. */
 };
 
 /* Name of a CLEANUP that is about past fencings instead of resources. */
