@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "remote/frame.h"
 
+#include "model/status.h"
 #include "wire/archive.h"
 
 /* Longer than any operation; sums of times stay far from overflow. */
@@ -53,14 +54,14 @@ pairs_visit(struct mu_archive *archive, const struct mu_pair **pairs, uint32_t *
 }
 
 static void
-link_visit(struct mu_archive *archive, struct mu_frame_link *link)
+link_visit(struct mu_archive *archive, struct mu_link_number *link)
 {
     mu_archive_u64(archive, &link->epoch);
     mu_archive_u64(archive, &link->op_id);
 }
 
 static void
-terms_visit(struct mu_archive *archive, struct mu_frame_terms *terms)
+terms_visit(struct mu_archive *archive, struct mu_link_terms *terms)
 {
     duration_visit(archive, &terms->lease_ms);
     duration_visit(archive, &terms->watchdog_ms);
@@ -79,12 +80,12 @@ rest_read(struct mu_archive *archive)
 }
 
 static void
-take_visit(struct mu_archive *archive, struct mu_frame_take *take)
+take_visit(struct mu_archive *archive, struct mu_link_take *take)
 {
     mu_archive_u32(archive, &take->version_min);
     mu_archive_u32(archive, &take->version_max);
     if (archive->reader &&
-        (take->version_min > MU_FRAME_VERSION || take->version_max < MU_FRAME_VERSION_MIN)) {
+        (take->version_min > MU_LINK_VERSION || take->version_max < MU_LINK_VERSION_MIN)) {
         take->cluster = take->executor = take->node = "";
         archive->reader->size = 0;
         return;
@@ -94,13 +95,13 @@ take_visit(struct mu_archive *archive, struct mu_frame_take *take)
     text_visit(archive, &take->node, MU_NAME_SIZE_MAX);
     mu_archive_u32(archive, &take->node_id);
     link_visit(archive, &take->link);
-    if (archive->reader && take->version_max > MU_FRAME_VERSION) {
+    if (archive->reader && take->version_max > MU_LINK_VERSION) {
         archive->reader->size = 0; /* What later versions have added. */
     }
 }
 
 static void
-welcome_visit(struct mu_archive *archive, struct mu_frame_welcome *welcome)
+welcome_visit(struct mu_archive *archive, struct mu_link_welcome *welcome)
 {
     mu_archive_u32(archive, &welcome->version);
     text_visit(archive, &welcome->release, 64);
@@ -115,16 +116,17 @@ welcome_visit(struct mu_archive *archive, struct mu_frame_welcome *welcome)
 }
 
 static void
-beat_visit(struct mu_archive *archive, struct mu_frame_beat *beat)
+beat_visit(struct mu_archive *archive, struct mu_link_beat *beat)
 {
     mu_archive_u64(archive, &beat->number);
     terms_visit(archive, &beat->terms);
     mu_archive_bool(archive, &beat->is_empty);
+    mu_archive_u64(archive, &beat->received_count);
     text_visit(archive, &beat->fault, MU_CHANGE_TEXT_SIZE_MAX);
 }
 
 static void
-run_visit(struct mu_archive *archive, struct mu_frame_do *run)
+run_visit(struct mu_archive *archive, struct mu_link_do *run)
 {
     struct mu_exec_request *request = &run->request;
 
@@ -141,6 +143,8 @@ run_visit(struct mu_archive *archive, struct mu_frame_do *run)
     duration_visit(archive, &request->delay_ms);
     pairs_visit(archive, &request->params, &request->params_count);
     pairs_visit(archive, &request->meta, &request->meta_count);
+    mu_archive_u32(archive, &run->planned_count);
+    require(archive, run->planned_count <= request->meta_count);
     mu_archive_bool(archive, &request->is_beside);
     optional_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
     require(archive, *request->op.resource && *request->op.name);
@@ -152,7 +156,7 @@ run_visit(struct mu_archive *archive, struct mu_frame_do *run)
 }
 
 static void
-done_visit(struct mu_archive *archive, struct mu_frame_done *done)
+done_visit(struct mu_archive *archive, struct mu_link_done *done)
 {
     struct mu_exec_result *result = &done->result;
 
@@ -167,7 +171,7 @@ done_visit(struct mu_archive *archive, struct mu_frame_done *done)
 
         mu_archive_bool(archive, &is_present);
         if (is_present) {
-            text_visit(archive, list, 8 << 10);
+            text_visit(archive, list, MU_LINK_NAMES_SIZE_MAX);
         }
     }
     pairs_visit(archive, &done->params, &done->params_count);
@@ -175,47 +179,47 @@ done_visit(struct mu_archive *archive, struct mu_frame_done *done)
 }
 
 static void
-frame_visit(struct mu_archive *archive, struct mu_frame *frame)
+frame_visit(struct mu_archive *archive, struct mu_link_frame *frame)
 {
-    frame->type = mu_archive_enum(archive, frame->type, MU_FRAME_TYPES_COUNT);
+    frame->type = mu_archive_enum(archive, frame->type, MU_LINK_TYPES_COUNT);
     mu_archive_u64(archive, &frame->number);
     switch (frame->type) {
-    case MU_FRAME_TAKE:
+    case MU_LINK_TAKE:
         take_visit(archive, &frame->take);
         break;
-    case MU_FRAME_WELCOME:
+    case MU_LINK_WELCOME:
         welcome_visit(archive, &frame->welcome);
         break;
-    case MU_FRAME_BEAT:
+    case MU_LINK_BEAT:
         beat_visit(archive, &frame->beat);
         break;
-    case MU_FRAME_DO:
+    case MU_LINK_DO:
         run_visit(archive, &frame->run);
         break;
-    case MU_FRAME_DONE:
+    case MU_LINK_DONE:
         done_visit(archive, &frame->done);
         break;
-    case MU_FRAME_REFUSED:
-    case MU_FRAME_NEWS:
+    case MU_LINK_REFUSED:
+    case MU_LINK_NEWS:
         text_visit(archive, &frame->text, 4 * MU_CHANGE_TEXT_SIZE_MAX);
         break;
-    case MU_FRAME_KILL:
-    case MU_FRAME_LEAVE:
-    case MU_FRAME_BYE:
-    case MU_FRAME_MOVED:
+    case MU_LINK_KILL:
+    case MU_LINK_LEAVE:
+    case MU_LINK_BYE:
+    case MU_LINK_MOVED:
         break;
-    case MU_FRAME_JOB:
-    case MU_FRAME_ASK:
-    case MU_FRAME_ANSWER:
+    case MU_LINK_JOB:
+    case MU_LINK_ASK:
+    case MU_LINK_ANSWER:
         mu_archive_span(archive, &frame->payload);
         break;
     }
 }
 
 struct mu_span
-mu_frame_encode(struct mu_arena *arena, const struct mu_frame *frame)
+mu_link_frame_encode(struct mu_arena *arena, const struct mu_link_frame *frame)
 {
-    struct mu_frame copy = *frame;
+    struct mu_link_frame copy = *frame;
     struct mu_writer writer;
 
     mu_writer_init(&writer, arena);
@@ -224,7 +228,7 @@ mu_frame_encode(struct mu_arena *arena, const struct mu_frame *frame)
 }
 
 bool
-mu_frame_decode(struct mu_arena *arena, struct mu_span bytes, struct mu_frame *ret_frame)
+mu_link_frame_decode(struct mu_arena *arena, struct mu_span bytes, struct mu_link_frame *ret_frame)
 {
     struct mu_reader reader;
 
@@ -235,9 +239,9 @@ mu_frame_decode(struct mu_arena *arena, struct mu_span bytes, struct mu_frame *r
 }
 
 const char *
-mu_frame_name(enum mu_frame_type type)
+mu_link_frame_name(enum mu_link_frame_type type)
 {
-    static const char *const NAMES[MU_FRAME_TYPES_COUNT] = {
+    static const char *const NAMES[MU_LINK_TYPES_COUNT] = {
         "TAKE", "REFUSED", "WELCOME", "BEAT",  "DO",  "KILL", "DONE",
         "NEWS", "LEAVE",   "BYE",     "MOVED", "JOB", "ASK",  "ANSWER",
     };
@@ -245,8 +249,15 @@ mu_frame_name(enum mu_frame_type type)
     return NAMES[type];
 }
 
+bool
+mu_link_is_absent(const struct mu_exec_result *probe)
+{
+    return probe->end == MU_OP_END_EXITED &&
+           (probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED);
+}
+
 int
-mu_frame_compare_links(struct mu_frame_link a, struct mu_frame_link b)
+mu_link_compare(struct mu_link_number a, struct mu_link_number b)
 {
     if (a.epoch != b.epoch) {
         return a.epoch < b.epoch ? -1 : 1;

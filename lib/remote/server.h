@@ -22,7 +22,7 @@
 
 /* What must outlast the process, but not the boot. Plain data. */
 struct mu_remote_memory {
-    struct mu_frame_terms terms;
+    struct mu_link_terms terms;
     int64_t lease_end_ms; /* On the clock of the events. */
     bool is_holding;      /* Something might run on the node. */
 };
@@ -116,7 +116,7 @@ struct mu_remote_effect {
         struct mu_exec_request exec;
         uint64_t kill_exec_id;
         const char *text;
-        struct mu_frame_take taken;
+        struct mu_link_take taken;
         struct mu_remote_call call;
         struct mu_remote_memory memory;
         struct mu_remote_watchdog watchdog;
