@@ -46,6 +46,10 @@ enum word {
     WORD_NODE_FENCED,
     WORD_NODE_IN_MAINTENANCE,
     WORD_HELD,
+    WORD_REMOTE_STATE,
+    WORD_AVOID,
+    WORD_FENCING_PAUSED,
+    WORD_WITHOUT_REMOTE,
     WORD_CLASS,
     WORD_PROVIDER,
     WORD_TYPE,
@@ -92,6 +96,10 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_NODE_FENCED] = "node_fenced",
     [WORD_NODE_IN_MAINTENANCE] = "node_in_maintenance",
     [WORD_HELD] = "held",
+    [WORD_REMOTE_STATE] = "muster-remote-state",
+    [WORD_AVOID] = "muster-avoid",
+    [WORD_FENCING_PAUSED] = "muster-remote-fencing-paused",
+    [WORD_WITHOUT_REMOTE] = "muster-without-remote",
     [WORD_CLASS] = "class",
     [WORD_PROVIDER] = "provider",
     [WORD_TYPE] = "type",
@@ -110,6 +118,13 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
 static_assert((int)WORDS_OWN_COUNT == (int)MU_CIB_STATUS_OP_WORDS,
               "the names of operations follow our own");
 
+const char *const mu_cib_status_remote_states[MU_REMOTE_STATE_DOWN + 1] = {
+    [MU_REMOTE_STATE_ONLINE] = "online",
+    [MU_REMOTE_STATE_HELD] = "held",
+    [MU_REMOTE_STATE_UNCLEAN] = "unclean",
+    [MU_REMOTE_STATE_DOWN] = "down",
+};
+
 struct reader {
     struct mu_arena *arena;  /* Of the snapshot. */
     struct mu_arena scratch; /* Gone after reading. */
@@ -123,6 +138,8 @@ struct reader {
     MU_VEC(const char *) flight_nodes; /* Names, beside 'flights'. */
     MU_VEC(struct mu_status_duration) durations;
     MU_VEC(const char *) absent_nodes;
+    bool is_remote_fencing_paused;
+    bool is_without_remote;
     /* Of the node that is open. */
     MU_VEC(struct mu_pair) attributes;
     MU_VEC(struct mu_pair) utilization;
@@ -282,8 +299,28 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
     case WORD_HELD:
         since_read(attr->value, &node->is_held, &ignored_ms);
         break;
+    case WORD_REMOTE_STATE:
+        text = text_of(reader, attr->value);
+        for (unsigned i = MU_REMOTE_STATE_ONLINE; i <= MU_REMOTE_STATE_DOWN; i++) {
+            if (strcmp(text, mu_cib_status_remote_states[i]) == 0) {
+                node->remote_state = (enum mu_remote_state)i;
+            }
+        }
+        break;
+    case WORD_AVOID:
+        node->avoid = text_of(reader, attr->value);
+        break;
     default: /* Attributes that mean nothing to us. */
         break;
+    }
+}
+
+static void
+status_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
+{
+    for (unsigned i = 0; i < tag->attributes_count; i++) {
+        reader->is_remote_fencing_paused |= tag->attributes[i].word == WORD_FENCING_PAUSED;
+        reader->is_without_remote |= tag->attributes[i].word == WORD_WITHOUT_REMOTE;
     }
 }
 
@@ -440,6 +477,9 @@ element_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
         break;
     case WORD_LRM_RESOURCE:
         resource_read(reader, tag);
+        break;
+    case WORD_STATUS:
+        status_read(reader, tag);
         break;
     case WORD_NODE_STATE:
         node_read(reader, tag);
@@ -758,6 +798,8 @@ snapshot_make(struct reader *reader, const struct mu_config *config,
     status->durations_count = (uint32_t)reader->durations.count;
     status->absent_nodes = reader->absent_nodes.items;
     status->absent_nodes_count = (uint32_t)reader->absent_nodes.count;
+    status->is_remote_fencing_paused = reader->is_remote_fencing_paused;
+    status->is_without_remote = reader->is_without_remote;
     snapshot->config = config;
     snapshot->status = status;
     snapshot->now_ms = now_ms;
