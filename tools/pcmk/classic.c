@@ -9,6 +9,7 @@
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "sched/sched.h"
 
 enum {
     RC_NOT_INSTALLED = 5,
@@ -266,7 +267,8 @@ mu_classic_make(struct mu_classic *classic, struct mu_arena *arena,
 {
     *classic = (struct mu_classic){.arena = arena,
                                    .snapshot = snapshot,
-                                   .plan = mu_classic_remote_plan(arena, snapshot),
+                                   .plan = mu_sched_plan(arena, snapshot,
+                                                         MU_SCHED_STATE | MU_SCHED_BANS),
                                    .origin = *origin};
     mu_tree_make(&classic->tree, arena, snapshot, classic->plan);
     mu_index_init(&classic->instances_index, arena);
