@@ -11,7 +11,7 @@ import subprocess
 import time
 import uuid
 
-from muster_lab import guard, remotes
+from muster_lab import containers, guard, remotes
 from muster_lab.guard import CRASH_SIGNALS
 from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
@@ -83,6 +83,9 @@ class NodeInit:
             os.makedirs(WITNESS_KEYS, 0o750, exist_ok=True)
         self.set_up_identity()
         self.set_up_network()
+        if self.options["containers"] == "docker" and self.node not in (QNETD, WITNESS):
+            self.start(["dockerd"], "dockerd.log")
+            os.waitpid(self.start(["sh", "-c", containers.DOCKER_WAIT], "dockerd.log"), 0)
         self.say_ready()
         if self.options["daemon"] and has_guard(self.options, self.node):
             self.guard.start()
@@ -106,6 +109,8 @@ class NodeInit:
         mount(self.places.run, shared, None, MS_BIND)
         for name in LAYERS:
             self.mount_layer(name)
+        if self.options["containers"]:
+            containers.set_up(self.disk)
         self.mount_log()
         self.mount_tmp()
         if has_watchdog(self.options, self.node):

@@ -9,7 +9,7 @@ import shutil
 import signal
 import subprocess
 
-from muster_lab import arming, cgroups, kernel, remotes
+from muster_lab import arming, cgroups, containers, kernel, remotes
 from muster_lab.client import (
     exec_command, keeper_pid, ready_node, request, wait_until)
 from muster_lab.keeper import Keeper
@@ -93,6 +93,8 @@ def check_can_up(arguments, places):
         if not shutil.which(program, path=PATH):
             raise LabError(f'program "{program}" is not installed; install it, or run'
                            " cts/packages in the source tree")
+    if arguments.containers:
+        containers.check_installed(arguments.containers)
     has_daemon = (arguments.no_daemon or arguments.build or arguments.tree
                   or arguments.musterd or shutil.which("musterd", path=PATH))
     if not has_daemon:
@@ -120,7 +122,9 @@ def prepare_options(arguments, places):
     environment = dict(item.split("=", 1) for item in arguments.env)
     return {
         "lab": arguments.name, **counts, "remoted": remoted,
-        "has_key": bool(arguments.watchdog or arguments.remote is not None or arguments.spare),
+        "has_key": bool(arguments.watchdog or arguments.remote is not None or arguments.spare
+                        or arguments.containers),
+        "containers": arguments.containers,
         "daemon": not arguments.no_daemon, "musterd": musterd,
         "trees": trees, "share": share, "in_memory": arguments.in_memory,
         "environment": environment,
