@@ -258,14 +258,42 @@ mu_why_list(const struct mu_why *why, uint32_t instance, uint32_t node,
     }
 }
 
+/* Why nothing can be started on a remote node that is not connected. */
+static const char *
+remote_text(const struct mu_why *why, const struct mu_status_node *status, bool is_held)
+{
+    const struct mu_config *config = why->snapshot->config;
+    const struct mu_config_node *node = mu_config_find_node(config, status->name);
+
+    if (why->snapshot->status->is_without_remote) {
+        return "remote nodes cannot be used until every cluster node has been upgraded";
+    }
+    if (!node || node->connection == MU_CONFIG_NONE) {
+        return "the remote node has no connection resource";
+    }
+    if (is_held && status->remote_state == MU_REMOTE_STATE_UNCLEAN) {
+        return why->snapshot->status->is_remote_fencing_paused && node->container == MU_CONFIG_NONE
+                   ? "the node is unreachable, and the fencing of remote nodes is paused"
+                   : "the node is unreachable, and is not fenced because it is not managed";
+    }
+    if (is_held) {
+        return "the node is unreachable, and its connection is being restored";
+    }
+    if (node->container != MU_CONFIG_NONE) {
+        return mu_text_make(why->arena, "the guest node is offline (its container is %s)",
+                            config->resources[node->container].id);
+    }
+    return "the remote node is not connected";
+}
+
 const char *
 mu_why_node(const struct mu_why *why, uint32_t node)
 {
     const struct mu_plan_node *state = &why->plan->nodes_before[node];
     const struct mu_status_node *status = &why->snapshot->status->nodes[node];
 
-    if (status->is_remote) {
-        return "remote nodes are not supported";
+    if (status->is_remote && (!state->is_online || state->is_pending) && !state->is_unclean) {
+        return remote_text(why, status, state->is_pending);
     }
     if (state->is_unclean) {
         return status->is_member_unknown ? "the node has not joined since the cluster started"

@@ -53,6 +53,10 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_REMOVED] = "removed",
         [MU_REASON_UNMANAGED] = "unmanaged",
         [MU_REASON_MULTIPLE_ACTIVE] = "multiple-active",
+        [MU_REASON_MEMBERS_ONLY] = "members-only",
+        [MU_REASON_CONTAINER] = "container",
+        [MU_REASON_RECONNECT] = "reconnect",
+        [MU_REASON_AVOIDED] = "avoided",
         [MU_REASON_PROMOTION] = "promotion",
     };
 
@@ -636,6 +640,10 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         [MU_REASON_MULTIPLE_ACTIVE] =
             "it was active on more than one node and multiple-active is "
             "stop_only",
+        [MU_REASON_MEMBERS_ONLY] =
+            "connections, fence devices and guests' containers cannot run on a remote node",
+        [MU_REASON_RECONNECT] = "the last attempt to connect failed, and the next one is not due",
+        [MU_REASON_AVOIDED] = "this node has just lost or failed to open the connection",
     };
 
     if (reason->kind == MU_REASON_UNMANAGED) {
@@ -647,6 +655,10 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     if (reason->kind == MU_REASON_SHUTDOWN_LOCK) {
         return mu_text_make(why->arena,
                             "it is locked to %s, which was shut down (shutdown-lock)",
+                            node_name(why, reason->other_node));
+    }
+    if (reason->kind == MU_REASON_CONTAINER) {
+        return mu_text_make(why->arena, "its meta attribute container restricts it to %s",
                             node_name(why, reason->other_node));
     }
     if (reason->kind == MU_REASON_STOPPED) {
@@ -715,6 +727,10 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_REMOVED:
     case MU_REASON_UNMANAGED:
     case MU_REASON_MULTIPLE_ACTIVE:
+    case MU_REASON_MEMBERS_ONLY:
+    case MU_REASON_CONTAINER:
+    case MU_REASON_RECONNECT:
+    case MU_REASON_AVOIDED:
         return state_text(why, reason);
     }
     return "";
@@ -778,6 +794,10 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_CLONE:
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_MULTIPLE_ACTIVE:
+    case MU_REASON_MEMBERS_ONLY:
+    case MU_REASON_CONTAINER:
+    case MU_REASON_RECONNECT:
+    case MU_REASON_AVOIDED:
     case MU_REASON_PROMOTION:
         break;
     case MU_REASON_UNMANAGED:

@@ -62,6 +62,15 @@ mu_config_find_node(const struct mu_config *config, const char *name)
 }
 
 const char *
+mu_config_node_kind(const struct mu_config_node *node, bool is_remote)
+{
+    if (node ? node->kind != MU_NODE_REMOTE : !is_remote) {
+        return "cluster";
+    }
+    return node && node->container != MU_CONFIG_NONE ? "container" : "remote";
+}
+
+const char *
 mu_config_lookup(const struct mu_config_blocks *blocks, const char *name,
                  const struct mu_rule_input *input, struct mu_instant *next)
 {

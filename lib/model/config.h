@@ -513,6 +513,9 @@ bool mu_config_only_keeps(const struct mu_config *config, const char *id);
 const struct mu_config_node *mu_config_find_node(const struct mu_config *config,
                                                  const char *name);
 
+/* Returns the value of the node attribute #kind. 'is_remote' decides if 'node' is null. */
+const char *mu_config_node_kind(const struct mu_config_node *node, bool is_remote);
+
 /* Returns the first value of 'name' in 'blocks' whose rule holds, or null.
  * 'next' as in mu_rule_is_true(). */
 const char *mu_config_lookup(const struct mu_config_blocks *blocks,

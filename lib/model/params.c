@@ -685,7 +685,8 @@ mu_params_node_attribute(const struct mu_params_context *context,
             return node->id;
         }
         if (strcmp(name, "#kind") == 0) {
-            return node->is_remote ? "remote" : "cluster";
+            return mu_config_node_kind(mu_config_find_node(context->config, node->name),
+                                       node->is_remote);
         }
         if (strcmp(name, "#is_dc") == 0) {
             return context->is_coordinator ? "true" : "false";

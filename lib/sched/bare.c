@@ -17,6 +17,8 @@
 #include "sched/place.h"
 #include "sched/probe.h"
 #include "sched/propagate.h"
+#include "sched/remote.h"
+#include "sched/remote_order.h"
 #include "sched/result.h"
 #include "sched/setup.h"
 #include "sched/spare.h"
@@ -90,6 +92,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     sched->cache = mu_params_cache_new(arena, snapshot);
 
     mu_setup_run(sched);
+    mu_remote_link(sched);
     mu_node_state_run(sched);
     mu_failure_read(sched);
     mu_history_run(sched);
@@ -113,6 +116,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     mu_place_run(sched);
     actions_make(sched);
+    mu_remote_order_run(sched);
     mu_fence_run(sched);
     mu_flight_act(sched);
     mu_migrate_order(sched);

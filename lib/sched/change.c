@@ -16,8 +16,7 @@
 static bool
 is_looked_at(const struct mu_sched_node *node)
 {
-    return !node->is_remote &&
-           (node->is_in_maintenance || mu_node_state_is_available(node));
+    return node->is_in_maintenance || mu_node_state_is_available(node);
 }
 
 /* One operation of an active resource. */

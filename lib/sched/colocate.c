@@ -107,8 +107,8 @@ exclude(struct mu_sched *sched, struct mu_colocation *colocation,
 }
 
 /* Adds a colocation; 'colocation' is copied. */
-static void
-colocate_new(struct mu_sched *sched, const struct mu_colocation *colocation)
+void
+mu_colocate_add(struct mu_sched *sched, const struct mu_colocation *colocation)
 {
     struct mu_colocation *made =
         mu_arena_new(sched->arena, struct mu_colocation, 1);
@@ -144,7 +144,7 @@ pair_read(struct mu_sched *sched, const struct mu_config_colocation *config,
     }
     pair->has_influence = influence_read(config, pair->dependent);
     pair->is_explicit = true;
-    colocate_new(sched, pair);
+    mu_colocate_add(sched, pair);
 }
 
 /* Inside a set each member is with the one listed before it; members of a set
@@ -787,12 +787,12 @@ mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group)
          i < group->children_count && !group->traits->is_uncolocated; i++) {
         struct mu_sched_resource *member = group->children[i];
 
-        colocate_new(sched, &(struct mu_colocation){
-                                .id = group->id,
-                                .dependent = member,
-                                .primary = group->children[i - 1],
-                                .score = MU_SCORE_INFINITY,
-                                .has_influence = member->traits->is_critical,
-                            });
+        mu_colocate_add(sched, &(struct mu_colocation){
+                                   .id = group->id,
+                                   .dependent = member,
+                                   .primary = group->children[i - 1],
+                                   .score = MU_SCORE_INFINITY,
+                                   .has_influence = member->traits->is_critical,
+                               });
     }
 }

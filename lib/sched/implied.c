@@ -5,6 +5,7 @@
 #include "sched/instance.h"
 #include "sched/order.h"
 #include "sched/place.h"
+#include "sched/remote_place.h"
 
 /* Whose step it is. */
 enum who {
@@ -182,6 +183,7 @@ primitive_order(struct mu_sched *sched, struct mu_sched_resource *resource)
         rules_apply(sched, who, PRIMITIVE | (has_roles ? PROMOTABLE : 0));
         mu_fence_unfence_order(sched, resource);
         mu_place_order(sched, resource);
+        mu_remote_place_constrain(sched, resource);
     }
 }
 

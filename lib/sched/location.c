@@ -388,7 +388,8 @@ static bool
 may_wait(struct mu_sched_resource *resource)
 {
     return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           !resource->is_fence_device && !mu_state_clone_of(resource);
+           !resource->is_fence_device && !resource->is_connection &&
+           !mu_state_clone_of(resource);
 }
 
 /* It is the cluster's record that is cleared: the node need not be there. */

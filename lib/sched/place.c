@@ -13,6 +13,8 @@
 #include "sched/node_state.h"
 #include "sched/order.h"
 #include "sched/outline.h"
+#include "sched/remote.h"
+#include "sched/remote_place.h"
 #include "sched/score.h"
 
 /* Own scores and those of what it wants to be with. A group speaks through its
@@ -522,8 +524,12 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
                sched->quorum_policy == MU_QUORUM_FREEZE) {
         resource->next_role = resource->role;
     }
+    if (resource->remote_node != MU_STATE_NONE) {
+        mu_remote_place_narrow(sched, resource);
+    }
     scores_note(sched, resource);
-    if (sched->is_fencing_enabled && !sched->has_fence_device) {
+    if (sched->is_fencing_enabled && !sched->has_fence_device &&
+        !(mu_remote_is_live(sched, resource) && !resource->container)) {
         resource->is_managed = false; /* Nothing is safe to start. */
     }
     if (!resource->is_managed) {
@@ -540,6 +546,9 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         best_assign(sched, resource, preferred, stops_if_nowhere);
     }
     mu_outline_note_assigned(sched, resource);
+    if (resource->remote_node != MU_STATE_NONE) {
+        mu_remote_place_note(sched, resource);
+    }
     resource->is_assigning = false;
     return resource->assigned;
 }
@@ -603,6 +612,14 @@ mu_place_run(struct mu_sched *sched)
 {
     if (sched->has_utilization) {
         placement_sort(sched);
+    }
+    if (sched->has_remote) {
+        struct mu_sched_resource **connections;
+        uint32_t count = mu_remote_place_list(sched, &connections);
+
+        for (uint32_t i = 0; i < count; i++) {
+            (void)mu_place_assign(sched, connections[i], connections[i]->migrate_target, true);
+        }
     }
     for (size_t i = 0; i < sched->top.count; i++) {
         (void)mu_place_assign(sched, sched->top.items[i], MU_STATE_NONE, true);

@@ -106,6 +106,7 @@ enum mu_unclean_kind {
     MU_UNCLEAN_REQUESTED, /* An administrator has requested its fencing. */
     MU_UNCLEAN_NO_QUORUM, /* no-quorum-policy=fence. */
     MU_UNCLEAN_FAILURE,   /* An operation with on-fail=fence has failed. */
+    MU_UNCLEAN_UNREACHABLE, /* A remote node whose connection cannot be restored. */
 };
 
 struct mu_plan_node {
@@ -193,6 +194,10 @@ enum mu_reason_kind {
     MU_REASON_REMOVED,         /* It is not in the configuration. */
     MU_REASON_UNMANAGED,       /* It is not managed, and runs there. */
     MU_REASON_MULTIPLE_ACTIVE, /* It was active twice: stop_only. */
+    MU_REASON_MEMBERS_ONLY,    /* Its kind cannot run on a remote node. */
+    MU_REASON_CONTAINER,       /* Its "container" is the node 'other_node'. */
+    MU_REASON_RECONNECT,       /* A connection waits for its next attempt. */
+    MU_REASON_AVOIDED,         /* The member has just failed to reach the remote node. */
     MU_REASON_PROMOTION,       /* Node attribute 'detail'. */
 };
 

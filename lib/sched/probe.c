@@ -6,7 +6,10 @@
 #include "sched/explain.h"
 #include "sched/fence.h"
 #include "sched/instance.h"
+#include "sched/node_state.h"
 #include "sched/order.h"
+#include "sched/remote.h"
+#include "sched/remote_order.h"
 
 /* Without fencing a node that does not take part yet counts as one that is
  * down: but for what is recorded there, nothing waits for it. */
@@ -50,7 +53,9 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->discovery ? (enum mu_discovery)resource->discovery[node]
                             : MU_DISCOVERY_ALWAYS;
 
-    (void)sched;
+    if ((resource->container && !resource->is_connection) || mu_remote_is_live(sched, resource)) {
+        return false;
+    }
     if (resource->is_removed || mu_state_has_node(resource->known, node) ||
         is_known_by_twin(resource, node)) {
         return false;
@@ -59,7 +64,8 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         discovery != MU_DISCOVERY_EXCLUSIVE) {
         return false;
     }
-    return discovery != MU_DISCOVERY_NEVER;
+    return discovery != MU_DISCOVERY_NEVER &&
+           (!sched->nodes[node].is_remote || mu_remote_order_probe(sched, resource, node));
 }
 
 static bool
@@ -172,8 +178,10 @@ mu_probe_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
-        if (!node->is_online || node->is_unclean || !node->discovers ||
-            node->is_remote || node->is_held ||
+        if (!node->is_online && mu_remote_order_is_failed(sched, node)) {
+            mu_node_state_set_unreachable(sched, i);
+        }
+        if (!node->is_online || node->is_unclean || !node->discovers || node->is_held ||
             is_not_waited_for(sched, node) ||
             !sched->options->enable_startup_probes) {
             continue;
@@ -363,6 +371,15 @@ restarts_follow(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
 }
 
+/* The probe of what is in a container may have to wait until that is started again. */
+static bool
+is_before_container_stop(const struct mu_ordering *ordering)
+{
+    return ordering->then_resource &&
+           ordering->first_resource->container == ordering->then_resource &&
+           (ordering->then ? ordering->then->key : ordering->then_key) == mu_key(MU_VERB_STOP);
+}
+
 /* "Stop A, then X" means "find out about A, then X" as well. */
 static void
 stops_follow(struct mu_sched *sched)
@@ -377,6 +394,7 @@ stops_follow(struct mu_sched *sched)
         if (first_verb != MU_VERB_STOP || !ordering->first_resource ||
             !ordering->first_resource->probes ||
             ordering->first_resource == ordering->then_resource ||
+            is_before_container_stop(ordering) ||
             (ordering->then && (ordering->then->verb == MU_VERB_SHUTDOWN ||
                                 ordering->then->verb == MU_VERB_UNFENCE))) {
             continue;

@@ -976,6 +976,11 @@ edge_update(struct mu_sched *sched, struct mu_edge *edge,
         edge->flags = 0;
         return 0;
     }
+    if (edge->source && first->resource && then->node != MU_STATE_NONE &&
+        first->resource->guest_node == then->node) {
+        edge->flags = 0; /* How a container and what is in it are ordered is not up to the user. */
+        return 0;
+    }
     if (first->resource && (edge->flags & MU_ORDER_THEN_CANCELS_FIRST) &&
         !mu_action_has(then, MU_FLAG_OPTIONAL) && !sched->is_blocking_only) {
         mu_action_set(first, MU_FLAG_OPTIONAL);

@@ -619,6 +619,25 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     after_fill(sched, action, out);
 }
 
+/* Placing a connection changes its node's flags to those that it will have. */
+static void
+remote_fill(const struct mu_sched_node *node, bool is_after, struct mu_plan_node *out)
+{
+    const struct mu_sched_resource *connection = node->connection;
+
+    out->is_standby = node->is_standby && !node->is_held;
+    out->is_shutting_down = node->was_shutting_down;
+    if (!is_after) {
+        out->is_online = node->was_online;
+        out->is_unclean = node->was_unclean || (node->is_live && node->is_unclean);
+    } else if (!connection || connection->running_on.count == 0) {
+        out->is_online = out->is_online && node->is_held;
+    } else if (!out->is_unclean && !connection->is_failed) {
+        out->is_online = !node->is_live || node->is_guest || !node->fence || out->is_online;
+        out->is_pending = false;
+    }
+}
+
 static struct mu_plan_node *
 nodes_fill(struct mu_sched *sched, bool is_after)
 {
@@ -644,6 +663,9 @@ nodes_fill(struct mu_sched *sched, bool is_after)
             .is_in_maintenance = node->is_in_maintenance,
             .is_shutting_down = node->is_shutting_down,
         };
+        if (node->is_remote) {
+            remote_fill(node, is_after, &nodes[i]);
+        }
     }
     return nodes;
 }
@@ -774,7 +796,6 @@ mu_result_make(struct mu_sched *sched)
     plan->actions = actions;
     plan->actions_count = picked.count;
     plan->nodes_before = nodes_fill(sched, false);
-    plan->nodes_after = nodes_fill(sched, true);
     plan->nodes_count = sched->nodes_count;
     plan->before = sched->before;
     plan->before_count = sched->before_count;
@@ -787,6 +808,7 @@ mu_result_make(struct mu_sched *sched)
         sched->annotator->actions(sched, ordered, actions, plan);
     }
     actions_play(sched, ordered, picked.count);
+    plan->nodes_after = nodes_fill(sched, true);
     after = placements_list(sched, &plan->after_count);
     if (sched->annotator) {
         sched->annotator->placements(sched, plan, after);

@@ -70,6 +70,7 @@ nodes_make(struct mu_sched *sched)
     sched->words = (status->nodes_count + 63) / 64;
     sched->nodes = mu_arena_new(sched->arena, struct mu_sched_node,
                                 status->nodes_count + 1);
+    mu_index_init(&sched->nodes_by_name, sched->arena);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
@@ -80,8 +81,12 @@ nodes_make(struct mu_sched *sched)
         node->discovers = true;
         if (node->config) {
             node->score = node->config->score;
-            node->is_remote = node->config->kind == MU_NODE_REMOTE;
         }
+        node->is_remote = node->config ? node->config->kind == MU_NODE_REMOTE
+                                       : node->status->is_remote;
+        node->is_live = node->is_remote && node->status->remote_state != MU_REMOTE_STATE_UNSET;
+        sched->has_remote |= node->is_remote && !status->is_without_remote;
+        (void)mu_index_add(&sched->nodes_by_name, node->name, i);
         utilization_read_node(sched, node);
         if (node->status->resources_count > sched->near_count) {
             sched->near_count = node->status->resources_count;
@@ -315,6 +320,25 @@ utilization_read(struct mu_sched *sched, uint32_t config_index,
 }
 
 static void
+traits_read_connection(struct reader *reader, struct mu_traits *traits)
+{
+    const struct mu_config_resource *config =
+        &reader->sched->config->resources[reader->context.resource];
+    const char *interval = mu_params_lookup_param(&reader->context, "reconnect_interval");
+
+    if (!meta_read(reader, "requires")) {
+        traits->requires = MU_REQUIRES_QUORUM;
+    }
+    if (config->container != MU_CONFIG_NONE) {
+        return;
+    }
+    traits->allows_migrate = bool_read(reader, "allow-migrate", true);
+    if (interval && mu_text_parse_duration(interval, &traits->reconnect_ms) == 0) {
+        traits->failure_timeout_ms = traits->reconnect_ms;
+    }
+}
+
+static void
 traits_read(struct mu_sched *sched, uint32_t config_index)
 {
     const struct mu_config_resource *config =
@@ -333,6 +357,9 @@ traits_read(struct mu_sched *sched, uint32_t config_index)
     if (config->kind == MU_RESOURCE_GROUP) {
         traits->is_unchained = !bool_read(&reader, "ordered", true);
         traits->is_uncolocated = !bool_read(&reader, "collocated", true);
+    }
+    if (config->remote_node != MU_CONFIG_NONE) {
+        traits_read_connection(&reader, traits);
     }
     utilization_read(sched, config_index, &traits->utilization);
 }
@@ -370,6 +397,9 @@ resource_set_flags(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
     resource->is_fence_device = resource->agent_class == MU_AGENT_FENCE &&
                                 resource->kind == MU_RESOURCE_PRIMITIVE;
+    resource->is_connection = mu_config_is_connection(resource->provider, resource->type);
+    resource->remote_node = MU_STATE_NONE;
+    resource->guest_node = MU_STATE_NONE;
     resource->role = MU_ROLE_STOPPED;
     resource->next_role = MU_ROLE_UNKNOWN;
     resource->is_unassigned = true;
@@ -585,33 +615,45 @@ setup_warn_devices(struct mu_sched *sched)
     }
 }
 
-/* What is kept but not run yet is said, not passed over in silence. */
-static void
-unplanned_warn(struct mu_sched *sched)
+/* Tells whether nothing is planned for the top-level resource 'index'. */
+static bool
+is_left_alone(const struct mu_sched *sched, uint32_t index)
 {
-    unheeded_warn(sched);
-    setup_warn_devices(sched);
+    const struct mu_config *config = sched->config;
+    const struct mu_config_resource *top = &config->resources[index];
+
+    if (!top->is_only_kept) {
+        return false;
+    }
+    if (sched->status->is_without_remote || top->kind == MU_RESOURCE_BUNDLE) {
+        return true;
+    }
+    /* A connection that cannot have a node: the configuration warns of it. */
+    for (uint32_t i = index;
+         i < config->resources_count && mu_config_outermost(config, i) == index; i++) {
+        const struct mu_config_resource *part = &config->resources[i];
+
+        if (mu_config_is_connection(part->provider, part->type) &&
+            part->remote_node == MU_CONFIG_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What is kept but not run is said, not passed over in silence. */
+static void
+left_alone_warn(struct mu_sched *sched)
+{
     for (uint32_t i = 0; i < sched->config->resources_count; i++) {
         const struct mu_config_resource *one = &sched->config->resources[i];
 
         if (one->is_only_kept && one->parent == MU_CONFIG_NONE) {
-            mu_explain_warn(
-                sched,
-                mu_text_make(sched->arena,
-                             "%s \"%s\" is not started: %s are "
-                             "not supported",
-                             mu_names_resource_kind(one->kind), one->id,
-                             one->kind == MU_RESOURCE_BUNDLE ? "bundles"
-                                                             : "remote nodes"));
-        }
-    }
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (sched->nodes[i].is_remote) {
-            mu_explain_warn(
-                sched, mu_text_make(sched->arena,
-                                    "node \"%s\" runs no resources: remote "
-                                    "nodes are not supported",
-                                    sched->nodes[i].name));
+            mu_explain_warn(sched,
+                            mu_text_make(sched->arena,
+                                         "%s \"%s\" is not started: a cluster node runs a release "
+                                         "without remote nodes and bundles; upgrade every node",
+                                         mu_names_resource_kind(one->kind), one->id));
         }
     }
 }
@@ -670,11 +712,14 @@ mu_setup_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         traits_read(sched, i);
     }
-    unplanned_warn(sched);
+    unheeded_warn(sched);
+    setup_warn_devices(sched);
     sched->known_warnings_count = (uint32_t)sched->warnings.count;
+    if (sched->status->is_without_remote) {
+        left_alone_warn(sched);
+    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (config->resources[i].parent == MU_CONFIG_NONE &&
-            !config->resources[i].is_only_kept) {
+        if (config->resources[i].parent == MU_CONFIG_NONE && !is_left_alone(sched, i)) {
             *mu_vec_add(sched->arena, &sched->top) =
                 resource_make(sched, i, NULL, NULL);
         }
@@ -703,6 +748,9 @@ removed_traits_read(struct mu_sched *sched,
     traits_read_common(&reader, traits,
                        known->class_name &&
                            strcmp(known->class_name, "stonith") == 0);
+    if (mu_config_is_connection(known->provider, known->type) && !meta_read(&reader, "requires")) {
+        traits->requires = MU_REQUIRES_QUORUM;
+    }
     traits->is_unique = true;
     return traits;
 }

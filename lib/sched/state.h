@@ -147,6 +147,7 @@ enum mu_order_flag {
     MU_ORDER_IF_UNMIGRATABLE = 1 << 17, /* Not if 'first' migrates. */
     MU_ORDER_FIRST_ELSE_THEN = 1 << 18, /* 'then' is done if 'first' cannot. */
     MU_ORDER_SPARING = 1 << 19, /* So that a healthy service runs on. */
+    MU_ORDER_NEEDED = 1 << 20,  /* As ORDERED, also if 'first' is the stop of a migration. */
 };
 
 struct mu_sched_resource;
@@ -296,6 +297,7 @@ struct mu_traits {
     bool has_stickiness;
     int32_t migration_threshold;
     int64_t failure_timeout_ms;
+    int64_t reconnect_ms; /* Connections: reconnect_interval, or 0. */
     bool is_managed;
     bool is_in_maintenance;
     bool is_critical;
@@ -384,6 +386,17 @@ struct mu_sched_resource {
     bool is_half_moved; /* By a live migration: it does no work, and no start
                            must find it. */
 
+    bool is_connection; /* ocf:pacemaker:remote */
+    bool is_settled;    /* A connection that rather stays where it is. */
+    bool is_restored;   /* A connection that is started although it is not managed. */
+    bool must_restart;  /* A container: something in it has failed. */
+    uint32_t remote_node; /* Connections: the node that it leads to, or NONE. */
+    uint32_t fenced_on;   /* Top-level: the node being fenced, one more, if a part is there. */
+    uint32_t guest_node;  /* Containers: the node inside, or NONE. */
+    struct mu_sched_resource *container; /* Or null. */
+    const char *former_container;        /* Removed resources: what the history names. */
+    MU_VEC(struct mu_sched_resource *) launched; /* Those whose container it is. */
+
     int32_t *scores;    /* Per node; MU_SCORE_ABSENT: no candidate. */
     int32_t *role_scores; /* Clones whose roles are settled: per node, what
                              speaks for being promoted there. */
@@ -450,7 +463,15 @@ struct mu_sched_node {
     int64_t shutdown_ms; /* Since when; 0: not known. */
     bool is_unseen;
     bool is_held;   /* Nothing may be planned there; it is kept as it is. */
-    bool is_remote; /* Remote and guest nodes: kept, not run. */
+    bool is_remote; /* A remote, guest or bundle node. The next ones are for those: */
+    bool is_guest;    /* Its connection has a container. */
+    bool is_live;     /* The status has its 'remote_state'. */
+    bool is_judged;   /* See mu_remote_judge(). */
+    bool needs_reset; /* It is to be fenced, or its container to be stopped. */
+    bool was_online;  /* Before the connections were placed, as the next two. */
+    bool was_unclean;
+    bool was_shutting_down;
+    struct mu_sched_resource *connection; /* Or null. */
     bool is_expected_up;
     bool discovers; /* Probes are wanted. */
     bool is_unhealthy;
@@ -515,6 +536,7 @@ struct mu_sched {
     bool has_fence_device;
     bool has_unfencing;
     bool has_removed;
+    bool has_remote; /* There are remote nodes. */
     bool can_fence_at_all;
     bool is_maintenance;
     bool is_fencing_enabled;
@@ -527,6 +549,8 @@ struct mu_sched {
 
     struct mu_sched_node *nodes;
     uint32_t nodes_count;
+    struct mu_index nodes_by_name;
+    int32_t *remote_bans; /* With reasons only: -INFINITY for every remote node. */
     uint32_t words; /* 64-bit words of a bit set of nodes. */
     uint32_t coordinator;
 
@@ -595,12 +619,7 @@ mu_state_is_infinite(int32_t score)
 static inline uint32_t
 mu_state_find_node(const struct mu_sched *sched, const char *name)
 {
-    for (uint32_t i = 0; name && i < sched->nodes_count; i++) {
-        if (strcmp(sched->nodes[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return MU_STATE_NONE;
+    return mu_index_find(&sched->nodes_by_name, name);
 }
 
 /* What runs there is known to run. */
