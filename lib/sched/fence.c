@@ -10,6 +10,7 @@
 #include "sched/node_state.h"
 #include "sched/notify.h"
 #include "sched/order.h"
+#include "sched/remote.h"
 
 /* While everything is unmanaged nobody is shot. */
 static bool
