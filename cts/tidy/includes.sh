@@ -34,7 +34,7 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
     alert) known='base guard doc wire model replica alert' ;;
     node) known='base load guard doc wire model sched job remote replica node' ;;
     show) known='base load guard doc wire model sched explain whatif job replica alert node show' ;;
-    api) known='base load guard doc wire model job replica node show api' ;;
+    api) known='base load guard doc wire model job remote replica node show api' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks
