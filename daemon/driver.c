@@ -26,6 +26,7 @@
 #include "daemon/job/job_link.h"
 #include "daemon/job/job_lookup.h"
 #include "daemon/job/job_transfer.h"
+#include "daemon/link/transport.h"
 #include "daemon/load/sampler.h"
 #include "daemon/services/alerts.h"
 #include "daemon/services/balancer.h"
@@ -37,6 +38,7 @@
 #include "daemon/services/pcmk_files.h"
 #include "daemon/services/readings.h"
 #include "daemon/services/resilience.h"
+#include "daemon/services/startup.h"
 #include "daemon/services/watchdog.h"
 #include "daemon/store/event_log.h"
 #include "daemon/store/identity.h"
@@ -71,6 +73,8 @@ struct mu_driver {
     struct mu_ring_facts *ring_facts;
     struct mu_ipc *ipc;
     struct mu_api *api;
+    struct mu_asks *asks;
+    struct mu_transport *transport;
     struct mu_event_log *journal;
     struct mu_resilience *outlook;
     struct mu_balancer *balancer;
@@ -116,20 +120,6 @@ struct mu_driver {
 };
 
 /* ---- Beginning and end --------------------------------------------------- */
-
-static int
-folder_make(const char *path, mode_t mode, struct mu_errbuf *err)
-{
-    /* The umask is narrower than what the folder for clients needs. */
-    if (mkdir(path, mode) == 0 ? chmod(path, mode) < 0 : errno != EEXIST) {
-        int error = -errno;
-
-        mu_errbuf_set(err, "cannot create directory \"%s\": %s", path,
-                      strerror(-error));
-        return error;
-    }
-    return 0;
-}
 
 static const char *
 own_name(const struct mu_driver *driver)
@@ -294,7 +284,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_ring_send(driver->ring, &effect->send);
         break;
     case MU_EFFECT_EXEC:
-        mu_exec_start(driver->exec, &effect->exec);
+        mu_transport_start_exec(driver->transport, driver->exec, &effect->exec);
         break;
     case MU_EFFECT_KILL:
         mu_exec_kill(driver->exec, effect->kill_exec_id);
@@ -351,6 +341,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_LINK_SEND:
     case MU_EFFECT_LINK_CLOSE:
     case MU_EFFECT_LINK_ASK:
+        mu_transport_perform(driver->transport, effect);
         break;
     case MU_EFFECT_GUARD_ORDER:
         mu_guard_link_send(driver->guard, effect->guard_order);
@@ -433,11 +424,8 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
         .user = driver,
         .folder = settings->state_folder,
     };
-    int error = folder_make(settings->run_folder, 0755, err);
+    int error = mu_startup_make_directories(settings, err);
 
-    if (!error) {
-        error = folder_make(settings->state_folder, 0750, err);
-    }
     if (!error) {
         error = mu_store_open(&config, &driver->store, err);
         if (error == -EBUSY) {
@@ -448,13 +436,6 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
         error = mu_store_load(driver->store, &driver->content, err);
     }
     return error;
-}
-
-/* Empty settings mean the executor's own defaults. */
-static const char *
-or_null(const char *setting)
-{
-    return setting[0] == '\0' ? NULL : setting;
 }
 
 static void
@@ -477,40 +458,19 @@ on_resource_changed(void *user, const char *resource)
 static int
 open_exec(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    const struct mu_settings *settings = driver->config.settings;
     const struct mu_exec_config config = {
         .loop = driver->config.loop,
         .function = on_op_result,
         .changed = on_resource_changed,
         .user = driver,
-        .run_folder = settings->run_folder,
-        .host.ocf_root = or_null(settings->ocf_root),
-        .host.lsb_folder = or_null(settings->lsb_folder),
-        .host.fence_folder = or_null(settings->fence_folder),
-        .host.helpers_folder = or_null(settings->helpers_folder),
-        .host.is_debug = settings->log_level == MU_TRACE_DEBUG,
         .host.has_watchdog = driver->watchdog.timeout_ms > 0,
     };
-    int count;
-    int error = mu_exec_new(&config, &driver->exec, err);
+    int error = mu_startup_open_exec(driver->config.settings, &config, &driver->exec, err);
 
-    if (error) {
-        return error;
+    if (!error) {
+        driver->fence_checks = mu_fence_checks_new(driver->exec, node_reply_send, driver);
     }
-    driver->fence_checks =
-        mu_fence_checks_new(driver->exec, node_reply_send, driver);
-    count = mu_exec_recover(driver->exec);
-    if (count > 0) {
-        mu_log(
-            MU_TRACE_INFO,
-            "%d operations started by the previous musterd are still running",
-            count);
-    } else if (count < 0) {
-        mu_log(MU_TRACE_WARNING,
-               "cannot check for operations left by the previous musterd: %s",
-               strerror(-count));
-    }
-    return 0;
+    return error;
 }
 
 static void
@@ -564,7 +524,9 @@ api_respond(void *context, uint64_t client, const char *json, size_t size)
 {
     struct mu_driver *driver = context;
 
-    mu_ipc_send(driver->ipc, client, MU_FRAME_RESPONSE, json, size);
+    if (!mu_asks_send(driver->asks, client, MU_FRAME_RESPONSE, json, size)) {
+        mu_ipc_send(driver->ipc, client, MU_FRAME_RESPONSE, json, size);
+    }
 }
 
 static void
@@ -572,7 +534,9 @@ api_notify(void *context, uint64_t client, const char *json, size_t size)
 {
     struct mu_driver *driver = context;
 
-    mu_ipc_send(driver->ipc, client, MU_FRAME_EVENT, json, size);
+    if (!mu_asks_send(driver->asks, client, MU_FRAME_EVENT, json, size)) {
+        mu_ipc_send(driver->ipc, client, MU_FRAME_EVENT, json, size);
+    }
 }
 
 static uint64_t
@@ -834,6 +798,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->outlook = mu_resilience_new(&outlook);
     driver->balancer = mu_balancer_new(&(struct mu_balancer_config){
         driver->config.loop, driver->core, snapshot_take, api_submit, on_changed, driver});
+    driver->asks = mu_asks_new(driver->config.loop, &handler);
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
         mu_errbuf_set(err, "out of memory");
@@ -877,6 +842,14 @@ service_step(void *user, struct mu_event *event)
     } else if (event->type == MU_EVENT_JOB) {
         request_refuse(driver, event->job.client, event->job.request);
     }
+}
+
+static int
+open_transport(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    return mu_transport_new(&(struct mu_transport_config){driver->config.loop, &driver->identity,
+                                                          driver->asks, service_step, driver},
+                            &driver->transport, err);
 }
 
 static int
@@ -1005,40 +978,13 @@ map_digest(const struct mu_ring_map *map)
     return digest;
 }
 
-/* Returns what a daemon before this one had begun to move from here; from malloc(). */
-static const char **
-moved_list(const struct mu_driver *driver, uint32_t *ret_count)
-{
-    const char **moved;
-    uint32_t count = 0;
-
-    while (mu_exec_get_moved(driver->exec, count)) {
-        count++;
-    }
-    moved = calloc(count + 1, sizeof(*moved));
-    mu_assert(moved);
-    for (uint32_t i = 0; i < count; i++) {
-        moved[i] = mu_exec_get_moved(driver->exec, i);
-    }
-    *ret_count = count;
-    return moved;
-}
-
 /* ---- What adapters report ------------------------------------------------ */
-
-static uint32_t
-processors_count(void)
-{
-    long count = sysconf(_SC_NPROCESSORS_ONLN);
-
-    return count > 0 ? (uint32_t)count : 1;
-}
 
 static void
 driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     uint32_t moved_count;
-    const char **moved = moved_list(driver, &moved_count);
+    const char **moved = mu_startup_list_moved(driver->exec, &moved_count);
     struct mu_event event = {
         .type = MU_EVENT_BOOT,
         .boot =
@@ -1056,7 +1002,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .steps = driver->content.steps,
                 .steps_count = driver->content.steps_count,
                 .is_damaged = driver->content.is_damaged,
-                .processors = processors_count(),
+                .processors = mu_startup_count_processors(),
                 .watchdog_ms = driver->watchdog.timeout_ms,
                 .moved = moved,
                 .moved_count = moved_count,
@@ -1365,8 +1311,11 @@ int
 mu_driver_new(const struct mu_driver_config *config,
               struct mu_driver **ret_driver, struct mu_errbuf *err)
 {
+    static int (*const openers[])(struct mu_driver *driver, struct mu_errbuf *err) = {
+        open_store, open_guard,     open_exec,    open_alerts,  open_clients,   open_readings,
+        open_jobs,  open_transfers, open_sampler, open_archive, open_transport, open_ring};
     struct mu_driver *driver = calloc(1, sizeof(*driver));
-    int error;
+    int error = 0;
 
     if (!driver) {
         mu_errbuf_set(err, "out of memory");
@@ -1385,36 +1334,8 @@ mu_driver_new(const struct mu_driver_config *config,
     mu_loop_timer_init(&driver->again, config->loop, on_again, driver);
     mu_notify_init(&driver->notify, config->loop);
     mu_watchdog_init(&driver->watchdog, config->loop, config->settings->watchdog);
-    error = open_store(driver, err);
-    if (!error) {
-        error = open_guard(driver, err);
-    }
-    if (!error) {
-        error = open_exec(driver, err);
-    }
-    if (!error) {
-        error = open_alerts(driver, err);
-    }
-    if (!error) {
-        error = open_clients(driver, err);
-    }
-    if (!error) {
-        error = open_readings(driver, err);
-    }
-    if (!error) {
-        error = open_jobs(driver, err);
-    }
-    if (!error) {
-        error = open_transfers(driver, err);
-    }
-    if (!error) {
-        error = open_sampler(driver, err);
-    }
-    if (!error) {
-        error = open_archive(driver, err);
-    }
-    if (!error) {
-        error = open_ring(driver, err);
+    for (size_t i = 0; !error && i < sizeof(openers) / sizeof(openers[0]); i++) {
+        error = openers[i](driver, err);
     }
     if (error) {
         mu_driver_free(driver);
@@ -1469,6 +1390,8 @@ mu_driver_free(struct mu_driver *driver)
     mu_ring_free(driver->ring);
     mu_load_sampler_free(driver->sampler);
     mu_guard_link_free(driver->guard);
+    mu_transport_free(driver->transport);
+    mu_asks_free(driver->asks);
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);

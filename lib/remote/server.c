@@ -139,6 +139,10 @@ caller_add(struct mu_remote *remote, const struct mu_remote_link *link)
 {
     struct mu_remote_caller *caller = caller_find(remote, 0);
 
+    if (link->is_unbound && remote->holder.id == 0) {
+        remote->cluster = NULL;
+        remote->holder.node[0] = '\0';
+    }
     if (!caller) {
         caller = &remote->callers[0];
         for (size_t i = 1; i < MU_REMOTE_CALLERS_MAX; i++) {
@@ -187,8 +191,7 @@ take_validate(struct mu_remote *remote, const struct mu_link_take *take)
     if (remote->cluster && strcmp(remote->cluster, take->cluster) != 0) {
         return mu_text_make(arena,
                             "the machine belongs to the cluster \"%s\", not to \"%s\"; to move "
-                            "it, remove it from that cluster, then delete %s on it and restart "
-                            "muster-remoted",
+                            "it, remove it from that cluster, then delete %s on it",
                             remote->cluster, take->cluster,
                             remote->binding_path ? remote->binding_path : "its cluster binding");
     }

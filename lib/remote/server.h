@@ -58,6 +58,7 @@ struct mu_remote_link {
     uint64_t id;          /* Chosen by the transport; not 0, and never used again. */
     struct mu_span bytes; /* FRAME and SEND: one frame. */
     const char *text;     /* OPENED: the peer's address. CLOSED: the cause. */
+    bool is_unbound;      /* OPENED: a user has deleted what BIND has stored. */
 };
 
 /* The content of a frame that the server only passes on. */
