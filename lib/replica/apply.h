@@ -198,6 +198,9 @@ void mu_apply_moves_end(struct mu_apply *apply,
                         const struct mu_state_node *node,
                         const char *resource);
 
+/* Forgets what will be probed anew on a node whose daemon has restarted. */
+void mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node);
+
 /* Forgets all that is known to have happened on a node. */
 void mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node);
 

@@ -103,7 +103,7 @@ way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
 static bool
 cannot_probe(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return mu_state_is_left_alone(node) ||
+    return mu_state_is_left_alone(node) || (node->is_remote && node->executor_id == 0) ||
            (node->state == MU_NODE_STATE_UNCLEAN &&
             mu_state_level(state) >= MU_FEATURE_UNCLEAN_HISTORY);
 }
@@ -127,6 +127,10 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         mu_safety_hold(state, node, resource) != MU_HOLD_NO) {
         return false;
     }
+    /* The state knows where a connection stands, and no probe would tell more. */
+    if (mu_remotes_find_by_connection(state, resource) && !has_failed(state, node, resource)) {
+        return false;
+    }
     if (!way_clear(apply, &filter)) {
         filter.failures_only = true;
         return mu_state_forget(state, &filter) > 0;
@@ -136,6 +140,8 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         return has_failed(state, node, resource) &&
                mu_removed_retry(state, node->id, filter.resource);
     }
+    node->remote.is_unprobed |=
+        node->is_remote && mu_safety_hold(state, node, resource) == MU_HOLD_YES;
     (void)mu_apply_moves_doubt(state, node, filter.resource);
     return mu_state_forget(state, &filter) > 0;
 }
@@ -316,6 +322,10 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
+        if (node->remote.retry_ms != 0 && is_covered(state->config, node->name, resource)) {
+            node->remote.retry_ms = 0;
+            is_changed = true;
+        }
         if (*body->node && strcmp(body->node, node->name) != 0) {
             continue;
         }
@@ -451,6 +461,13 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
                       "cannot confirm that node \"%s\" is down: it is a "
                       "cluster member; to fence it, run \"muster node "
                       "fence %s\"",
+                      node->name, node->name);
+        return -EPROTO;
+    }
+    if (node->executor_id != 0) {
+        mu_errbuf_set(err,
+                      "cannot confirm that node \"%s\" is down: it is connected; to fence it, "
+                      "run \"muster node fence %s\"",
                       node->name, node->name);
         return -EPROTO;
     }

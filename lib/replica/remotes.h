@@ -26,6 +26,11 @@ struct mu_remotes_census {
     bool is_paused;       /* No new fencing of a remote node starts by itself. */
 };
 
+/* Returns the voter that follows 'previous' (null: the first), or null. Remote nodes have high
+ * ids, so this usually visits none of them. */
+const struct mu_state_node *mu_remotes_next_voter(const struct mu_state *state,
+                                                  const struct mu_state_node *previous);
+
 /* Visits every node. */
 struct mu_remotes_census mu_remotes_count_unreachable(const struct mu_state *state);
 
@@ -42,5 +47,24 @@ const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state 
 
 /* Tells whether 'node' is connected by 'link'. */
 bool mu_remotes_has_link(const struct mu_state_node *node, struct mu_state_link link);
+
+/* Tells whether 'agent' is that of connections, which the members run without an agent. */
+bool mu_remotes_is_connection(const struct mu_state *state, const struct mu_agent_spec *agent);
+
+/* Tells whether the remote 'node' is known to run no resource and no job. */
+bool mu_remotes_is_empty(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Tells whether this partition has quorum, and no other one can have it. */
+bool mu_remotes_is_decisive(const struct mu_state *state);
+
+/* Tells whether 'node' was armed, has no link, and the end of its lease is not known yet. */
+bool mu_remotes_is_lease_open(const struct mu_state_node *node);
+
+/* Returns the reconnect_interval of the connection of 'node', or 0. */
+int64_t mu_remotes_reconnect_ms(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Tells whether the remote nodes of 'config' can get rows; if not, 'err' says why. */
+bool mu_remotes_check_config(const struct mu_state *state, const struct mu_config *config,
+                             struct mu_arena *scratch, struct mu_errbuf *err);
 
 #endif /* MU_REPLICA_REMOTES_H */

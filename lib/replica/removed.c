@@ -151,6 +151,7 @@ origin_plan(struct origin *origin, const struct mu_state *state)
         .nodes = mu_arena_copy(&origin->arena, state->nodes,
                                state->nodes_count * sizeof(*state->nodes)),
         .nodes_count = state->nodes_count,
+        .remotes_count = state->remotes_count,
         .is_quorate = true};
     const struct mu_snapshot *snapshot;
 
@@ -170,6 +171,10 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
 {
     uint32_t primitive = origin_find(origin, state, resource);
 
+    if (primitive != MU_CONFIG_NONE &&
+        !mu_safety_may_probe(state, origin->config, primitive, node)) {
+        return true;
+    }
     if (primitive == MU_CONFIG_NONE ||
         mu_safety_is_probed_everywhere(origin->config, primitive)) {
         return false;
