@@ -481,6 +481,23 @@ mu_edit_node_delete(struct mu_doc *cib, const char *uname,
     return mu_edit_end(&edit, r);
 }
 
+/* Tells whether 'object' is a bundle with a positive promoted-max. */
+static bool
+has_promoted_replicas(const struct mu_doc_element *object)
+{
+    for (const struct mu_doc_element *child = mu_doc_first(object);
+         child && mu_doc_is(object, "bundle"); child = mu_doc_next(child)) {
+        const char *most = mu_doc_get(child, "promoted-max");
+        int64_t count;
+
+        most = most ? most : mu_doc_get(child, "masters");
+        if (most && mu_text_parse_int64(most, &count) == 0 && count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *
 mu_edit_promotable(const struct mu_doc *cib, const char *resource)
 {
@@ -490,15 +507,17 @@ mu_edit_promotable(const struct mu_doc *cib, const char *resource)
     for (; object; object = mu_doc_parent(object)) {
         const char *id = mu_doc_get(object, "id");
         const char *text =
-            id && mu_doc_is(object, "clone")
+            id && (mu_doc_is(object, "clone") || mu_doc_is(object, "bundle"))
                 ? mu_edit_get(cib, id, MU_EDIT_META, "promotable")
                 : NULL;
-        bool is_promotable = mu_doc_is(object, "master");
+        bool is_promotable = mu_doc_is(object, "master") || has_promoted_replicas(object);
+        const struct mu_doc_element *inside = mu_doc_first_named(object, "primitive");
 
         if (is_promotable ||
             (text && mu_text_parse_bool(text, &is_promotable) == 0 &&
              is_promotable)) {
-            return id;
+            /* Only a constraint on its primitive decides where a bundle is promoted. */
+            return !mu_doc_is(object, "bundle") ? id : inside ? mu_doc_get(inside, "id") : NULL;
         }
     }
     return NULL;

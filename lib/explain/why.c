@@ -7,6 +7,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "explain/why_bundle.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "sched/score.h"
@@ -396,6 +397,7 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     const char *node =
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
+    const char *bundle = mu_why_bundle_of(why, instance);
 
     if (why->plan->lacks_fence_device) {
         return "configure a fence device (\"muster ra list stonith\" lists the agents); or: muster "
@@ -412,13 +414,13 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
         return why->snapshot->config->options.maintenance_mode
                    ? "muster maintenance off"
                    : mu_text_make(why->arena, "muster maintenance off %s",
-                                  about->id);
+                                  bundle ? bundle : about->id);
     }
     if (about->is_removed ||
         (node && why->snapshot->status->nodes[about->current].is_held)) {
         return NULL;
     }
-    return mu_text_make(why->arena, "muster resource manage %s", about->id);
+    return mu_text_make(why->arena, "muster resource manage %s", bundle ? bundle : about->id);
 }
 
 /* Returns a score as people write it. */
@@ -460,6 +462,7 @@ mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
     const char *between = "";
     bool has_failure = false;
 
+    state = state ? state : mu_why_bundle_obstacle(why, instance, node);
     if (state) {
         return state;
     }
@@ -677,8 +680,9 @@ obstacles_list(const struct mu_why *why, uint32_t instance, uint32_t node,
         mu_arena_new(why->arena, const char *, why->plan->nodes_count + 1);
 
     for (uint32_t i = 0; i < why->plan->nodes_count; i++) {
-        texts[i] =
-            i == node || i == other ? NULL : mu_why_not(why, instance, i);
+        texts[i] = i == node || i == other || mu_why_bundle_obstacle(why, instance, i)
+                       ? NULL
+                       : mu_why_not(why, instance, i);
     }
     return texts;
 }
@@ -785,7 +789,8 @@ company_text(const struct mu_why *why, uint32_t instance)
         const char *obstacle = mu_why_not(why, instance, node);
         bool is_company = false;
 
-        if (node == about->node || mu_why_node(why, node)) {
+        if (node == about->node || mu_why_node(why, node) ||
+            mu_why_bundle_obstacle(why, instance, node)) {
             continue;
         }
         mu_why_list(why, instance, node, &reasons);
@@ -1341,7 +1346,7 @@ nodes_obstacle(const struct mu_why *why, uint32_t instance)
     for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
         const char *text;
 
-        if (mu_why_node(why, node)) {
+        if (mu_why_node(why, node) || mu_why_bundle_obstacle(why, instance, node)) {
             continue;
         }
         text = own_obstacle(why, instance, node, false);

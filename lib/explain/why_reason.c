@@ -8,6 +8,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "explain/why.h"
+#include "explain/why_bundle.h"
 #include "model/names.h"
 #include "model/rule_date.h"
 #include "sched/location.h"
@@ -26,7 +27,7 @@ struct about {
 const char *
 mu_why_kind(enum mu_reason_kind kind)
 {
-    static const char *const words[MU_REASON_PROMOTION + 1] = {
+    static const char *const words[] = {
         [MU_REASON_NONE] = "none",
         [MU_REASON_LOCATION] = "location",
         [MU_REASON_RULE] = "rule",
@@ -58,6 +59,7 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_RECONNECT] = "reconnect",
         [MU_REASON_AVOIDED] = "avoided",
         [MU_REASON_PROMOTION] = "promotion",
+        [MU_REASON_REPLICA] = "replica",
     };
 
     return words[kind];
@@ -141,7 +143,7 @@ rule_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                         text.data ? text.data : "");
 }
 
-/* An instance of a clone: its parent is one. */
+/* An instance of a clone, or a container of a bundle. */
 static bool
 is_numbered(const struct mu_why *why, uint32_t instance)
 {
@@ -150,7 +152,7 @@ is_numbered(const struct mu_why *why, uint32_t instance)
     return parent != MU_PLAN_NONE &&
            why->plan->instances[parent].config != MU_PLAN_NONE &&
            why->snapshot->config->resources[why->plan->instances[parent].config]
-                   .kind == MU_RESOURCE_CLONE;
+                   .kind != MU_RESOURCE_GROUP;
 }
 
 static const char *
@@ -290,6 +292,16 @@ is_group_of(const struct mu_why *why, const struct mu_plan_reason *reason)
            strcmp(plan->instances[parent].id, reason->source) == 0;
 }
 
+/* Returns what the source of a colocation is. */
+static const char *
+source_kind(const struct mu_why *why, const struct mu_plan_reason *reason)
+{
+    if (mu_text_equal_or_null(mu_why_bundle_of(why, reason->instance), reason->source)) {
+        return "bundle";
+    }
+    return is_group_of(why, reason) ? "group" : "colocation";
+}
+
 /* It is 'whole', or what stands for an instance or group of it. */
 static bool
 is_first_part(const struct mu_why *why, uint32_t instance, uint32_t whole)
@@ -318,6 +330,25 @@ root_text(const struct mu_why *why, uint32_t instance, bool is_promotion)
     return text ? mu_text_make(why->arena, "%s; ", text) : "";
 }
 
+/* Tells whether 'instance' will be promoted; for a container, whether what is inside will be. */
+static bool
+will_be_promoted(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    const struct mu_config *config = why->snapshot->config;
+    uint32_t inside = all[instance].config == MU_PLAN_NONE
+                          ? MU_CONFIG_NONE
+                          : config->resources[all[instance].config].guest_node;
+
+    for (uint32_t i = 0; inside != MU_CONFIG_NONE && i < why->plan->instances_count; i++) {
+        if (all[i].role_after == MU_ROLE_PROMOTED && all[i].node != MU_PLAN_NONE &&
+            strcmp(node_name(why, all[i].node), config->nodes[inside].name) == 0) {
+            return mu_why_bundle_of(why, i) != NULL;
+        }
+    }
+    return all[instance].role_after == MU_ROLE_PROMOTED;
+}
+
 /* Where the other end of a colocation is to be. If nowhere, '*ret_root' is its
  * root_text(). */
 static const char *
@@ -343,7 +374,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
 
         if (one->node == MU_PLAN_NONE ||
             !is_first_part(why, i, reason->other) ||
-            (is_promoted && one->role_after != MU_ROLE_PROMOTED)) {
+            (is_promoted && !will_be_promoted(why, i))) {
             continue;
         }
         is_kept = !one->is_managed && one->current == MU_PLAN_NONE;
@@ -401,7 +432,7 @@ colocation_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                 uint32_t node)
 {
     int32_t score = mu_why_score(reason, node);
-    const char *of = is_group_of(why, reason) ? "group" : "colocation";
+    const char *of = source_kind(why, reason);
     const char *other = instance_name(why, reason->other);
     const char *root = "";
     const char *where = mu_text_make(why->arena, "%s%s", where_text(why, reason, &root),
@@ -443,7 +474,7 @@ static const char *
 dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                int32_t score)
 {
-    const char *of = is_group_of(why, reason) ? "group" : "colocation";
+    const char *of = source_kind(why, reason);
     const char *wish = "avoids this node";
 
     if (reason->is_apart) {
@@ -470,6 +501,11 @@ enough_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
     const char *plural = reason->numbers[0] == 1 ? "" : "s";
 
+    if (reason->kind == MU_REASON_CLONE_NODE_MAX && mu_why_bundle_of(why, reason->instance)) {
+        return mu_text_make(why->arena,
+                            "the node is at the limit of %d replica%s (replicas-per-host)",
+                            (int)reason->numbers[0], plural);
+    }
     return reason->kind == MU_REASON_CLONE_MAX
                ? mu_text_make(why->arena,
                               "the clone is at its limit of %d instance%s (clone-max)",
@@ -505,7 +541,8 @@ clone_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                             instance_name(why, reason->other),
                             (int)mu_why_score(reason, node));
     }
-    return mu_text_make(why->arena, "clone %s avoids this node%s%s",
+    return mu_text_make(why->arena, "%s %s avoids this node%s%s",
+                        mu_why_bundle_of(why, reason->other) ? "bundle" : "clone",
                         instance_name(why, reason->other), worst ? ": " : "",
                         worst ? mu_why_reason(why, worst, node) : "");
 }
@@ -720,6 +757,10 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return clone_text(why, reason, node);
     case MU_REASON_PROMOTION:
         return promotion_text(why, reason, score);
+    case MU_REASON_REPLICA:
+        return score > 0 ? mu_text_make(arena, "this node is its replica of bundle %s",
+                                        instance_name(why, reason->other))
+                         : mu_why_bundle_obstacle(why, reason->instance, node);
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_SHUTDOWN_LOCK:
     case MU_REASON_STOPPED:
@@ -742,11 +783,12 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
 {
     const char *id = why->plan->instances[instance].id;
     const char *where = node == MU_PLAN_NONE ? "" : node_name(why, node);
+    const char *bundle = mu_why_bundle_of(why, instance);
 
     switch (reason->kind) {
     case MU_REASON_LOCATION:
         return strncmp(reason->source, "cli-", 4) == 0
-                   ? mu_text_make(why->arena, "muster resource clear %s", id)
+                   ? mu_text_make(why->arena, "muster resource clear %s", bundle ? bundle : id)
                    : mu_text_make(why->arena, "muster configure delete %s",
                                   reason->source);
     case MU_REASON_THRESHOLD:
@@ -792,6 +834,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_CLONE_MAX:
     case MU_REASON_CLONE_NODE_MAX:
     case MU_REASON_CLONE:
+    case MU_REASON_REPLICA:
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_MULTIPLE_ACTIVE:
     case MU_REASON_MEMBERS_ONLY:

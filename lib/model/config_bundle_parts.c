@@ -298,7 +298,7 @@ clone_add(struct maker *maker)
     part_add(maker, MU_RESOURCE_CLONE, id)->meta = BLOCKS(
         arena, {"ordered", "true"}, {"clone-max", replicas}, {"clone-node-max", per_host},
         {"globally-unique", bundle->replicas_per_host > 1 ? "true" : "false"},
-        {"promotable", is_promotable ? "true" : "false"},
+        {"promotable", is_promotable ? "true" : NULL},
         {"promoted-max", is_promotable ? promoted : NULL});
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "sched/bundle.h"
 #include "sched/node_state.h"
 
 static bool
@@ -440,6 +441,7 @@ timing_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     }
     params = mu_action_params(sched, action->resource, action->node,
                               out->op.name, out->op.interval_ms);
+    params = mu_bundle_params(sched, action->resource, params);
     out->timeout_ms = params->timeout_ms;
     out->start_delay_ms = params->has_origin ? 0 : params->start_delay_ms;
     out->params = params->params;
@@ -510,6 +512,9 @@ meta_fill(struct mu_sched *sched, const struct mu_sched_action *action,
                 (struct mu_pair){"master_node_max",
                                  number_text(sched, traits->promoted_node_max)};
         }
+    }
+    if (mu_bundle_host_name(sched, resource)) {
+        meta[count++] = (struct mu_pair){"container_host", mu_bundle_host_name(sched, resource)};
     }
     if (action->migrate_source != MU_STATE_NONE) {
         meta[count++] = (struct mu_pair){

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/bare.h"
 
+#include "sched/bundle.h"
 #include "sched/change.h"
 #include "sched/clone.h"
 #include "sched/colocate.h"
@@ -93,6 +94,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     mu_setup_run(sched);
     mu_remote_link(sched);
+    mu_bundle_link(sched);
     mu_node_state_run(sched);
     mu_failure_read(sched);
     mu_history_run(sched);
@@ -109,6 +111,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_order_make(sched);
     mu_location_apply_tickets(sched);
     mu_location_apply(sched);
+    mu_bundle_reserve_nodes(sched);
     mu_spare_note(sched);
     groups_colocate(sched);
     mu_implied_run(sched);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/failure.h"
 #include "sched/fence.h"
@@ -86,6 +87,14 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
                                             sched->nodes[node].status, name,
                                             op->key.interval_ms);
         }
+    }
+    if (mu_bundle_needs_host(resource) && mu_params_compare(params, digest, op) != MU_PARAMS_SAME) {
+        /* Pacemaker records the digest with the name of the host. */
+        if (resource->replica->container->is_unassigned) {
+            return MU_CHANGE_NONE; /* See mu_change_check_placed(). */
+        }
+        params = mu_bundle_params(sched, resource, params);
+        digest = NULL;
     }
     switch (mu_params_compare(params, digest, op)) {
     case MU_PARAMS_SAME:
@@ -353,6 +362,30 @@ mu_change_run(struct mu_sched *sched)
     for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
         if (sched->resources.items[i]->config == MU_STATE_NONE) {
             removed_check(sched, sched->resources.items[i]);
+        }
+    }
+}
+
+void
+mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connection)
+{
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_status_resource *known;
+
+        if (!mu_state_has_node(connection->known, i) || !is_looked_at(&sched->nodes[i])) {
+            continue;
+        }
+        if (mu_state_runs_on(connection, i)) {
+            resource_check(sched, connection, i);
+        }
+        known = mu_history_find(sched->nodes[i].status, connection->name);
+        for (uint32_t k = 0; known && k < known->ops_count; k++) {
+            const struct mu_status_op *op = &known->ops[k];
+
+            if (op->is_failure && (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_MONITOR) &&
+                mu_change_of(sched, connection, i, op) > MU_CHANGE_UNKNOWN) {
+                mu_explain_changed(sched, mu_change_clear_failcount(sched, connection, i), i, op);
+            }
         }
     }
 }

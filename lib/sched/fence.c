@@ -145,7 +145,10 @@ stops_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
         mu_explain_follow(sched, action, fence, NULL, false);
         mu_notify_after_fencing(sched, action, fence);
         if (requires_fencing(resource, &sched->nodes[fence->node])) {
-            (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+            /* In a bundle that could close a loop; the stop of its clone comes before anyway. */
+            if (!mu_state_is_contents(resource)) {
+                (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+            }
             if (parent_stop && parent_stop != action) {
                 (void)mu_order_edge(sched, fence, parent_stop,
                                     MU_ORDER_ORDERED);
@@ -168,7 +171,7 @@ demotes_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
         node = &sched->nodes[action->node];
         if (!node->is_online || node->is_unclean || resource->is_failed) {
             action->flags |= MU_FLAG_PSEUDO | MU_FLAG_RUNNABLE;
-            if (requires_fencing(resource, &sched->nodes[fence->node])) {
+            if (requires_fencing(resource, &sched->nodes[fence->node]) && !resource->bundle) {
                 (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
             }
         }

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/failure.h"
 #include "sched/node_state.h"
@@ -175,7 +176,7 @@ health_apply(struct mu_sched *sched)
         for (size_t j = 0; j < sched->top.count; j++) {
             struct mu_sched_resource *resource = sched->top.items[j];
 
-            if (!is_exempt[j]) {
+            if (!is_exempt[j] && !resource->bundle) {
                 struct mu_location *location =
                     location_new(sched, resource, "node-health-strategy");
 
@@ -243,7 +244,7 @@ mu_location_expand(struct mu_arena *arena, const char *name,
 }
 
 static int32_t
-rule_score(const struct origin *origin, uint32_t node,
+rule_score(const struct origin *origin, uint32_t node, /* Or NONE. */
            const struct mu_config_location_rule *rule)
 {
     const char *text;
@@ -251,6 +252,9 @@ rule_score(const struct origin *origin, uint32_t node,
 
     if (!rule->score_attribute) {
         return rule->score;
+    }
+    if (node == MU_STATE_NONE) {
+        return -MU_SCORE_INFINITY;
     }
     text = mu_node_state_attribute(origin->sched, node,
                                    mu_location_expand(origin->sched->arena,
@@ -291,7 +295,8 @@ rule_read(const struct origin *origin, struct mu_sched_resource *resource,
         };
 
         if (mu_rule_is_true(rule->rule, &input, &sched->next_change)) {
-            location->scores[i] = rule_score(origin, i, rule);
+            location->scores[i] =
+                rule_score(origin, mu_bundle_attribute_node(sched, resource, i, true), rule);
             if (mu_rule_is_or(rule->rule)) {
                 location->scores[i] = mu_score_add(
                     mu_node_state_score(&sched->nodes[i]), location->scores[i]);
@@ -389,7 +394,7 @@ may_wait(struct mu_sched_resource *resource)
 {
     return resource->kind == MU_RESOURCE_PRIMITIVE &&
            !resource->is_fence_device && !resource->is_connection &&
-           !mu_state_clone_of(resource);
+           !mu_state_clone_of(resource) && !resource->bundle;
 }
 
 /* It is the cluster's record that is cleared: the node need not be there. */
@@ -507,12 +512,26 @@ one_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+static void
+location_note(struct mu_sched *sched, struct mu_sched_resource *resource,
+              const struct mu_location *location)
+{
+    mu_explain_note(sched, resource,
+                    &(struct mu_plan_reason){.kind = location->kind,
+                                             .is_promotion = location->role == MU_ROLE_PROMOTED,
+                                             .scores = location->scores,
+                                             .source = location->id,
+                                             .detail = location->detail,
+                                             .rule = location->rule,
+                                             .matches = location->matches});
+}
+
 /* In a group only the first member gets the score: the others follow it. In a
  * clone every instance gets it. Clones hold groups, groups primitives: the
  * recursion is three deep. */
 static void
 constraint_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
-                 const struct mu_location *location, bool is_score_hidden)
+                 struct mu_location *location, bool is_score_hidden)
 {
     one_apply(sched, resource, location, is_score_hidden);
     for (uint32_t i = 0; i < resource->children_count; i++) {
@@ -520,6 +539,13 @@ constraint_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
                          is_score_hidden ||
                              (resource->kind == MU_RESOURCE_GROUP && i > 0 &&
                               !resource->traits->is_uncolocated));
+        if (resource->replicas && resource->replicas[i].address) {
+            one_apply(sched, resource->replicas[i].address, location, false);
+            location_note(sched, resource->replicas[i].address, location);
+        }
+    }
+    if (resource->contents && location->role == MU_ROLE_PROMOTED) {
+        *mu_vec_add(sched->arena, &resource->contents->locations) = location;
     }
 }
 
@@ -603,15 +629,7 @@ mu_location_apply(struct mu_sched *sched)
             continue; /* What is stopped has no place. */
         }
         constraint_apply(sched, location->resource, location, false);
-        mu_explain_note(sched, location->resource,
-                        &(struct mu_plan_reason){
-                            .kind = location->kind,
-                            .is_promotion = location->role == MU_ROLE_PROMOTED,
-                            .scores = location->scores,
-                            .source = location->id,
-                            .detail = location->detail,
-                            .rule = location->rule,
-                            .matches = location->matches});
+        location_note(sched, location->resource, location);
     }
     for (size_t i = 0; i < sched->top.count; i++) {
         stickiness_apply(sched, sched->top.items[i]);
@@ -748,6 +766,9 @@ demand_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     for (uint32_t i = 0; i < resource->children_count; i++) {
         demand_apply(sched, resource->children[i], demand);
     }
+    for (size_t i = 0; i < resource->parts.count; i++) {
+        demand_apply(sched, resource->parts.items[i], demand);
+    }
     if (resource->children_count > 0) {
         return;
     }
@@ -771,7 +792,8 @@ demand_add(struct mu_sched *sched, uint32_t index, uint32_t resource,
     }
     demand_make(sched, index, role, &demand);
     if (demand.role == MU_ROLE_PROMOTED) {
-        *mu_vec_add(sched->arena, &found->tickets) = index;
+        *mu_vec_add(sched->arena, found->contents ? &found->contents->tickets : &found->tickets) =
+            index;
     }
     if (!demand.is_granted || demand.is_standby) {
         demand_apply(sched, found, &demand);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/assign.h"
+#include "sched/bundle_plan.h"
 #include "sched/clone.h"
 #include "sched/colocate.h"
 #include "sched/explain.h"
@@ -300,6 +301,9 @@ needs_add(struct mu_sched *sched, struct mu_amounts *sum,
         }
         break;
     case MU_RESOURCE_BUNDLE:
+        if (resource->children_count > 0) {
+            needs_add(sched, sum, resource->children[0], company);
+        }
         break;
     }
 }
@@ -594,6 +598,9 @@ uint32_t
 mu_place_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
                 uint32_t preferred, bool stops_if_nowhere)
 {
+    if (resource->bundle) {
+        mu_bundle_plan_assign(sched, resource->bundle);
+    }
     switch (resource->kind) {
     case MU_RESOURCE_PRIMITIVE:
         return primitive_assign(sched, resource, preferred, stops_if_nowhere);
@@ -602,6 +609,7 @@ mu_place_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     case MU_RESOURCE_CLONE:
         return mu_clone_assign(sched, resource, stops_if_nowhere);
     case MU_RESOURCE_BUNDLE:
+        mu_bundle_plan_assign(sched, resource);
         break;
     }
     return MU_STATE_NONE;
@@ -622,7 +630,9 @@ mu_place_run(struct mu_sched *sched)
         }
     }
     for (size_t i = 0; i < sched->top.count; i++) {
-        (void)mu_place_assign(sched, sched->top.items[i], MU_STATE_NONE, true);
+        if (!sched->top.items[i]->bundle) {
+            (void)mu_place_assign(sched, sched->top.items[i], MU_STATE_NONE, true);
+        }
     }
 }
 

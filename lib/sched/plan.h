@@ -199,6 +199,7 @@ enum mu_reason_kind {
     MU_REASON_RECONNECT,       /* A connection waits for its next attempt. */
     MU_REASON_AVOIDED,         /* The member has just failed to reach the remote node. */
     MU_REASON_PROMOTION,       /* Node attribute 'detail'. */
+    MU_REASON_REPLICA,         /* A replica of bundle 'other' runs its own instance only. */
 };
 
 /* One contribution to the placement of an instance, and of all inside it, or

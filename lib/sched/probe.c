@@ -120,6 +120,9 @@ clone_probe(struct mu_sched *sched, struct mu_sched_resource *clone,
     bool is_made = false;
     struct mu_sched_resource *chosen = NULL;
 
+    if (clone->bundle) {
+        return false; /* Each instance is probed in its replica only. */
+    }
     mu_instance_sort_by_number(clone);
     if (clone->has_exclusive_discovery &&
         (clone->scores[node] == MU_SCORE_ABSENT || !clone->discovery ||
@@ -159,6 +162,7 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
     case MU_RESOURCE_PRIMITIVE:
         return primitive_probe(sched, resource, node);
     case MU_RESOURCE_GROUP:
+    case MU_RESOURCE_BUNDLE:
         for (uint32_t i = 0; i < resource->children_count; i++) {
             is_made =
                 resource_probe(sched, resource->children[i], node) || is_made;
@@ -166,8 +170,6 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
         return is_made;
     case MU_RESOURCE_CLONE:
         return clone_probe(sched, resource, node);
-    case MU_RESOURCE_BUNDLE:
-        break;
     }
     return false;
 }
@@ -186,7 +188,10 @@ mu_probe_run(struct mu_sched *sched)
             !sched->options->enable_startup_probes) {
             continue;
         }
-        for (size_t j = 0; j < sched->top.count; j++) {
+        if (node->replica && node->replica->instance) {
+            (void)primitive_probe(sched, node->replica->instance, i);
+        }
+        for (size_t j = 0; !node->replica && j < sched->top.count; j++) {
             (void)resource_probe(sched, sched->top.items[j], i);
         }
     }
@@ -309,7 +314,7 @@ restart_follow(struct restarts *restarts, struct mu_sched_action *after)
             }
         }
     }
-    is_interleaved = resource && mu_state_is_clone(resource) &&
+    is_interleaved = resource && mu_state_has_instances(resource) &&
                      resource->traits->is_interleave;
     if (is_interleaved) {
         partner = mu_instance_find_partner(sched, restarts->resource, resource,

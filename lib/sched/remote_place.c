@@ -62,7 +62,7 @@ container_follow(struct mu_sched *sched, struct mu_sched_resource *resource)
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_STOP),
                   mu_order_end(container, MU_VERB_STOP), MU_ORDER_THEN_IMPLIES_FIRST);
     mu_colocate_add(sched, &(struct mu_colocation){
-                               .id = container->id,
+                               .id = resource->bundle ? resource->bundle->id : container->id,
                                .dependent = resource,
                                .primary = container,
                                .score = is_of_replica ? REPLICA_CONNECTION_SCORE
@@ -147,7 +147,8 @@ mu_remote_place_list(struct mu_sched *sched, struct mu_sched_resource ***ret_con
         }
     }
     for (size_t i = 0; i < sched->top.count; i++) {
-        if (sched->top.items[i]->is_connection && !sched->top.items[i]->is_settled) {
+        if (sched->top.items[i]->is_connection && !sched->top.items[i]->is_settled &&
+            !sched->top.items[i]->bundle) {
             list[count++] = sched->top.items[i];
         }
     }

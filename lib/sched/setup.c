@@ -7,12 +7,14 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/option.h"
 #include "model/rule.h"
 #include "sched/assign.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/score.h"
 
@@ -283,7 +285,7 @@ traits_read_clone(struct reader *reader, struct mu_traits *traits)
     traits->promoted_node_max = int_read(
         reader, "promoted-node-max", int_read(reader, "master-node-max", 1));
     traits->is_unique = mu_params_is_unique(&reader->context);
-    if (!traits->is_unique && traits->clone_node_max > 1) {
+    if (!traits->is_unique && traits->clone_node_max > 1 && !config->is_implied) {
         mu_explain_warn(sched,
                         mu_text_make(sched->arena,
                                      "clone \"%s\": clone-node-max=%d is "
@@ -361,6 +363,14 @@ traits_read(struct mu_sched *sched, uint32_t config_index)
     if (config->remote_node != MU_CONFIG_NONE) {
         traits_read_connection(&reader, traits);
     }
+    if (config->kind == MU_RESOURCE_BUNDLE) {
+        traits->is_interleave = bool_read(&reader, "interleave", false);
+    } else if (config->kind == MU_RESOURCE_PRIMITIVE && config->parent != MU_CONFIG_NONE &&
+               sched->config->resources[config->parent].is_implied) {
+        traits->is_notify = bool_read(&reader, "notify", false);
+    }
+    traits->has_host_attributes =
+        mu_text_equal_or_null(meta_read(&reader, "container-attribute-target"), "host");
     utilization_read(sched, config_index, &traits->utilization);
 }
 
@@ -513,6 +523,20 @@ instances_make(struct mu_sched *sched, struct mu_sched_resource *clone)
     }
 }
 
+static void
+containers_make(struct mu_sched *sched, struct mu_sched_resource *bundle)
+{
+    uint32_t count = (uint32_t)bundle->traits->clone_max;
+
+    bundle->counts = mu_arena_new(sched->arena, uint32_t, sched->nodes_count + 1);
+    bundle->children = mu_arena_new(sched->arena, struct mu_sched_resource *, (size_t)count + 1);
+    for (uint32_t i = 0; i < count; i++) {
+        bundle->children[bundle->children_count++] = resource_make(
+            sched, mu_config_bundle_replica(sched->config, bundle->config, i).container, bundle,
+            NULL);
+    }
+}
+
 /* 'number' is the instance number as text, or null outside of clones. Groups
  * hold primitives only and clones hold groups or primitives: the recursion is
  * three deep. */
@@ -556,6 +580,8 @@ resource_make(struct mu_sched *sched, uint32_t config_index,
         }
     } else if (config->kind == MU_RESOURCE_CLONE) {
         instances_make(sched, resource);
+    } else if (config->kind == MU_RESOURCE_BUNDLE) {
+        containers_make(sched, resource);
     }
     return resource;
 }
@@ -625,7 +651,7 @@ is_left_alone(const struct mu_sched *sched, uint32_t index)
     if (!top->is_only_kept) {
         return false;
     }
-    if (sched->status->is_without_remote || top->kind == MU_RESOURCE_BUNDLE) {
+    if (sched->status->is_without_remote) {
         return true;
     }
     /* A connection that cannot have a node: the configuration warns of it. */
@@ -674,6 +700,26 @@ top_cmp(const void *a, const void *b)
     return 0;
 }
 
+/* What a bundle has besides its containers is at the top level too. */
+static void
+top_make(struct mu_sched *sched, uint32_t index)
+{
+    const struct mu_config_resource *config = &sched->config->resources[index];
+    struct mu_sched_resource *made;
+
+    if (config->bundle) {
+        mu_bundle_read_traits(sched, index);
+    }
+    made = resource_make(sched, index, NULL, NULL);
+    *mu_vec_add(sched->arena, &sched->top) = made;
+    for (uint32_t i = 0; config->bundle && i < config->children_count; i++) {
+        if (!sched->by_config[config->first_child + i]) {
+            made = resource_make(sched, config->first_child + i, NULL, NULL);
+            *mu_vec_add(sched->arena, &sched->top) = made;
+        }
+    }
+}
+
 void
 mu_setup_run(struct mu_sched *sched)
 {
@@ -720,8 +766,7 @@ mu_setup_run(struct mu_sched *sched)
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (config->resources[i].parent == MU_CONFIG_NONE && !is_left_alone(sched, i)) {
-            *mu_vec_add(sched->arena, &sched->top) =
-                resource_make(sched, i, NULL, NULL);
+            top_make(sched, i);
         }
     }
     if (sched->top.count > 0) {
@@ -949,10 +994,16 @@ struct mu_sched_resource *
 mu_setup_find_known(struct mu_sched *sched, uint32_t node,
                     const struct mu_status_resource *known, uint32_t at)
 {
+    const struct mu_sched_replica *replica = sched->nodes[node].replica;
     struct mu_sched_resource *resource = setup_find_at(sched, known->id, at);
     struct mu_sched_resource *clone;
     uint32_t config;
 
+    if (replica && replica->instance && !replica->instance->is_unique &&
+        config_find(sched, known->id) == replica->instance->config) {
+        replica->instance->known_as = known->id;
+        return replica->instance;
+    }
     if (resource && resource->kind != MU_RESOURCE_PRIMITIVE) {
         return NULL;
     }
@@ -974,6 +1025,9 @@ mu_setup_find_known(struct mu_sched *sched, uint32_t node,
         if (!clone || clone->is_unique) {
             return NULL;
         }
+    }
+    if (clone->bundle) {
+        return NULL; /* It is not in a replica there. */
     }
     resource = anonymous_find(sched, node, clone, config);
     if (resource) {

@@ -148,6 +148,7 @@ enum mu_order_flag {
     MU_ORDER_FIRST_ELSE_THEN = 1 << 18, /* 'then' is done if 'first' cannot. */
     MU_ORDER_SPARING = 1 << 19, /* So that a healthy service runs on. */
     MU_ORDER_NEEDED = 1 << 20,  /* As ORDERED, also if 'first' is the stop of a migration. */
+    MU_ORDER_UNLESS_STOPPING = 1 << 21, /* Void if 'first' cannot start what is active. */
 };
 
 struct mu_sched_resource;
@@ -309,6 +310,7 @@ struct mu_traits {
     bool is_interleave;
     bool is_unique;
     bool is_promotable;
+    bool has_host_attributes; /* container-attribute-target=host */
     bool has_block_op; /* Some operation has on-fail=block. */
     int32_t clone_max;
     int32_t clone_node_max;
@@ -327,6 +329,15 @@ struct mu_traits {
 struct mu_sched_keys {
     struct mu_map newest; /* Key to the newest of 'items', one more. */
     MU_VEC(struct mu_sched_action *) items; /* Oldest first. */
+};
+
+/* One replica of a bundle; see bundle.h. */
+struct mu_sched_replica {
+    struct mu_sched_resource *container;
+    struct mu_sched_resource *address;    /* Or null. */
+    struct mu_sched_resource *connection; /* Null if the bundle has no primitive. */
+    struct mu_sched_resource *instance;   /* What runs inside, or null. */
+    uint32_t node;                        /* The node inside, or NONE. */
 };
 
 struct mu_notify_data;
@@ -445,6 +456,13 @@ struct mu_sched_resource {
     struct mu_notify_data *notify_promote;
     struct mu_notify_data *notify_demote;
     uint32_t promoted_count;
+    bool is_casting; /* Clones: the choice of roles has begun to count colocations. */
+
+    struct mu_sched_resource *bundle; /* The bundle that it is part of, or null. */
+    struct mu_sched_replica *replica; /* The replica that it is part of, or null. */
+    struct mu_sched_replica *replicas;        /* Bundles: one for each child, by number. */
+    struct mu_sched_resource *contents;       /* Bundles: the clone inside, or null. */
+    MU_VEC(struct mu_sched_resource *) parts; /* Bundles: those that are not children. */
 };
 
 struct mu_sched_node {
@@ -490,6 +508,7 @@ struct mu_sched_node {
     const char *unclean_resource;
     const char *standby_cause; /* What failed there with on-fail=standby. */
     const char *fence_flight;
+    const struct mu_sched_replica *replica; /* The replica that it is inside of, or null. */
     MU_VEC(struct mu_sched_resource *) running;
 };
 
@@ -673,11 +692,26 @@ mu_state_is_clone(const struct mu_sched_resource *resource)
     return resource->kind == MU_RESOURCE_CLONE;
 }
 
+/* A clone, or a bundle: its children are instances. */
+static inline bool
+mu_state_has_instances(const struct mu_sched_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_CLONE || resource->kind == MU_RESOURCE_BUNDLE;
+}
+
+/* The clone inside a bundle, or an instance of it. */
+static inline bool
+mu_state_is_contents(const struct mu_sched_resource *resource)
+{
+    return resource->bundle && (mu_state_is_clone(resource) ||
+                                (resource->parent && mu_state_is_clone(resource->parent)));
+}
+
 /* The outermost group or clone that 'resource' is part of, or itself. */
 static inline struct mu_sched_resource *
 mu_state_top(struct mu_sched_resource *resource)
 {
-    while (resource->parent) {
+    while (resource->parent && resource->parent->kind != MU_RESOURCE_BUNDLE) {
         resource = resource->parent;
     }
     return resource;
@@ -688,7 +722,7 @@ mu_state_top(struct mu_sched_resource *resource)
 static inline void
 mu_state_note_change(struct mu_sched_resource *resource)
 {
-    for (; resource; resource = resource->parent) {
+    for (; resource; resource = resource->parent ? resource->parent : resource->bundle) {
         resource->changes++;
     }
 }
@@ -697,7 +731,9 @@ mu_state_note_change(struct mu_sched_resource *resource)
 static inline void
 mu_state_note_place(struct mu_sched_resource *resource)
 {
-    mu_state_top(resource)->places++;
+    for (; resource; resource = resource->parent) {
+        resource->places++;
+    }
 }
 
 /* The clone that 'resource' is an instance of, or null. */

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/phrase.h"
 #include "explain/why.h"
+#include "explain/why_bundle.h"
 #include "model/names.h"
 #include "sched/node_state.h"
 #include "tools/common/client.h"
@@ -272,7 +273,8 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
     /* What is about all nodes comes first. */
     write_node(answer, instance, MU_PLAN_NONE, &table, nodes);
     for (uint32_t node = 0; node < nodes_count; node++) {
-        if (answer->node == MU_PLAN_NONE || answer->node == node) {
+        if (answer->node == MU_PLAN_NONE ? !mu_why_bundle_obstacle(&answer->why, instance, node)
+                                         : answer->node == node) {
             bool is_folded = nodes_count > NODES_SHOWN_MAX &&
                              !answer->tool->is_full &&
                              is_dull(answer, instance, node);
