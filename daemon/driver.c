@@ -44,6 +44,7 @@
 #include "daemon/store/identity.h"
 #include "daemon/store/store.h"
 #include "node/core.h"
+#include "replica/load_targets.h"
 #include "replica/state.h"
 #include "show/hazard.h"
 #include "sys/clock.h"
@@ -82,6 +83,7 @@ struct mu_driver {
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
     struct mu_job_transfers *transfers;
+    struct mu_query_relay *relay;
     struct mu_job_archiver *archiver;
     struct mu_job_lookups *lookups;
     struct mu_notify notify;
@@ -228,6 +230,21 @@ node_reply_send(void *user, const struct mu_effect_node_query *query, const char
     (void)api_submit(driver, &reply);
 }
 
+/* No service of the daemon believes a remote node. */
+static void
+node_reply_take(struct mu_driver *driver, const struct mu_effect_node_query *reply)
+{
+    if (!reply->is_from_remote) {
+        mu_fence_watch_hear(driver->fence_watch, reply->node, reply->facts);
+        mu_readings_hear(driver->readings, reply->node, reply->facts);
+    }
+    if (reply->is_for_us &&
+        (reply->is_from_remote || (!mu_job_lookups_take_reply(driver->lookups, reply) &&
+                                   !mu_job_transfers_take_reply(driver->transfers, reply)))) {
+        mu_api_node_reply(driver->api, reply);
+    }
+}
+
 static void
 node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *query)
 {
@@ -244,6 +261,7 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *q
         .jobs = driver->jobs,
         .transfers = driver->transfers,
         .lookups = driver->lookups,
+        .relay = driver->relay,
         .fence_checks = driver->fence_checks,
         .fence_watch = driver->fence_watch,
         .has_cluster_shutdown = &driver->has_cluster_shutdown,
@@ -299,14 +317,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         node_query_answer(driver, &effect->node_query);
         break;
     case MU_EFFECT_NODE_REPLY:
-        mu_fence_watch_hear(driver->fence_watch, effect->node_query.node,
-                            effect->node_query.facts);
-        mu_readings_hear(driver->readings, effect->node_query.node, effect->node_query.facts);
-        if (effect->node_query.is_for_us &&
-            !mu_job_lookups_take_reply(driver->lookups, &effect->node_query) &&
-            !mu_job_transfers_take_reply(driver->transfers, &effect->node_query)) {
-            mu_api_node_reply(driver->api, &effect->node_query);
-        }
+        node_reply_take(driver, &effect->node_query);
         break;
     case MU_EFFECT_CHANGED:
         mu_resilience_changed(driver->outlook);
@@ -864,12 +875,36 @@ open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
         &driver->jobs, err);
 }
 
+static struct mu_load_context
+sampler_context(void *user)
+{
+    return mu_core_get_load_context(((struct mu_driver *)user)->core);
+}
+
+static struct mu_load_targets
+sampler_targets(void *user, struct mu_arena *arena)
+{
+    const struct mu_driver *driver = user;
+
+    return mu_load_targets_list(mu_core_get_state(driver->core), driver->node_id, arena);
+}
+
+static void
+sampler_report(void *user, const struct mu_load *load)
+{
+    service_step(user, &(struct mu_event){.type = MU_EVENT_LOAD, .load = load});
+}
+
 static int
 open_sampler(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    driver->sampler = mu_load_sampler_new(&(struct mu_load_sampler_config){
-        driver->config.loop, driver->core, driver->config.settings->state_folder, service_step,
-        driver});
+    driver->sampler = mu_load_sampler_new(
+        &(struct mu_load_sampler_config){.loop = driver->config.loop,
+                                         .state_directory = driver->config.settings->state_folder,
+                                         .context = sampler_context,
+                                         .targets = sampler_targets,
+                                         .report = sampler_report,
+                                         .user = driver});
     if (!driver->sampler) {
         int error = -errno;
 
@@ -915,6 +950,7 @@ transfer_deliver(void *user, const struct mu_effect_node_query *reply)
 static int
 open_transfers(struct mu_driver *driver, struct mu_errbuf *err)
 {
+    driver->relay = mu_query_relay_new(driver->config.loop, service_step, driver);
     driver->transfers = mu_job_transfers_new(&(struct mu_job_transfer_config){
         driver->config.loop, driver->core, driver->jobs, driver->config.settings->transfer_port,
         transfer_query_send, node_reply_send, transfer_deliver, driver});
@@ -1401,6 +1437,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_job_archiver_free(driver->archiver);
     mu_job_lookups_free(driver->lookups);
     mu_job_transfers_free(driver->transfers);
+    mu_query_relay_free(driver->relay);
     mu_job_link_free(driver->jobs);
     if (driver->exec) {
         mu_exec_free(driver->exec);

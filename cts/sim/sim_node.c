@@ -581,6 +581,7 @@ note_event(struct mu_sim *sim, uint32_t node, const struct mu_event *event)
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
     case MU_EVENT_LOAD:
+    case MU_EVENT_REMOTE_QUERY:
     case MU_EVENT_LINK:
         break;
     }

@@ -26,6 +26,8 @@ OWNERS: dict[str, set[str]] = {
     "loads": {"loads"},
     "membership": {"view", "gather"},
     "outbox": {"outbox", "client"},
+    "remote_loads": {"remote_loads"},
+    "remote_work": {"remote_work"},
     "rename": {"rename"},
     "revocations": {"revocation"},
     "storage": {"storage"},

@@ -98,6 +98,7 @@ mu_node_reply_make(const struct mu_node_reply_context *context,
                err.text);
         return NULL;
     }
+    mu_query_relay_offer(context->relay, context->state, effect, &call.query);
     return mu_node_query_is_for(&call.query, context->node) ? handlers[call.query.type](&call)
                                                             : NULL;
 }

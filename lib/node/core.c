@@ -43,6 +43,8 @@ mu_core_new(void)
     mu_arena_init(&core->storage.kept_arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->storage.backlog.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->jobs.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->remote_work.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->remote_loads.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->draft.arena, ARENA_SIZE_MAX);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
     core->phase = MU_CORE_BOOTING;
@@ -79,6 +81,8 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->storage.kept_arena);
     mu_arena_done(&core->storage.backlog.arena);
     mu_arena_done(&core->jobs.arena);
+    mu_arena_done(&core->remote_work.arena);
+    mu_arena_done(&core->remote_loads.arena);
     mu_arena_done(&core->draft.arena);
     mu_arming_done(core);
     mu_loads_done(core);
@@ -180,6 +184,9 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_GUARD_REPORT:
         mu_arming_report(core, event->guard_report);
         break;
+    case MU_EVENT_REMOTE_QUERY:
+        mu_remote_work_query(core, &event->remote_query);
+        break;
     case MU_EVENT_LOAD:
         mu_loads_measured(core, event->load);
         break;
@@ -212,6 +219,7 @@ consider(struct mu_core *core)
     mu_arming_prepare(core);
     mu_execution_consider(core);
     mu_jobs_consider(core);
+    mu_remote_work_consider(core);
     mu_revocation_consider(core);
     mu_arming_consider(core);
     mu_lease_report_consider(core);
@@ -272,6 +280,7 @@ mu_core_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, mu_storage_deadline(core));
     deadline = mu_instant_min(deadline, mu_execution_deadline(core));
     deadline = mu_instant_min(deadline, mu_jobs_deadline(core));
+    deadline = mu_instant_min(deadline, mu_remote_work_deadline(core));
     deadline = mu_instant_min(deadline, mu_arming_deadline(core));
     deadline = mu_instant_min(deadline, mu_revocation_deadline(core));
     deadline = mu_instant_min(deadline, mu_lease_report_deadline(core));
@@ -463,6 +472,7 @@ node_query_settle(struct mu_core *core, const struct mu_outcome *outcome)
     effect->node_query.request = outcome->request;
     effect->node_query.is_for_us = !is_answer || outcome->index == core->node_id;
     effect->node_query.facts = outcome->text;
+    effect->node_query.is_from_remote = node->is_remote;
 }
 
 static void

@@ -93,6 +93,7 @@ bool mu_core_is_at_rest(const struct mu_core *core);
 struct mu_loads mu_core_loads(const struct mu_core *core, struct mu_arena *arena,
                               struct mu_instant now);
 struct mu_load_policy mu_core_get_load_policy(const struct mu_core *core);
+struct mu_load_context mu_core_get_load_context(const struct mu_core *core);
 /* Builds the scheduler's input from the current state on 'arena', as the
  * coordinator would do at 'wall_ms'. Null while there is no configuration. */
 const struct mu_snapshot *mu_core_make_snapshot(const struct mu_core *core,

@@ -21,6 +21,8 @@
 #include "node/loads.h"
 #include "node/membership.h"
 #include "node/outbox.h"
+#include "node/remote_loads.h"
+#include "node/remote_work.h"
 #include "node/revocation.h"
 #include "node/storage.h"
 #include "replica/apply.h"
@@ -75,6 +77,8 @@ struct mu_core {
     struct mu_core_lease_report lease_report;
     struct mu_core_loads loads;
     struct mu_core_load_attributes load_attributes;
+    struct mu_core_remote_loads remote_loads;
+    struct mu_core_remote_work remote_work;
 };
 
 /* core.c: effects and the story. */

@@ -106,6 +106,7 @@ struct mu_effect_node_query {
     const char *node;  /* Name. */
     uint64_t request;  /* Of the node that asks. */
     bool is_for_us;    /* We have asked; others may want to know, too. */
+    bool is_from_remote; /* The reply of a remote node: only clients may get it. */
     const char *facts; /* JSON as the other daemon made it: hostile. In a SURVEY
                           what it is about: empty, or "fencing". */
 };

@@ -385,7 +385,7 @@ effect_fill(struct mu_core *core, struct mu_core_exec *exec, uint32_t primitive)
     struct mu_effect *effect;
 
     if (strcmp(exec->op.name, "stop") == 0) {
-        mu_jobs_stop_bound(core, exec->op.resource);
+        mu_jobs_stop_bound(core, core->node_id, exec->op.resource);
     }
     effect = mu_core_add(core, MU_EFFECT_EXEC);
     effect->exec.exec_id = exec->exec_id;

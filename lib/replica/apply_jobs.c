@@ -166,6 +166,17 @@ is_of_old_job(const struct mu_state *state, const struct mu_job_entry *entry)
            mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
 }
 
+/* A member speaks for itself, and for a remote node that has told it the end of a run. Such an
+ * end stays true if the node is lost or taken over meanwhile. */
+static uint32_t
+reporter_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
+{
+    const struct mu_job_run *run = mu_job_table_find_run(&apply->state->jobs, entry->number);
+    const struct mu_state_node *node = run ? mu_state_find_node(apply->state, run->node_id) : NULL;
+
+    return node && node->is_remote ? node->id : apply->sender_id;
+}
+
 void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
@@ -183,7 +194,7 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
         entry.incarnation = apply->sender_incarnation;
         entry.wall_ms = state->wall_ms;
         if (entry.type == MU_JOB_ENTRY_END) {
-            entry.node_id = apply->sender_id; /* Each speaks for itself. */
+            entry.node_id = reporter_find(apply, &entry);
             entry.has_options = is_of_old_job(state, &entry);
         }
         if (entry.request != 0 &&

@@ -609,6 +609,9 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
 {
     const struct mu_state_node *asker =
         mu_state_find_node_by_name(apply->state, body->node);
+    /* An executor relays the reply of its remote node. */
+    const struct mu_state_node *remote =
+        *body->resource ? mu_state_find_node_by_name(apply->state, body->resource) : NULL;
     struct mu_outcome *outcome;
     int64_t request = 0;
 
@@ -619,7 +622,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
         outcome->text = body->name;
         return 0;
     }
-    if (!asker || mu_text_parse_int64(body->name, &request) < 0) {
+    if (!asker || (*body->resource && !remote) || mu_text_parse_int64(body->name, &request) < 0) {
         mu_errbuf_set(err, "received a reply from a node, but no matching "
                            "query is pending");
         return -EBADMSG;
@@ -627,7 +630,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
     outcome = mu_apply_add(apply, MU_OUTCOME_NODE_REPLY);
     outcome->index = asker->id;
     outcome->request = (uint64_t)request;
-    outcome->node_id = apply->sender_id;
+    outcome->node_id = remote && remote->is_remote ? remote->id : apply->sender_id;
     outcome->text = body->value;
     return 0;
 }

@@ -45,7 +45,8 @@ struct mu_request {
     struct mu_span xml;     /* CONFIG: a <configuration> element. */
     const char *base_revision; /* CONFIG: refuse unless this is current; or
                                null. */
-    const char *resource;   /* CLEANUP (null: all), FAIL. */
+    const char *resource;   /* CLEANUP (null: all), FAIL. NODE_REPLY: the remote node that
+                               replies; null: the sender does. */
     const char *node;       /* Name; null: all where that makes sense. */
     const char *name;       /* ATTRIBUTE: attribute; TICKET: ticket; FENCE:
                                action (null: as configured); CLEANUP: see
