@@ -153,7 +153,7 @@ START_TEST(measured_capacity_counts_unless_declared)
         reports[i].cpu_capacity_milli = 400;
         reports[i].memory_total_mib = 512;
     }
-    loads = (struct mu_loads){reports, 2};
+    loads = (struct mu_loads){.items = reports, .count = 2};
     ck_assert_int_eq(left(0, "cpu"), 4);
     ck_assert_int_eq(left(0, "memory"), 16);
     ck_assert_int_eq(left(1, "cpu"), 1);
@@ -192,14 +192,19 @@ END_TEST
 
 START_TEST(job_leaves_with_its_resource)
 {
-    const struct mu_job_run *run = mu_job_table_find_run(&state.jobs, run_make());
+    uint64_t number = run_make();
+    struct mu_job_entry entry;
 
-    ck_assert(!mu_job_scene_is_deserted(&state, run, "shop")); /* Nobody has looked. */
+    state.jobs.jobs[0].resource = "shop";
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 0); /* Not probed. */
     record(1, "start");
-    ck_assert(!mu_job_scene_is_deserted(&state, run, "shop"));
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 0);
     plan(MU_TASK_STOP, 1);
-    ck_assert(mu_job_scene_is_deserted(&state, run, "shop"));
-    ck_assert(!mu_job_scene_is_deserted(&state, run, ""));
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 1);
+    ck_assert_int_eq(entry.type, MU_JOB_ENTRY_STOP);
+    ck_assert_uint_eq(entry.number, number);
+    state.jobs.jobs[0].resource = "";
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 0);
 }
 END_TEST
 

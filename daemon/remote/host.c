@@ -14,6 +14,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/exec.h"
+#include "daemon/job/remote_worker.h"
 #include "daemon/remote/binding.h"
 #include "daemon/remote/lease.h"
 #include "daemon/remote/listener.h"
@@ -35,6 +36,7 @@ struct host {
     struct mu_exec *exec;
     struct mu_remoted_listener *listener;
     struct mu_remoted_relay *relay;
+    struct mu_remote_worker *worker;
     struct mu_remoted_lease lease;
     struct mu_remoted_binding binding;
     struct mu_notify notify;
@@ -66,6 +68,7 @@ executor_take(struct host *host, const struct mu_link_take *take)
 {
     mu_exec_node_set(host->exec, take->node, take->node_id);
     mu_remoted_relay_connect(host->relay);
+    mu_remote_worker_taken(host->worker);
     mu_notify_status(&host->notify, "node \"%s\", connected to \"%s\"", take->node, take->executor);
     host->is_connected = true;
 }
@@ -94,6 +97,7 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
         executor_take(host, &effect->taken);
         break;
     case MU_REMOTE_EFFECT_JOB:
+        mu_remote_worker_receive(host->worker, effect->call.bytes);
         break;
     case MU_REMOTE_EFFECT_ANSWER:
         mu_remoted_relay_receive(host->relay, &effect->call);
@@ -169,6 +173,19 @@ on_trim(void *user)
 {
     (void)user;
     (void)malloc_trim(0);
+}
+
+static void
+on_job_payload(void *user, struct mu_span payload)
+{
+    host_step(user, &(struct mu_remote_event){.type = MU_REMOTE_EVENT_JOB, .call.bytes = payload});
+}
+
+static void
+on_jobs_busy(void *user, bool is_busy)
+{
+    host_step(user, &(struct mu_remote_event){.type = MU_REMOTE_EVENT_JOBS_BUSY,
+                                              .is_jobs_busy = is_busy});
 }
 
 static void
@@ -305,6 +322,13 @@ host_serve(struct host *host)
                 "%s %s listening on port %u", program, PACKAGE_VERSION,
                 (unsigned)settings->remote_port);
     mu_startup_write_pid(settings, program);
+    host->worker = mu_remote_worker_new(
+        &(struct mu_remote_worker_config){.loop = host->loop,
+                                          .state_directory = settings->state_folder,
+                                          .exec = mu_exec_get_config(host->exec),
+                                          .send = on_job_payload,
+                                          .busy = on_jobs_busy,
+                                          .user = host});
     server_boot(host);
     mu_notify_ready(&host->notify);
     mu_notify_status(&host->notify, "waiting for the cluster");
@@ -337,6 +361,7 @@ mu_remoted_host_run(const struct mu_remoted_config *config)
         mu_notify_init(&host.notify, host.loop);
         host_serve(&host);
     }
+    mu_remote_worker_free(host.worker);
     mu_remoted_relay_free(host.relay);
     mu_remoted_listener_free(host.listener);
     if (host.exec) {
