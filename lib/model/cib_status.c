@@ -647,6 +647,53 @@ node_cmp(const void *a, const void *b)
     return order != 0 ? order : strcmp(left->id, right->id);
 }
 
+/* A remote node that the configuration does not have exists as long as a member has a record of
+ * its connection; a state without one is a leftover. */
+static void
+removed_remotes_merge(struct reader *reader, const struct mu_config *config)
+{
+    struct mu_index connections;
+    MU_VEC(const char *) names = {0};
+    size_t kept = 0;
+
+    mu_index_init(&connections, &reader->scratch);
+    for (size_t i = 0; i < reader->nodes.count; i++) {
+        for (uint32_t k = 0; k < reader->nodes.items[i].resources_count; k++) {
+            const struct mu_status_resource *known = &reader->nodes.items[i].resources[k];
+
+            if (known->ops_count > 0 && mu_config_is_connection(known->provider, known->type) &&
+                mu_config_find_resource(config, known->id) == MU_CONFIG_NONE &&
+                !mu_config_find_node(config, known->id) &&
+                mu_index_add(&connections, known->id, (uint32_t)names.count)) {
+                *mu_vec_add(&reader->scratch, &names) = known->id;
+            }
+        }
+    }
+    for (size_t i = 0; i < reader->nodes.count; i++) {
+        struct mu_status_node node = reader->nodes.items[i];
+        uint32_t found = mu_index_find(&connections, node.name);
+
+        if (found != MU_INDEX_NONE) {
+            names.items[found] = NULL;
+            node.is_remote = true;
+        }
+        if (!node.is_remote || found != MU_INDEX_NONE || node.config_node != MU_CONFIG_NONE ||
+            node.remote_state != MU_REMOTE_STATE_UNSET) {
+            reader->nodes.items[kept++] = node;
+        }
+    }
+    reader->nodes.count = kept;
+    for (size_t i = 0; i < names.count; i++) {
+        if (names.items[i]) {
+            *mu_vec_add(&reader->scratch, &reader->nodes) =
+                (struct mu_status_node){.name = names.items[i],
+                                        .id = names.items[i],
+                                        .config_node = MU_CONFIG_NONE,
+                                        .is_remote = true};
+        }
+    }
+}
+
 /* Joins the states that were read with the nodes that are configured. States
  * find their node by id, then by name. */
 static void
@@ -697,6 +744,7 @@ nodes_merge(struct reader *reader, const struct mu_config *config)
                                         .config_node = i};
         }
     }
+    removed_remotes_merge(reader, config);
     for (size_t i = 0; i < reader->nodes.count; i++) {
         struct mu_status_node *node = &reader->nodes.items[i];
 

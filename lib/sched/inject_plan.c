@@ -393,8 +393,8 @@ act(struct course *course, const struct mu_action *action)
         act_on_node(course, action);
         return;
     case MU_ACTION_PSEUDO:
-        if (action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF) {
-            node_fence(course, action->node); /* A guest, by the stop of its container. */
+        if (mu_plan_is_implied_fencing(action)) {
+            node_fence(course, action->node);
         }
         return;
     }

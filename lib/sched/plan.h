@@ -364,6 +364,10 @@ const char *mu_plan_word(enum mu_task task, const char *op_name);
  * nothing by themselves. */
 bool mu_plan_is_empty(const struct mu_plan *plan);
 
+/* Tells whether 'action' is the point at which a guest node is known to be down, because its
+ * container has been stopped or its host fenced. */
+bool mu_plan_is_implied_fencing(const struct mu_action *action);
+
 /* Tells whether after[at] of 'action' only keeps a healthy service running for longer. */
 bool mu_plan_is_sparing(const struct mu_action *action, uint32_t at);
 

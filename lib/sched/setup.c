@@ -63,6 +63,13 @@ utilization_read_node(struct mu_sched *sched, struct mu_sched_node *node)
     }
 }
 
+/* A remote node that has left the configuration is there only to be emptied. */
+static bool
+is_removed_node(const struct mu_sched_node *node)
+{
+    return node->is_remote && !node->config;
+}
+
 static void
 nodes_make(struct mu_sched *sched)
 {
@@ -270,8 +277,12 @@ traits_read_clone(struct reader *reader, struct mu_traits *traits)
     struct mu_sched *sched = reader->sched;
     const struct mu_config_resource *config =
         &sched->config->resources[reader->context.resource];
-    int32_t nodes = sched->nodes_count > 0 ? (int32_t)sched->nodes_count : 1;
+    int32_t nodes = 0;
 
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        nodes += is_removed_node(&sched->nodes[i]) ? 0 : 1;
+    }
+    nodes = nodes > 0 ? nodes : 1;
     traits->is_notify = bool_read(reader, "notify", false);
     traits->is_ordered = bool_read(reader, "ordered", false);
     traits->is_interleave = bool_read(reader, "interleave", false);
@@ -424,12 +435,17 @@ resource_set_flags(struct mu_sched *sched, struct mu_sched_resource *resource)
 static void
 scores_init(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
+    /* A guest's connection follows its container, whichever nodes that opts in to. */
+    bool is_anywhere = sched->options->symmetric_cluster ||
+                       (resource->is_connection && resource->config != MU_STATE_NONE &&
+                        sched->config->resources[resource->config].container != MU_CONFIG_NONE);
+
     resource->scores =
         mu_arena_new(sched->arena, int32_t, sched->nodes_count + 1);
     resource->known =
         mu_arena_new(sched->arena, uint64_t, (size_t)sched->words + 1);
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        resource->scores[i] = sched->options->symmetric_cluster
+        resource->scores[i] = is_anywhere && !is_removed_node(&sched->nodes[i])
                                   ? sched->nodes[i].score
                                   : MU_SCORE_ABSENT;
     }
