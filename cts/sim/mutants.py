@@ -60,7 +60,7 @@ MUTANTS = [
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
     Mutant("monitor-told-less", "tells it something else", [
-        Edit("lib/node/execution.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
+        Edit("lib/node/recurring.c", "if (is_cached) {", "if (false) {")]),
     Mutant("stopped-while-fencing", "L2: ", [
         Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [

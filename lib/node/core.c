@@ -163,7 +163,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_TIMER:
         break; /* What is due is found below. */
     case MU_EVENT_CHECK:
-        mu_execution_check(core, event->check_resource);
+        mu_recurring_check(core, mu_agents_find(core, core->node_id), event->check_resource);
         break;
     case MU_EVENT_NODELIST:
         nodelist_set(core, event->nodelist.nodes, event->nodelist.nodes_count);
@@ -191,6 +191,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         mu_loads_measured(core, event->load);
         break;
     case MU_EVENT_LINK:
+        mu_link_receive(core, &event->link);
         break;
     case MU_EVENT_SHUTDOWN:
         if (event->is_cluster_shutdown) {
@@ -217,7 +218,8 @@ consider(struct mu_core *core)
     mu_conflict_consider(core);
     mu_coordination_consider(core);
     mu_arming_prepare(core);
-    mu_execution_consider(core);
+    mu_execution_consider(core, mu_agents_find(core, core->node_id));
+    mu_links_consider(core);
     mu_jobs_consider(core);
     mu_remote_work_consider(core);
     mu_revocation_consider(core);
@@ -278,7 +280,8 @@ mu_core_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, mu_view_deadline(core));
     deadline = mu_instant_min(deadline, mu_outbox_deadline(core));
     deadline = mu_instant_min(deadline, mu_storage_deadline(core));
-    deadline = mu_instant_min(deadline, mu_execution_deadline(core));
+    deadline = mu_instant_min(deadline, mu_execution_deadline(core, &core->execution.local));
+    deadline = mu_instant_min(deadline, mu_links_deadline(core));
     deadline = mu_instant_min(deadline, mu_jobs_deadline(core));
     deadline = mu_instant_min(deadline, mu_remote_work_deadline(core));
     deadline = mu_instant_min(deadline, mu_arming_deadline(core));
@@ -488,7 +491,7 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
         mu_execution_fence(core, outcome->op_id);
         break;
     case MU_OUTCOME_CANCEL:
-        mu_execution_cancel(core, outcome->op_id);
+        mu_execution_cancel(core, outcome->node_id, outcome->op_id);
         break;
     case MU_OUTCOME_ANSWER:
         if (outcome->incarnation == core->incarnation) {
@@ -513,6 +516,7 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
             (struct mu_effect_jobs_applied){.batch = outcome->index, .finished = outcome->finished};
         break;
     case MU_OUTCOME_LINK:
+        mu_links_reconcile(core, outcome->node_id);
         break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);

@@ -17,6 +17,7 @@
 #include "node/jobs.h"
 #include "node/lease.h"
 #include "node/lease_report.h"
+#include "node/links.h"
 #include "node/load_attributes.h"
 #include "node/loads.h"
 #include "node/membership.h"
@@ -68,6 +69,7 @@ struct mu_core {
     struct mu_core_outbox outbox;
     struct mu_core_lease lease;
     struct mu_core_execution execution;
+    struct mu_core_links links;
     struct mu_core_coordination coordination;
     struct mu_core_jobs jobs;
     struct mu_core_rename rename;

@@ -158,8 +158,7 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
     if (message->type == MU_MSG_SYNCED &&
         mu_body_decode(&core->scratch, message->body, mu_body_synced, &synced) &&
         (synced.view & MU_SYNCED_MOVE) != 0) {
-        mu_execution_hear_move(core, message->node_id,
-                               synced.view & ~MU_SYNCED_MOVE);
+        mu_migration_receive(core, message->node_id, synced.view & ~MU_SYNCED_MOVE);
         return;
     }
     if (message->type == MU_MSG_TICK) {
@@ -248,6 +247,7 @@ owed_settle(struct mu_core *core, uint64_t sequence)
 {
     mu_coordination_delivered(core, sequence);
     mu_jobs_delivered(core, sequence);
+    mu_link_news_delivered(core, sequence);
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 

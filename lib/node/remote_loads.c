@@ -6,7 +6,6 @@
 #include "load/report.h"
 #include "model/names.h"
 #include "node/core_private.h"
-#include "node/no_links.h"
 #include "replica/load_targets.h"
 
 enum {

@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "node/core_private.h"
-#include "node/no_links.h"
 #include "replica/job_scene.h"
 #include "replica/load_targets.h"
 

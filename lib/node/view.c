@@ -666,7 +666,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     if (own && own->state == MU_NODE_STATE_PENDING) {
         join_finish(core); /* A ring came between the state and its receipt. */
     }
-    mu_execution_check_moves(core);
+    mu_migration_consider(core, mu_agents_find(core, core->node_id));
     mu_outbox_resend(core, true);
 }
 
@@ -845,7 +845,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
         return; /* What was replayed has put us out again. */
     }
     join_finish(core);
-    mu_execution_say_moves(core);
+    mu_migration_acknowledge_all(core, 0);
     mu_outbox_resend(core, true);
     mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
                   "received the cluster state of membership view %llu (%zu "

@@ -111,8 +111,8 @@ welcome_visit(struct mu_archive *archive, struct mu_link_welcome *welcome)
     mu_archive_u64(archive, &welcome->sequence);
     mu_archive_u32(archive, &welcome->processors);
     terms_visit(archive, &welcome->terms);
-    require(archive, welcome->incarnation != 0 && *welcome->boot_id &&
-                         welcome->sequence < UINT64_MAX / 2);
+    require(archive,
+            welcome->incarnation != 0 && *welcome->boot_id && welcome->sequence < UINT64_MAX / 2);
 }
 
 static void

@@ -63,8 +63,8 @@ mu_remote_trace(struct mu_remote *remote, enum mu_trace_level level, const char 
 
     effect->trace.level = level;
     va_start(args, format);
-    effect->trace.text = mu_text_clean(
-        &remote->scratch, mu_text_vmake(&remote->scratch, format, args), MU_TEXT_LINE);
+    effect->trace.text = mu_text_clean(&remote->scratch,
+                                       mu_text_vmake(&remote->scratch, format, args), MU_TEXT_LINE);
     va_end(args);
 }
 
@@ -180,13 +180,12 @@ take_validate(struct mu_remote *remote, const struct mu_link_take *take)
     bool is_held = holder->node[0] && remote->now.ms - holder->heard.ms < PRECEDENCE_MS;
 
     if (take->version_min > MU_LINK_VERSION || take->version_max < MU_LINK_VERSION_MIN) {
-        return mu_text_make(arena,
-                            "muster-remoted supports protocol versions %d to %d, and the cluster "
-                            "%u to %u; upgrade Muster on %s",
-                            MU_LINK_VERSION_MIN, MU_LINK_VERSION, take->version_min,
-                            take->version_max,
-                            take->version_min > MU_LINK_VERSION ? "the remote node"
-                                                                 : "the cluster nodes");
+        return mu_text_make(
+            arena,
+            "muster-remoted supports protocol versions %d to %d, and the cluster "
+            "%u to %u; upgrade Muster on %s",
+            MU_LINK_VERSION_MIN, MU_LINK_VERSION, take->version_min, take->version_max,
+            take->version_min > MU_LINK_VERSION ? "the remote node" : "the cluster nodes");
     }
     if (remote->cluster && strcmp(remote->cluster, take->cluster) != 0) {
         return mu_text_make(arena,
@@ -215,16 +214,15 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
             const struct mu_link_take *take)
 {
     struct mu_remote_holder *holder = &remote->holder;
-    const struct mu_link_frame welcome = {
-        .type = MU_LINK_WELCOME,
-        .welcome = {.version = MU_LINK_VERSION,
-                    .release = remote->release,
-                    .boot_id = remote->boot_id,
-                    .incarnation = remote->incarnation,
-                    .previous = remote->operations.link,
-                    .sequence = remote->operations.sequence,
-                    .processors = remote->processors,
-                    .terms = remote->lease.memory.terms}};
+    const struct mu_link_frame welcome = {.type = MU_LINK_WELCOME,
+                                          .welcome = {.version = MU_LINK_VERSION,
+                                                      .release = remote->release,
+                                                      .boot_id = remote->boot_id,
+                                                      .incarnation = remote->incarnation,
+                                                      .previous = remote->operations.link,
+                                                      .sequence = remote->operations.sequence,
+                                                      .processors = remote->processors,
+                                                      .terms = remote->lease.memory.terms}};
 
     mu_remote_send(remote, &(struct mu_link_frame){.type = MU_LINK_MOVED});
     mu_remote_hang_up(remote);
@@ -285,8 +283,8 @@ holder_dispatch(struct mu_remote *remote, struct mu_link_frame *frame)
         return true;
     case MU_LINK_JOB:
     case MU_LINK_ANSWER:
-        mu_remote_add(remote, frame->type == MU_LINK_JOB ? MU_REMOTE_EFFECT_JOB
-                                                          : MU_REMOTE_EFFECT_ANSWER)
+        mu_remote_add(remote,
+                      frame->type == MU_LINK_JOB ? MU_REMOTE_EFFECT_JOB : MU_REMOTE_EFFECT_ANSWER)
             ->call = (struct mu_remote_call){.number = frame->number, .bytes = frame->payload};
         return true;
     case MU_LINK_TAKE:
@@ -409,19 +407,19 @@ event_dispatch(struct mu_remote *remote, const struct mu_remote_event *event)
         mu_remote_operations_result(remote, &event->op_result);
         break;
     case MU_REMOTE_EVENT_CHECK:
-        mu_remote_send(remote,
-                       &(struct mu_link_frame){.type = MU_LINK_NEWS, .text = event->check_resource});
+        mu_remote_send(
+            remote, &(struct mu_link_frame){.type = MU_LINK_NEWS, .text = event->check_resource});
         break;
     case MU_REMOTE_EVENT_SHUTDOWN:
         leave_start(remote);
         break;
     case MU_REMOTE_EVENT_JOB:
     case MU_REMOTE_EVENT_ASK:
-        mu_remote_send(remote,
-                       &(struct mu_link_frame){
-                           .type = event->type == MU_REMOTE_EVENT_JOB ? MU_LINK_JOB : MU_LINK_ASK,
-                           .number = event->call.number,
-                           .payload = event->call.bytes});
+        mu_remote_send(remote, &(struct mu_link_frame){.type = event->type == MU_REMOTE_EVENT_JOB
+                                                                   ? MU_LINK_JOB
+                                                                   : MU_LINK_ASK,
+                                                       .number = event->call.number,
+                                                       .payload = event->call.bytes});
         break;
     case MU_REMOTE_EVENT_JOBS_BUSY:
         remote->lease.is_jobs_busy = event->is_jobs_busy;

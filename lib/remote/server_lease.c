@@ -78,13 +78,13 @@ mu_remote_lease_beat(struct mu_remote *remote)
 
     lease->beats[++lease->beats_count % MU_REMOTE_BEATS_MAX] = remote->now;
     remote->holder.beat_due = mu_instant_after(remote->now, MU_LINK_BEAT_MS);
-    mu_remote_send(remote, &(struct mu_link_frame){
-                               .type = MU_LINK_BEAT,
-                               .beat = {.number = lease->beats_count,
-                                        .terms = lease->memory.terms,
-                                        .is_empty = !lease->memory.is_holding,
-                                        .received_count = remote->holder.beats_count,
-                                        .fault = lease->fault}});
+    mu_remote_send(remote,
+                   &(struct mu_link_frame){.type = MU_LINK_BEAT,
+                                           .beat = {.number = lease->beats_count,
+                                                    .terms = lease->memory.terms,
+                                                    .is_empty = !lease->memory.is_holding,
+                                                    .received_count = remote->holder.beats_count,
+                                                    .fault = lease->fault}});
 }
 
 static void
@@ -112,7 +112,7 @@ extend(struct mu_remote *remote, const struct mu_link_beat *grant)
     struct mu_remote_lease *lease = &remote->lease;
     int64_t end_ms = lease->beats[grant->number % MU_REMOTE_BEATS_MAX].ms + grant->terms.lease_ms;
     const struct mu_link_terms terms = {.lease_ms = grant->terms.lease_ms,
-                                         .watchdog_ms = lease->timeout_ms};
+                                        .watchdog_ms = lease->timeout_ms};
 
     /* A node with work is not armed by a grant that is half used up already. */
     if (end_ms < lease->memory.lease_end_ms ||

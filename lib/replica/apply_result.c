@@ -387,7 +387,8 @@ mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
     if (flight.op.interval_ms > 0) {
         row_write(apply, entry_make(&flight, &nothing), MU_SLOT_RECURRING);
     }
-    mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = op_id;
+    *mu_apply_add(apply, MU_OUTCOME_CANCEL) =
+        (struct mu_outcome){.type = MU_OUTCOME_CANCEL, .op_id = op_id, .node_id = flight.node_id};
 }
 
 void
