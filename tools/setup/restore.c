@@ -16,6 +16,7 @@
 #include "tools/setup/backup.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/remote.h"
 #include "tools/setup/setup.h"
 
 enum { NODES_MS = 15000 };
@@ -134,7 +135,7 @@ machine_check(struct mu_tool *tool, struct restore *restore)
                             "\"muster configure load\"",
                             machine->name);
     }
-    return mu_setup_peers_check_alone(tool)
+    return mu_setup_remote_check_none(tool) || mu_setup_peers_check_alone(tool)
                ? MU_TOOL_FAILED
                : mu_setup_machine_use_key(machine, saved);
 }
