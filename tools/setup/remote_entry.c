@@ -115,7 +115,7 @@ mu_setup_remote_entry_check(const struct mu_doc *cib, const struct mu_config *co
     const struct mu_ringconf_node syntax = {
         .name = entry->name, .id = 1, .addresses = {entry->address}};
     const char *other = entry->guest ? value_find(cib, entry->guest, "remote-node") : NULL;
-    uint32_t index;
+    const struct mu_config_node *node;
 
     if (mu_ringconf_check(&syntax, err) ||
         (entry->guest && mu_setup_remote_entry_check_guest(config, entry->guest, err))) {
@@ -135,8 +135,8 @@ mu_setup_remote_entry_check(const struct mu_doc *cib, const struct mu_config *co
                       entry->guest, other, other);
         return -EINVAL;
     }
-    index = mu_config_find_node(config, entry->name);
-    if ((index == MU_CONFIG_NONE || config->nodes[index].connection == MU_CONFIG_NONE) &&
+    node = mu_config_find_node(config, entry->name);
+    if ((!node || node->connection == MU_CONFIG_NONE) &&
         mu_config_find_resource(config, entry->name) != MU_CONFIG_NONE) {
         mu_errbuf_set(err,
                       "a resource is named \"%s\", so no node can have that name; give this "
@@ -144,7 +144,7 @@ mu_setup_remote_entry_check(const struct mu_doc *cib, const struct mu_config *co
                       entry->name);
         return -EINVAL;
     }
-    return index == MU_CONFIG_NONE ? 0 : known_check(cib, config, &config->nodes[index], entry, err);
+    return node ? known_check(cib, config, node, entry, err) : 0;
 }
 
 static int

@@ -135,6 +135,7 @@ class NodeInit:
 
     def install_key(self):
         """At the first boot. A remote node gets only the key that is derived for it."""
+        remotes.hide_host_keys(keeps_shared=bool(self.options["remoted"]))
         if is_remote(self.node):
             if not is_spare(self.options, self.node):
                 remotes.install_key(self.places.authkey, self.node)

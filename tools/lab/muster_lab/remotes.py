@@ -16,6 +16,7 @@ from muster_lab.place import (
     BRIDGE_PORTS_MAX, OTHER_HOSTS, REMOTES_MAX, LabError, address_of, remote_names)
 
 KEY = "/etc/muster/remote.key"
+SHARED_KEY = "/etc/pacemaker/authkey"
 # A slow machine may need it; one that is well never does.
 ONLINE_S = 120
 
@@ -31,6 +32,13 @@ def check_options(arguments: argparse.Namespace) -> None:
     if remote and (arguments.no_wait or arguments.no_daemon) and not arguments.no_connect:
         raise LabError("cannot connect the remote nodes with --no-wait or --no-daemon;"
                        " add --no-connect")
+
+
+def hide_host_keys(keeps_shared: bool) -> None:
+    """In a node, before its first start. Pacemaker's remote daemon needs the shared key."""
+    for path in (KEY,) if keeps_shared else (KEY, SHARED_KEY):
+        if os.path.lexists(path):
+            os.unlink(path)
 
 
 def install_key(authkey: str, name: str) -> None:
