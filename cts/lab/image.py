@@ -6,7 +6,7 @@ from typing import Any
 
 NAME = "localhost/web"
 PROGRAMS = """muster-remoted nginx sh bash awk basename cat cut date dirname env expr grep head id
-    logger ls mkdir ps readlink rm sed sleep sort tail touch tr true uname wc which"""
+    logger ls mkdir perl ps readlink rm sed sleep sort tail touch tr true tty uname wc which"""
 BUILD = """set -e
 programs=$(for name in $1; do which $name; done)
 programs="$programs $(find /usr/libexec/muster/pcmk /usr/libexec/muster/muster-passwd ! -type d)"

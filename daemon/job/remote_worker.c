@@ -16,6 +16,7 @@
 #include "remote/ledger.h"
 #include "sys/clock.h"
 #include "sys/log.h"
+#include "sys/self_destroy.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
 
@@ -200,6 +201,19 @@ output_reply(struct mu_remote_worker *worker, const struct mu_node_query *query)
     return mu_job_chunk_reply(path, query->offset);
 }
 
+static char *
+dismiss_reply(const struct mu_node_query *query)
+{
+    struct mu_errbuf err;
+
+    if (mu_self_destroy_spawn(true, query->type == MU_NODE_QUERY_DISMISS ? "--timeout=60s" : NULL,
+                              &err)) {
+        mu_log(MU_TRACE_WARNING, "%s", err.text);
+        return strdup("{\"dismissed\": false}");
+    }
+    return strdup("{\"dismissed\": true}");
+}
+
 /* Returns JSON text on the heap, or null if this node has nothing to reply. */
 static char *
 reply_make(struct mu_remote_worker *worker, const struct mu_work_query *asked)
@@ -212,6 +226,9 @@ reply_make(struct mu_remote_worker *worker, const struct mu_work_query *asked)
     }
     if (query.type == MU_NODE_QUERY_HOST_INFO) {
         return host_info_reply(worker, asked);
+    }
+    if (query.type == MU_NODE_QUERY_DISMISS || query.type == MU_NODE_QUERY_DISMISS_ALL) {
+        return dismiss_reply(&query);
     }
     return query.type == MU_NODE_QUERY_JOB_OUTPUT ? output_reply(worker, &query) : NULL;
 }

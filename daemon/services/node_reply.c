@@ -80,6 +80,14 @@ job_results_reply(const struct call *call)
     return NULL;
 }
 
+/* Only remote nodes are dismissed. */
+static char *
+dismiss_reply(const struct call *call)
+{
+    (void)call;
+    return strdup("{\"dismissed\": false}");
+}
+
 static char *(*const handlers[])(const struct call *call) = {
 #define QUERY(type, handler, name, argument, permission) handler##_reply,
 #include "api/node_query.def"

@@ -148,5 +148,6 @@ mu_node_query_is_for(const struct mu_node_query *query, const char *node)
 bool
 mu_node_query_reaches_remotes(const struct mu_node_query *query)
 {
-    return query->type == MU_NODE_QUERY_HOST_INFO || query->type == MU_NODE_QUERY_JOB_OUTPUT;
+    return query->type == MU_NODE_QUERY_HOST_INFO || query->type == MU_NODE_QUERY_JOB_OUTPUT ||
+           query->type == MU_NODE_QUERY_DISMISS || query->type == MU_NODE_QUERY_DISMISS_ALL;
 }

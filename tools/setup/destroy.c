@@ -287,7 +287,10 @@ run(struct mu_tool *tool, struct destroy *destroy)
         (*destroy->others || *mu_setup_remote_names(tool, destroy->status, true)) &&
         mu_setup_members_can_stop(tool, &err) == 0) {
         destroy->is_after_all = true;
-        code = mu_setup_members_stop(tool, destroy->local);
+        code = *mu_setup_remote_names(tool, destroy->status, true)
+                   ? mu_setup_remote_dismiss_all(tool)
+                   : MU_TOOL_OK;
+        code = code ? code : mu_setup_members_stop(tool, destroy->local);
     }
     if (!code) {
         code = local_destroy(tool, destroy);

@@ -189,20 +189,6 @@ mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
     return error;
 }
 
-bool
-mu_setup_members_dismiss_remote(struct mu_tool *tool, const char *name)
-{
-    json_t *machines = NULL;
-    json_t *change = json_pack("{s:s}", "leave", name);
-    bool has_begun = ask(tool, change, &machines) == MU_TOOL_OK &&
-                     mu_field_is_true(
-                         json_object_get(mu_field_find(machines, "node", name), "facts"), "nodelist");
-
-    json_decref(machines);
-    json_decref(change);
-    return has_begun;
-}
-
 int
 mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err)
 {

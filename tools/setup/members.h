@@ -28,9 +28,6 @@ MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool,
                                           const char *name, bool *ret_retires,
                                           struct mu_errbuf *err);
 
-/* Has the remote node 'name' destroy itself. Returns whether it has begun to. */
-bool mu_setup_members_dismiss_remote(struct mu_tool *tool, const char *name);
-
 /* Checks that all members can stop at once. 0, or -EIO with a sentence. */
 MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool,
                                            struct mu_errbuf *err);

@@ -34,7 +34,11 @@ MU_NODISCARD int mu_setup_remote_destroy(struct mu_tool *tool);
 
 /* Removes the node 'name', which 'status' lists, and which has passed the checks that all nodes
  * share. */
-MU_NODISCARD int mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, char *name);
+MU_NODISCARD int mu_setup_remote_remove(struct mu_tool *tool, const json_t *status,
+                                        const char *name);
+
+/* Has all remote and guest nodes that are online destroy themselves once they are disconnected. */
+MU_NODISCARD int mu_setup_remote_dismiss_all(struct mu_tool *tool);
 
 /* Returns the remote and guest nodes of 'status' that are online, or those that are not, with
  * commas between them; "" for none. */

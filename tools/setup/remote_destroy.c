@@ -13,7 +13,7 @@
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
-enum { RELEASE_MS = 30 * 60 * 1000, PAUSE_US = 1000000 };
+enum { RELEASE_MS = 30 * 60 * 1000, PAUSE_US = 500000 };
 
 bool
 mu_setup_remote_is_here(struct mu_tool *tool)
@@ -32,11 +32,11 @@ mu_setup_remote_check_none(struct mu_tool *tool)
                : MU_TOOL_OK;
 }
 
-/* A cluster that is being destroyed stops the resources here before it disconnects. */
+/* A cluster that dismisses this node stops the resources here before it disconnects. */
 static int
 release_wait(struct mu_tool *tool)
 {
-    int64_t end_ms = mu_tool_now_ms() + RELEASE_MS;
+    int64_t end_ms = mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : RELEASE_MS);
     json_t *status;
 
     while ((status = mu_setup_machine_status(tool))) {

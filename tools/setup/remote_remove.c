@@ -5,19 +5,20 @@
 #include "base/name_ranges.h"
 #include "base/text.h"
 #include "tools/common/cib_edit.h"
+#include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
+#include "tools/common/machines.h"
 #include "tools/common/output.h"
-#include "tools/setup/members.h"
 #include "tools/setup/remote.h"
 #include "tools/setup/remote_entry.h"
 #include "tools/setup/setup.h"
 
-enum { LEAVE_MS = 600000, NAMES_LENGTH_MAX = 200 };
+enum { NAMES_LENGTH_MAX = 200 };
 
 struct removal {
-    char *name;
+    const char *name;
     const char *guest; /* The resource of a guest node; else null. */
 };
 
@@ -54,32 +55,45 @@ entry_delete(struct mu_cib_edit *edit, void *context)
     return error ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
 
-/* Empties a node that is online and has it destroy itself. */
-static int
-node_end(struct mu_tool *tool, char *name, bool *ret_is_retired)
+/* Returns whether the node will destroy itself when its connection stops. If it left by itself,
+ * the cluster would try to recover it. */
+static bool
+dismiss(struct mu_tool *tool, const char *name)
 {
-    int code = mu_setup_remove_drain(tool, name);
+    struct mu_node_query query = {.type = MU_NODE_QUERY_DISMISS, .text = "-"};
+    struct mu_connection *ipc;
+    json_t *machines = NULL;
+    bool is_dismissed;
 
-    if (code) {
-        return code;
+    if (!mu_text_format(query.node, sizeof(query.node), "%s", name) || mu_client_open(tool, &ipc)) {
+        return false;
     }
-    *ret_is_retired = mu_setup_members_dismiss_remote(tool, name);
-    if (*ret_is_retired && !mu_setup_remove_wait_gone(tool, LEAVE_MS, name)) {
-        return mu_tool_fail(tool,
-                            "node \"%s\" has not stopped; run \"muster cluster destroy --force\" "
-                            "on it, then run this command again",
-                            name);
-    }
-    return MU_TOOL_OK;
+    is_dismissed = mu_machines_ask(tool, ipc, &query, &machines) == MU_TOOL_OK &&
+                   mu_field_is_true(json_object_get(mu_field_find(machines, "node", name), "facts"),
+                                    "dismissed");
+    mu_connection_close(ipc);
+    json_decref(machines);
+    return is_dismissed;
 }
 
 int
-mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, char *name)
+mu_setup_remote_dismiss_all(struct mu_tool *tool)
+{
+    const struct mu_node_query query = {.type = MU_NODE_QUERY_DISMISS_ALL};
+    json_t *result = NULL;
+    int code = mu_client_ask(tool, mu_machines_request(tool, &query), &result);
+
+    json_decref(result);
+    return code;
+}
+
+int
+mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, const char *name)
 {
     const json_t *node = mu_live_node(status, name);
     struct removal removal = {.name = name, .guest = mu_field_text(node, "container")};
     bool is_online = mu_field_is_true(node, "online");
-    bool is_retired = false;
+    bool is_retired;
     int code;
 
     if (!is_online && *mu_setup_resources_on(tool, status, name, false)) {
@@ -97,11 +111,12 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, char *name)
     if (!tool->message) {
         tool->message = mu_text_make(&tool->arena, "muster cluster remove %s", name);
     }
-    code = is_online ? node_end(tool, name, &is_retired) : MU_TOOL_OK;
+    code = is_online ? mu_setup_remove_drain(tool, name) : MU_TOOL_OK;
+    is_retired = !code && is_online && dismiss(tool, name);
     code = code ? code : mu_cib_edit_run(tool, entry_delete, &removal);
     if (!code) {
         mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
-        mu_output_line(is_retired ? "The removed node has stopped muster-remoted, and is deleting "
+        mu_output_line(is_retired ? "The removed node is stopping muster-remoted and deleting "
                                     "its key."
                                   : "Run \"muster cluster destroy\" on the removed node before you "
                                     "reuse the machine.");

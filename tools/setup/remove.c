@@ -109,12 +109,6 @@ wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough,
     return !code && is_so;
 }
 
-bool
-mu_setup_remove_wait_gone(struct mu_tool *tool, int64_t default_ms, char *name)
-{
-    return wait_until(tool, default_ms, is_gone, name);
-}
-
 static const char *
 message_make(struct mu_tool *tool, const char *name)
 {

@@ -39,9 +39,6 @@ const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
 /* Moves all resources off the node 'name'. Returns an exit code. */
 MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, const char *name);
 
-/* Waits until the node 'name' is cleanly offline: for --timeout, or 'default_ms'. */
-bool mu_setup_remove_wait_gone(struct mu_tool *tool, int64_t default_ms, char *name);
-
 /* Lets machines join this member for a time (0: the usual one), in the
  * background, and prints what to say on the first of them. Returns an exit
  * code. */
