@@ -82,17 +82,24 @@ mu_health_list_down(const struct mu_sight *sight, const struct mu_tree *tree,
     }
     roles = mu_wanted_roles(arena, sight->snapshot, sight->plan);
     for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
-        uint32_t index = tree->instances[i]->index;
+        const struct mu_tree_item *first = tree->instances[i];
+        uint32_t index = first->index;
+        enum mu_role wanted = index == MU_CONFIG_NONE ? MU_ROLE_STOPPED : roles[index];
 
+        /* The plan does not manage what waits for a paused fencing. */
+        if (index != MU_CONFIG_NONE && wanted == MU_ROLE_STOPPED && first->is_unknown &&
+            first->is_managed && !first->is_disabled &&
+            sight->snapshot->status->nodes[first->nodes[0]].is_remote) {
+            wanted = MU_ROLE_STARTED;
+        }
         end = i + 1;
         while (end < tree->instances_count &&
                tree->instances[end]->index == index) {
             end++;
         }
-        if (index != MU_CONFIG_NONE && roles[index] > MU_ROLE_STOPPED &&
-            !tree->instances[i]->is_connection &&
+        if (wanted > MU_ROLE_STOPPED && !first->is_connection &&
             !sight->snapshot->config->resources[index].is_implied &&
-            is_down(sight, &histories, &tree->instances[i], end - i, roles[index])) {
+            is_down(sight, &histories, &tree->instances[i], end - i, wanted)) {
             (void)json_array_append_new(
                 down,
                 json_string(sight->snapshot->config->resources[index].id));

@@ -82,7 +82,7 @@ text_build(const char *text, struct mu_arena *arena)
 
 void
 mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_node *node,
-                          json_t *entry, struct mu_arena *arena)
+                          bool is_paused, json_t *entry, struct mu_arena *arena)
 {
     const struct mu_state *state = sight->state;
 
@@ -91,6 +91,8 @@ mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_no
     (void)json_object_set_new(entry, "connection_failure", text_build(failure_of(node), arena));
     (void)json_object_set_new(entry, "container", text_build(container_of(state, node), arena));
     (void)json_object_set_new(entry, "version", text_build(node->remote.version, arena));
+    (void)json_object_set_new(entry, "fencing_paused",
+                              json_boolean(is_paused && mu_remotes_is_unreachable(node)));
     (void)json_object_set_new(entry, "armed",
                               json_boolean(node->executor_id != 0 && node->remote.watchdog_ms > 0));
 }

@@ -18,7 +18,7 @@ const char *mu_show_remote_reason(const struct mu_sight *sight, const struct mu_
 
 /* Adds the fields that only a remote node has to its entry in "nodes". */
 void mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_node *node,
-                               json_t *entry, struct mu_arena *arena);
+                               bool is_paused, json_t *entry, struct mu_arena *arena);
 
 /* Returns what is wrong with a remote node that is not connected. 'text' is null if that is
  * intended, or follows from a problem of its container. 'fencing' describes a pending fencing of

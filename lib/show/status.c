@@ -24,6 +24,7 @@ struct build {
     struct mu_arena *arena;
     struct mu_history_index *histories;
     uint32_t *listed_for; /* By node: the last call of places_build() that has listed it. */
+    bool is_paused;       /* The fencing of remote nodes. */
     json_t *down; /* See show/health.h. */
     const struct mu_leases *leases; /* Null: self-fencing is off. */
 };
@@ -288,7 +289,7 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
         entry, "kind",
         json_string(node ? mu_show_remote_kind(node) : is_remote ? "remote" : "member"));
     if (is_remote && node) {
-        mu_show_remote_add_fields(sight, node, entry, build->arena);
+        mu_show_remote_add_fields(sight, node, build->is_paused, entry, build->arena);
     }
     return entry;
 }
@@ -601,6 +602,7 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
             }
         }
     }
+    build.is_paused = sight->state && mu_show_remote_check_pause(sight->state, scratch).text;
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);

@@ -284,7 +284,10 @@ meta_read(const struct build *build, struct mu_tree_item *item)
     if (!copies || mu_text_parse_int64(copies, &item->copies_max)) {
         item->copies_max = build->snapshot->status->nodes_count;
     }
-    if (item->kind != MU_RESOURCE_PRIMITIVE) {
+    /* While fencing is paused, the scheduler keeps what is on such nodes as if it were unmanaged. */
+    if (item->kind != MU_RESOURCE_PRIMITIVE ||
+        (item->is_unknown && !item->is_managed &&
+         build->snapshot->status->is_remote_fencing_paused)) {
         item->is_managed = meta_is(&context, "is-managed", true) &&
                            !build->config->options.maintenance_mode;
     }
