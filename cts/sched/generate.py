@@ -11,6 +11,7 @@ usage: generate.py SEED    writes the CIB to standard output"""
 import sys
 import xml.etree.ElementTree as ET
 
+import generate_bundles
 import generate_history
 import generate_remote
 import lots
@@ -55,6 +56,7 @@ WORDS = 0.33
 
 # These seeds have remote and guest nodes.
 REMOTE_SEEDS = range(100001, 200001)
+BUNDLE_SEEDS = range(200001, 300001)
 
 
 class Maker(lots.Lots):
@@ -762,6 +764,8 @@ class Cluster:
 def generate(seed):
     """The CIB of a seed, as an element. Every third has more in it than the
     features make, by lots of its own."""
+    if seed in BUNDLE_SEEDS:
+        return generate_bundles.generate(seed)
     cib = Cluster(seed).cib
     if seed in REMOTE_SEEDS:
         return cib  # The additions know members only.

@@ -87,7 +87,7 @@ enum mu_resource_kind {
     MU_RESOURCE_PRIMITIVE,
     MU_RESOURCE_GROUP,
     MU_RESOURCE_CLONE,  /* Promotable or not is a meta attribute. */
-    MU_RESOURCE_BUNDLE, /* Read and kept; not run yet. */
+    MU_RESOURCE_BUNDLE, /* See config_bundle.h. */
 };
 
 enum mu_agent_class {

@@ -81,13 +81,14 @@ nowhere_set(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
-/* A guest whose connection is placed later may still come up. */
+/* A guest whose connection is placed later may still come up. An instance keeps the node of
+ * its replica even if that stops: it cannot run there, but has a role to give up. */
 static bool
 may_take(const struct mu_sched_node *node)
 {
     return mu_node_state_is_available(node) ||
            (node->is_guest && !node->is_standby && !node->is_in_maintenance &&
-            !node->is_shutting_down);
+            (!node->is_shutting_down || node->replica));
 }
 
 /* Groups in clones are the deepest: the recursion is three deep. */

@@ -50,6 +50,22 @@ instance_link(struct mu_sched *sched, struct mu_sched_resource *instance,
     }
 }
 
+/* Makes the node of 'replica' its own. Only members run its connection. */
+static void
+connection_link(struct mu_sched *sched, struct mu_sched_replica *replica)
+{
+    replica->node = replica->connection->remote_node;
+    if (replica->node != MU_STATE_NONE) {
+        sched->nodes[replica->node].replica = replica;
+        sched->nodes[replica->node].score = -MU_SCORE_INFINITY;
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        if (sched->nodes[i].is_remote && replica->connection->scores[i] != MU_SCORE_ABSENT) {
+            replica->connection->scores[i] = -MU_SCORE_INFINITY;
+        }
+    }
+}
+
 static void
 bundle_link(struct mu_sched *sched, struct mu_sched_resource *bundle)
 {
@@ -65,10 +81,9 @@ bundle_link(struct mu_sched *sched, struct mu_sched_resource *bundle)
         replica->container->number = i;
         replica->address = part_link(sched, bundle, replica, parts.address);
         replica->connection = part_link(sched, bundle, replica, parts.connection);
-        replica->node = replica->connection ? replica->connection->remote_node : MU_STATE_NONE;
-        if (replica->node != MU_STATE_NONE) {
-            sched->nodes[replica->node].replica = replica;
-            sched->nodes[replica->node].score = -MU_SCORE_INFINITY;
+        replica->node = MU_STATE_NONE;
+        if (replica->connection) {
+            connection_link(sched, replica);
         }
     }
     contents =
@@ -82,8 +97,9 @@ bundle_link(struct mu_sched *sched, struct mu_sched_resource *bundle)
     }
 }
 
-/* What is configured before a replica has no score for the replica's node, and what comes after
- * it has -INFINITY. The effect is the same, but Pacemaker's scores differ in this way. */
+/* Other resources have no score for a replica's node, so none waits for its fencing because it
+ * might run there. Pacemaker has -INFINITY instead for the connections of later replicas, and for
+ * what comes before the bundle if the node has a <node> element. */
 static void
 node_close(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {
@@ -91,7 +107,9 @@ node_close(struct mu_sched *sched, const struct mu_sched_replica *replica)
 
     for (size_t i = 0; i < sched->resources.count; i++) {
         struct mu_sched_resource *resource = sched->resources.items[i];
-        bool is_known = !node->config->is_implied || resource->config >= replica->connection->config;
+        bool is_known = resource->config < replica->container->bundle->config
+                            ? !node->config->is_implied
+                            : mu_bundle_is_connection(resource);
 
         if (resource == replica->container->bundle->contents) {
             resource->scores[node->index] = -MU_SCORE_INFINITY;

@@ -98,8 +98,10 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
     }
     switch (mu_params_compare(params, digest, op)) {
     case MU_PARAMS_SAME:
-    case MU_PARAMS_PRIVATE:
         break;
+    case MU_PARAMS_PRIVATE:
+        /* As in Pacemaker, hidden passwords restart nothing, but they do forgive a failure. */
+        return op->is_failure ? MU_CHANGE_RELOADABLE : MU_CHANGE_NONE;
     case MU_PARAMS_UNKNOWN:
         return MU_CHANGE_UNKNOWN;
     case MU_PARAMS_RELOADABLE:
@@ -280,6 +282,9 @@ resource_check(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     if (resource->config == MU_STATE_NONE || resource->is_removed) {
         return;
+    }
+    if (mu_bundle_needs_host(resource) && resource->replica->container->is_unassigned) {
+        return; /* See mu_change_check_placed(). */
     }
     record_check(sched, resource, node, mu_history_find(status, name));
     if (strcmp(resource->id, name) != 0) {

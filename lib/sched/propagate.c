@@ -223,7 +223,7 @@ struct mu_pull {
 /* "start" of a group or clone, seen from outside, is its "running"; with
  * notifications it is the end of those about it. */
 static struct mu_sched_action *
-first_expand(struct mu_sched_action *action)
+first_expand(const struct mu_sched *sched, struct mu_sched_action *action)
 {
     struct mu_sched_resource *resource = action->resource;
     struct mu_sched_action *found = NULL;
@@ -231,6 +231,11 @@ first_expand(struct mu_sched_action *action)
 
     if (resource->kind == MU_RESOURCE_PRIMITIVE ||
         mu_action_member_verb(done) == done) {
+        return action;
+    }
+    if (resource->traits->has_unused_notify && (sched->flags & MU_SCHED_BARE)) {
+        /* Pacemaker looks for notifications of the bundle, finds none, and does not wait for
+         * the bundle to finish. The plan that the cluster runs does wait. */
         return action;
     }
     if (resource->traits->is_notify && mu_state_is_clone(resource)) {
@@ -1023,7 +1028,7 @@ edge_update(struct mu_sched *sched, struct mu_edge *edge,
     if (first->resource && then->resource &&
         first->resource != then->resource &&
         !mu_order_is_inside(then->resource, first->resource)) {
-        first = first_expand(first);
+        first = first_expand(sched, first);
     }
     if (first != edge->first) {
         /* What waits for a group or clone waits until all of it is done. */

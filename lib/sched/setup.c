@@ -271,6 +271,16 @@ traits_read_common(struct reader *reader, struct mu_traits *traits,
     }
 }
 
+/* Pacemaker's default for clone-max counts the nodes of only those bundles that come first. */
+static bool
+is_later_replica(const struct reader *reader, uint32_t node)
+{
+    const struct mu_config_node *config = reader->sched->nodes[node].config;
+
+    return config && config->is_implied && config->connection > reader->context.resource &&
+           config->remote_kind == MU_REMOTE_KIND_BUNDLE;
+}
+
 static void
 traits_read_clone(struct reader *reader, struct mu_traits *traits)
 {
@@ -280,7 +290,7 @@ traits_read_clone(struct reader *reader, struct mu_traits *traits)
     int32_t nodes = 0;
 
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        nodes += is_removed_node(&sched->nodes[i]) ? 0 : 1;
+        nodes += is_removed_node(&sched->nodes[i]) || is_later_replica(reader, i) ? 0 : 1;
     }
     nodes = nodes > 0 ? nodes : 1;
     traits->is_notify = bool_read(reader, "notify", false);
@@ -376,6 +386,7 @@ traits_read(struct mu_sched *sched, uint32_t config_index)
     }
     if (config->kind == MU_RESOURCE_BUNDLE) {
         traits->is_interleave = bool_read(&reader, "interleave", false);
+        traits->has_unused_notify = bool_read(&reader, "notify", false);
     } else if (config->kind == MU_RESOURCE_PRIMITIVE && config->parent != MU_CONFIG_NONE &&
                sched->config->resources[config->parent].is_implied) {
         traits->is_notify = bool_read(&reader, "notify", false);

@@ -311,6 +311,7 @@ struct mu_traits {
     bool is_unique;
     bool is_promotable;
     bool has_host_attributes; /* container-attribute-target=host */
+    bool has_unused_notify;   /* A bundle with notify=true, which only its primitive obeys. */
     bool has_block_op; /* Some operation has on-fail=block. */
     int32_t clone_max;
     int32_t clone_node_max;
