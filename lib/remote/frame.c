@@ -147,7 +147,8 @@ run_visit(struct mu_archive *archive, struct mu_link_do *run)
     require(archive, run->planned_count <= request->meta_count);
     mu_archive_bool(archive, &request->is_beside);
     optional_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
-    require(archive, *request->op.resource && *request->op.name);
+    require(archive,
+            *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
     if (archive->reader) {
         request->replica_key = rest_read(archive);
     } else if (request->replica_key.size > 0) {
