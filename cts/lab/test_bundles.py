@@ -43,7 +43,7 @@ class Recipe(guide.Runner):
         self.nodes = self.lab.nodes
         self.lab.wait_online()
         self.lab.muster("node1", "configure", "primitive", "power", "stonith:fence_lab")
-        image.build(self.lab, "podman", self.nodes)
+        image.build(self.lab, "podman", self.nodes, image.NGINX)
 
     def servers(self):
         return [self.lab.shell(name, "cat /proc/$(pgrep -f '^nginx: master')/stat").split()[:22:21]
@@ -66,7 +66,7 @@ class Docker(LabTest):
 
     @classmethod
     def prepare_lab(cls):
-        image.build(cls.lab, "docker", ["node1", "remote1"])
+        image.build(cls.lab, "docker", ["node1", "remote1"], image.STATEFUL)
 
     def containers(self, pattern):
         """{name: (host, id)}"""
@@ -120,6 +120,7 @@ class Docker(LabTest):
         self.good("configure", text=f"""primitive box ocf:heartbeat:docker \\
     params image={image.NAME} run_cmd=/usr/sbin/muster-remoted \\
     run_opts="-p 3123:3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey" \\
+    op monitor interval=1s \\
     meta remote-node=guest remote-addr=10.77.0.1 remote-port=3123
 primitive inner {DUMMY}
 location box-at box resource-discovery=exclusive inf: node1
