@@ -109,8 +109,21 @@ class RemoteSetup(LabTest):
         self.good("cluster", "remove", "--move", "remote6")
         self.wait_gone("remote6")
         self.assertNotIn("remote-", self.good("configure", "show", "vm"))
-        self.lab.wait(lambda: not self.lab.files("remote6", KEY), "the key is deleted")
         self.assertEqual(self.lab.files("node1", "/run/resource-agents/Dummy-vm.state"), state)
+
+
+class Destroy(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, remote=1, trace=False)
+
+    def test_all_includes_the_remote_nodes(self):
+        state = "/run/resource-agents/Dummy-one.state"
+        self.good("configure", text=f"primitive one {DUMMY}\nlocation at one inf: remote1\n")
+        self.lab.wait(lambda: self.lab.files("remote1", state), "it runs")
+        self.assertIn("remote1", self.good("cluster", "destroy", "--all", "--yes"))
+        self.assertFalse(self.lab.files("remote1", state))
+        self.lab.wait(lambda: not self.lab.files("remote1", KEY), "the key is deleted")
 
 
 if __name__ == "__main__":

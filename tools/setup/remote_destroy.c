@@ -54,11 +54,8 @@ static int
 local_destroy(struct mu_tool *tool)
 {
     const char *retired = NULL;
-    int code = mu_arguments_has(tool, "--after-all") ? release_wait(tool) : MU_TOOL_OK;
+    int code;
 
-    if (code) {
-        return code;
-    }
     (void)mu_setup_machine_run(
         (const char *[]){"systemctl", "disable", "--now", MU_SETUP_REMOTE_UNIT, NULL}, true);
     code = mu_setup_state_stop_daemon(tool);
@@ -83,6 +80,7 @@ local_destroy(struct mu_tool *tool)
 int
 mu_setup_remote_destroy(struct mu_tool *tool)
 {
+    bool is_after_all = mu_arguments_has(tool, "--after-all");
     json_t *status;
     const char *name;
     int code;
@@ -91,7 +89,10 @@ mu_setup_remote_destroy(struct mu_tool *tool)
         return mu_tool_fail(tool, "cannot use --all on a remote node; run the command on a "
                                   "cluster node");
     }
-    status = mu_setup_machine_status(tool);
+    if (is_after_all && !tool->is_dry_run && release_wait(tool)) {
+        return MU_TOOL_FAILED;
+    }
+    status = is_after_all ? NULL : mu_setup_machine_status(tool);
     name = mu_field_text(json_object_get(status, "cluster"), "local");
     if (name && !tool->is_forced) {
         code = mu_tool_fail(tool,
@@ -103,9 +104,10 @@ mu_setup_remote_destroy(struct mu_tool *tool)
     }
     mu_output_format("On this remote node:\n  %s\n  stop and disable muster-remoted\n"
                      "  delete the key, and move the state to %s/retired\n",
-                     status ? "have the cluster move or stop the resources"
-                            : "no cluster is connected, so any resources that are running on "
-                              "this node will not be stopped",
+                     status         ? "have the cluster move or stop the resources"
+                     : is_after_all ? "wait until the cluster has disconnected"
+                                    : "no cluster is connected, so any resources that are running "
+                                      "on this node will not be stopped",
                      mu_setup_state_directory(tool));
     json_decref(status);
     if (tool->is_dry_run) {

@@ -32,7 +32,8 @@ MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool,
 const char *mu_setup_message(struct mu_tool *tool, const char *fallback);
 
 /* Returns the managed or the unmanaged resources of 'status' that run on 'node'
- * (null: on any), with commas between them; "" for none. */
+ * (null: on any), with commas between them; "" for none. Connections
+ * are left out. */
 const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
                                   const char *node, bool is_unmanaged);
 
