@@ -245,7 +245,10 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node,
     remote->attempts++;
     if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_is_decisive(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
+        /* The daemon of a bundle node is the container's first process: it never restarts. */
         if (remote->silences >= SILENCES_MAX ||
+            (remote->kind == MU_REMOTE_KIND_BUNDLE && remote->attempts > 2 &&
+             remote->silences == 0 && node->state == MU_NODE_STATE_LOST_GRACE) ||
             (remote->attempts > 1 && state->time_ms - remote->failed_ms >= MU_STATE_GRACE_MS)) {
             give_up(apply, node,
                     mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));

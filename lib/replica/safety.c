@@ -159,9 +159,10 @@ may_host(const struct mu_config *config, uint32_t primitive, const struct mu_sta
     if (resource->agent_class == MU_AGENT_FENCE || resource->remote_node != MU_CONFIG_NONE) {
         return false;
     }
-    return bundle != MU_CONFIG_NONE
-               ? node->remote.kind == MU_REMOTE_KIND_REMOTE
-               : node->remote.kind != MU_REMOTE_KIND_BUNDLE && !resource->is_only_kept;
+    if (bundle != MU_CONFIG_NONE) {
+        return node->remote.kind == MU_REMOTE_KIND_REMOTE;
+    }
+    return node->remote.kind != MU_REMOTE_KIND_BUNDLE && resource->guest_node == MU_CONFIG_NONE;
 }
 
 bool
