@@ -16,7 +16,8 @@ from pathlib import Path
 OWNERS: dict[str, set[str]] = {
     "arming": {"arming"},
     "coordination": {"coordination"},
-    "execution": {"execution", "agents", "param_cache", "recurring", "fenced", "links"},
+    "execution": {"execution", "agents", "param_cache", "fenced", "recurring", "links",
+                  "link_news"},
     "expiry": {"expiry"},
     "force": {"force", "conflict"},
     "jobs": {"jobs"},

@@ -5,7 +5,6 @@
 
 #include "model/exposure.h"
 #include "node/core_private.h"
-#include "replica/evidence.h"
 #include "replica/removed.h"
 
 struct mu_agents *
@@ -104,26 +103,21 @@ mu_agents_resolve(struct mu_core *core, uint32_t node_id, uint32_t primitive, st
     return params;
 }
 
-/* A remote node is probed for resources that may not run there, too. */
+/* A node can claim that any resource is active on it, and so cause these operations. If the
+ * resource was once allowed there, the remote daemon fills in the values that it was given then. */
 static void
-secrets_mask(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
-             uint32_t primitive, struct mu_exec_request *request)
+secrets_mask(struct mu_core *core, const struct mu_params_context *context,
+             struct mu_core_exec *exec, struct mu_exec_request *request)
 {
-    const struct mu_state_history *last =
-        mu_evidence_find_last(&core->state, agents->node_id, exec->op.resource);
-    const struct mu_pair *masked;
-    struct mu_params_context context;
+    static const char *const NAMES[] = {"monitor", "stop", "demote", "notify", "migrate_to"};
+    const struct mu_pair *masked = request->params;
 
-    if (exec->op.interval_ms > 0 || strcmp(exec->op.name, "monitor") != 0 ||
-        (last && mu_evidence_hold(&core->state, last) == MU_HOLD_YES)) {
-        return;
+    for (size_t i = 0; i < sizeof(NAMES) / sizeof(NAMES[0]); i++) {
+        if (strcmp(exec->op.name, NAMES[i]) == 0) {
+            masked = mu_exposure_mask(&core->scratch, request->params, request->params_count);
+        }
     }
-    masked = mu_exposure_mask(&core->scratch, request->params, request->params_count);
-    if (masked == request->params) {
-        return;
-    }
-    context = context_make(core, agents->node_id, primitive);
-    if (!mu_exposure_may_run(&context)) {
+    if (masked != request->params && !mu_exposure_may_run(context)) {
         request->params = masked;
         exec->is_masked = true;
     }
@@ -164,11 +158,13 @@ configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_
 /* No daemon remembers the removed resource. Without its parameters most agents fail to stop, and
  * the node would be fenced. */
 static void
-params_recover(struct mu_core *core, uint32_t node_id, struct mu_exec_request *request)
+params_recover(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
+               struct mu_exec_request *request)
 {
     const struct mu_config *config =
         mu_removed_read_config(&core->scratch, &core->state, request->op.resource);
     struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
+    struct mu_params_context context;
     struct mu_params params;
 
     if (!config) {
@@ -176,15 +172,17 @@ params_recover(struct mu_core *core, uint32_t node_id, struct mu_exec_request *r
     }
     *former = core->state;
     former->config = config;
-    mu_params_resolve(&core->scratch,
-                      &(struct mu_params_context){
-                          .config = config,
-                          .resource = mu_state_find_primitive(config, request->op.resource),
-                          .node = mu_state_node_status(former, node_id, &core->scratch),
-                          .now_ms = core->wall_ms},
-                      request->op.name, 0, &params);
+    context = (struct mu_params_context){
+        .config = config,
+        .resource = mu_state_find_primitive(config, request->op.resource),
+        .node = mu_state_node_status(former, agents->node_id, &core->scratch),
+        .now_ms = core->wall_ms};
+    mu_params_resolve(&core->scratch, &context, request->op.name, 0, &params);
     request->params = params.params;
     request->params_count = params.params_count;
+    if (agents->link) {
+        secrets_mask(core, &context, exec, request);
+    }
 }
 
 struct mu_link_do
@@ -206,13 +204,15 @@ mu_agents_prepare(struct mu_core *core, struct mu_agents *agents, struct mu_core
     if (run.is_removed) {
         if (agents->link ||
             !mu_param_cache_get(core, key, &request->params, &request->params_count)) {
-            params_recover(core, agents->node_id, request);
+            params_recover(core, agents, exec, request);
         }
         return run;
     }
     configured_fill(core, agents, exec, primitive, request);
     if (agents->link) {
-        secrets_mask(core, agents, exec, primitive, request);
+        const struct mu_params_context context = context_make(core, agents->node_id, primitive);
+
+        secrets_mask(core, &context, exec, request);
     } else {
         mu_param_cache_put(core, key, request->params, request->params_count);
     }

@@ -40,7 +40,7 @@ struct mu_core_exec {
     struct mu_instant began;
     bool is_probe_for_stop; /* A probe runs in place of this stop, which may follow. */
     bool is_inherited;      /* A former executor might have started it. */
-    bool is_masked;         /* A probe that has not been given the resource's secrets. */
+    bool is_masked;         /* It has not been sent the resource's secrets. */
     char params_digest[MU_CORE_DIGEST_SIZE];
 };
 

@@ -488,9 +488,10 @@ mu_execution_done(struct mu_core *core, struct mu_agents *agents, uint64_t exec_
     }
     exec = *found;
     found->exec_id = 0;
-    /* A masked value must not make the configuration look invalid to the whole cluster. */
-    if (exec.is_masked && done->result.rc == MU_RC_NOT_CONFIGURED) {
-        done->result.rc = MU_RC_NOT_INSTALLED;
+    /* A masked value must not make the configuration look invalid. */
+    if (exec.is_masked && is_look(&exec) &&
+        (done->result.rc == MU_RC_NOT_CONFIGURED || done->result.rc == MU_RC_INVALID_PARAM)) {
+        done->result.rc = MU_RC_NOT_RUNNING;
     }
     if (exec.kind == MU_CORE_EXEC_RECURRING) {
         mu_recurring_result(core, agents, &exec, &done->result);

@@ -58,6 +58,11 @@ beat_send(struct mu_core *core, struct mu_core_link *link, bool is_told_empty)
     }
     link->lease.is_told_empty = is_told_empty;
     link->beats_sent++;
+    if (frame.beat.number != 0 && frame.beat.terms.lease_ms == 0 &&
+        link->lease.terms.lease_ms > 0) {
+        link->lease.terms = frame.beat.terms;
+        link->lease.disarming_count = link->beats_sent;
+    }
     (void)mu_links_send(core, link, &frame);
 }
 
@@ -110,7 +115,9 @@ mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
         mu_links_wake(core, link);
         mu_remote_work_changed(core, link->node_id);
     }
-    lease->terms = beat->terms;
+    if (beat->received_count >= lease->disarming_count) {
+        lease->terms = beat->terms;
+    }
     lease->is_holding = !beat->is_empty;
     fault_note(core, link, node, beat->fault);
     grant_advance(core, lease);

@@ -6,13 +6,13 @@
 #include "replica/remotes.h"
 
 /* Without quorum, operations wait for so long. */
-static const int64_t YIELD_MS = 10 * 1000;
+static const int64_t YIELD_MS = 10000;
 /* How often a link is visited while something waits that has no event of its own. */
 static const int64_t POLL_MS = 100;
 /* A visit that is later than this follows a pause of this daemon. */
 static const int64_t LATE_MS = 250;
 /* A monitor must be answered within its timeout and this. */
-static const int64_t OVERDUE_MS = 60 * 1000;
+static const int64_t OVERDUE_MS = 60000;
 /* Operations that a node has left unanswered, and that the cluster has given up. */
 static const size_t EXECS_COUNT_MAX = 16384;
 
@@ -258,6 +258,7 @@ mu_links_reconcile(struct mu_core *core, uint32_t node_id)
 
     mu_links_wake(core, link);
     if (link) {
+        link->beat_due = core->now; /* The terms of its lease might have changed. */
         mu_remote_work_changed(core, node_id);
     }
     /* A new executor of a source has not seen the acknowledgement. */

@@ -38,6 +38,7 @@ struct mu_link_lease {
     uint64_t waiting_number; /* A BEAT that no LINKS has confirmed yet; or 0. */
     uint64_t waiting_round;  /* The round of LINKS in which it arrived. */
     uint64_t number;         /* The newest confirmed BEAT; or 0. */
+    uint64_t disarming_count; /* Terms are outdated until it has read so many BEAT frames. */
     bool is_told_empty;      /* The newest BEAT to the node has said so. */
     uint64_t empty_serial;   /* Of the execution when 'is_empty' was found. */
     bool is_empty;

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "node/core_private.h"
 
-static const size_t COMPACT_SIZE_MIN = 1 << 20;
+static const size_t COMPACT_SIZE_MIN = (size_t)1 << 20;
 
 /* Tells whether the state knows anything of a resource on this node. */
 static bool

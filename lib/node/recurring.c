@@ -10,7 +10,7 @@
 
 static const int64_t REPORT_MS = 2000;
 static const int64_t CHECK_AGAIN_MS = 100;
-static const int64_t REST_MS = 10 * 1000;
+static const int64_t REST_MS = 10000;
 
 int64_t
 mu_recurring_again_ms(const struct mu_params *params, int64_t interval_ms, int64_t usual_ms)

@@ -8,15 +8,15 @@
 #include "remote/server_private.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
-static const int64_t TAKE_MS = 10 * 1000;
+static const int64_t TAKE_MS = 10000;
 /* Longer than the executor's own limit: only the cluster decides that a link is lost. */
-static const int64_t SILENCE_MS = 15 * 1000;
+static const int64_t SILENCE_MS = 15000;
 /* For so long after its last frame, a link keeps older ones out. */
-static const int64_t PRECEDENCE_MS = 60 * 1000;
-static const int64_t REFUSAL_LOG_MS = 60 * 1000;
+static const int64_t PRECEDENCE_MS = 60000;
+static const int64_t REFUSAL_LOG_MS = 60000;
 /* How long a stop waits for an executor, and for the services to move. */
-static const int64_t LEAVE_ALONE_MS = 20 * 1000;
-static const int64_t LEAVE_MS = 20 * 60 * 1000;
+static const int64_t LEAVE_ALONE_MS = 20000;
+static const int64_t LEAVE_MS = (int64_t)20 * 60 * 1000;
 
 struct mu_remote *
 mu_remote_new(void)

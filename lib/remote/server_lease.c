@@ -8,7 +8,7 @@
 #include "remote/server_private.h"
 
 static const int64_t FEED_MS = 1000;
-static const int64_t OPEN_AGAIN_MS = 10 * 1000;
+static const int64_t OPEN_AGAIN_MS = 10000;
 
 static bool
 is_armed(const struct mu_remote *remote)

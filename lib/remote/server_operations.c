@@ -5,10 +5,11 @@
  * it has applied. So a record stays until the same operation is run again. */
 
 #include "base/panic.h"
+#include "model/names.h"
 #include "model/status.h"
 #include "remote/server_private.h"
 
-static const size_t COMPACT_SIZE_MIN = 32 << 10;
+static const size_t COMPACT_SIZE_MIN = (size_t)32 << 10;
 /* The result of an operation is kept until so many others have arrived. */
 static const uint64_t RECORD_AGE_MAX = 1 << 16;
 static const size_t RECORDS_KEPT = 1024;
@@ -218,6 +219,50 @@ params_restore(struct mu_remote *remote, struct mu_exec_request *request)
     }
 }
 
+static bool
+is_masked(const char *value)
+{
+    return strstr(value, MU_NAMES_HIDDEN) != NULL;
+}
+
+/* Returns the newest unmasked value of 'param' that 'resource' has run with, or else its own. */
+static const char *
+secret_find(struct mu_remote *remote, const char *resource, const struct mu_pair *param)
+{
+    const char *found = param->value;
+    uint64_t sequence = 0;
+
+    for (size_t i = 0; i < remote->operations.records.count; i++) {
+        const struct mu_remote_record *record = &remote->operations.records.items[i];
+
+        if (record->sequence > sequence && strcmp(record->op.resource, resource) == 0) {
+            const struct mu_exec_request former = frame_load(remote, record->order).run.request;
+            const char *value = mu_pair_find(former.params, former.params_count, param->name);
+
+            if (value && !is_masked(value)) {
+                found = value;
+                sequence = record->sequence;
+            }
+        }
+    }
+    return found;
+}
+
+/* The executor masks the secrets of a resource that may no longer run here. */
+static void
+secrets_restore(struct mu_remote *remote, struct mu_exec_request *request)
+{
+    struct mu_pair *params =
+        mu_arena_copy(&remote->scratch, request->params, request->params_count * sizeof(*params));
+
+    for (uint32_t i = 0; i < request->params_count; i++) {
+        if (is_masked(params[i].value)) {
+            params[i].value = secret_find(remote, request->op.resource, &params[i]);
+            request->params = params;
+        }
+    }
+}
+
 static void
 result_send(struct mu_remote *remote, const struct mu_remote_record *record, uint64_t number)
 {
@@ -267,6 +312,7 @@ mu_remote_operations_do(struct mu_remote *remote, struct mu_link_frame *frame)
     struct mu_remote_record *record = record_find(remote, run->request.op);
     struct mu_link_frame kept;
 
+    secrets_restore(remote, &run->request);
     if (run->sequence == 0) {
         repeat_start(remote, frame, record);
         return;

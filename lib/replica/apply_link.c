@@ -454,6 +454,7 @@ stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     node->remote.retry_ms = was_leaving ? state->time_ms + 2 * RETRY_SOON_MS : 0;
     if (node->state == MU_NODE_STATE_LOST_GRACE && mu_safety_is_left_alone(state, node)) {
         node->grace_until_ms = INT64_MAX;
+        node->remote.watchdog_ms = node->remote.lease_wait_ms = 0; /* It does not reset itself. */
     }
     if (was_leaving) {
         mu_apply_touch(apply);
