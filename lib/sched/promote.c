@@ -526,6 +526,7 @@ promotable_on(const struct casting *casting,
     }
     if (instance->promotion_own < 0 ||
         !mu_node_state_is_available(&casting->sched->nodes[node]) ||
+        mu_bundle_colocated_node(casting->sched, instance, node) == MU_STATE_NONE ||
         casting->counts[node] >=
             (uint32_t)casting->clone->traits->promoted_node_max) {
         return MU_STATE_NONE;
