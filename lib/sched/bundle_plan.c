@@ -118,17 +118,25 @@ connection_probes_order(struct mu_sched *sched, const struct mu_sched_replica *r
 }
 
 /* With one replica per host, a container starts only where no other turns out to run: they would
- * share their ports. A restart also waits for the probes on other nodes. */
+ * share their ports. A stop or restart also waits for the probes on other nodes. */
 static void
 container_probes_order(struct mu_sched *sched, struct mu_sched_resource *container)
 {
     const struct mu_sched_resource *bundle = container->bundle;
     struct mu_sched_action *start = mu_action_find(container, mu_key(MU_VERB_START), MU_STATE_NONE);
 
-    for (uint32_t i = 0; start && i < bundle->children_count; i++) {
+    if (!start && container->running_on.count == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < bundle->children_count; i++) {
         for (struct mu_sched_action *probe = bundle->children[i]->probes;
              probe && bundle->children[i] != container; probe = probe->next) {
-            if (probe->node == start->node || container->running_on.count > 0) {
+            if (!start) {
+                mu_order_add(sched, &(struct mu_ordering){.first = probe,
+                                                          .then_resource = container,
+                                                          .then_key = mu_key(MU_VERB_START),
+                                                          .flags = MU_ORDER_ORDERED});
+            } else if (probe->node == start->node || container->running_on.count > 0) {
                 (void)mu_order_edge(sched, probe, start, MU_ORDER_ORDERED | MU_ORDER_SAME_NODE);
             }
         }

@@ -237,6 +237,15 @@ resources_order(struct mu_sched *sched, struct mu_sched_action *fence)
     }
 }
 
+/* Pacemaker takes nodes in the order of their names. A guest that comes before its host does not
+ * see the host's fencing, and waits for the stop that it implies: later, but as safe. */
+static bool
+is_host_known(const struct mu_sched *sched, const struct mu_sched_node *guest, uint32_t host)
+{
+    return !(sched->flags & MU_SCHED_BARE) ||
+           mu_text_natural_cmp(sched->nodes[host].name, guest->name) < 0;
+}
+
 /* A point of order: the container has been stopped, or its host fenced. */
 static void
 guest_fence(struct mu_sched *sched, struct mu_sched_node *guest)
@@ -252,7 +261,7 @@ guest_fence(struct mu_sched *sched, struct mu_sched_node *guest)
                                fence->is_fence_off ? "off" : "reboot");
     mu_action_require(fence);
     if (stop && mu_action_has(stop, MU_FLAG_PSEUDO) && stop->node != MU_STATE_NONE &&
-        sched->nodes[stop->node].fence) {
+        sched->nodes[stop->node].fence && is_host_known(sched, guest, stop->node)) {
         (void)mu_order_edge(sched, sched->nodes[stop->node].fence, fence, flags);
     } else if (stop) {
         (void)mu_order_edge(sched, stop, fence, flags);
