@@ -134,6 +134,10 @@ def ordered_gap(case):
     ordered = [clone for clone, meta in case.clones() if "ordered" in meta]
     if ordered:
         yield case.edited_each(meta_setter("ordered", "false"), *ordered)
+    # The clone in a bundle is always ordered, but two replicas leave no gap.
+    many = [one for bundle in case.bundles for one in bundle if int(one.get("replicas", 0)) > 2]
+    if many:
+        yield case.edited_each(setter(replicas="2"), *many)
 
 
 def pending_on_lost(case):

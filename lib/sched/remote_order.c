@@ -172,6 +172,17 @@ stops_defer(struct mu_sched *sched, const struct mu_sched_action *start)
     }
 }
 
+/* A new connection sets up the monitors of the history again, but not those that are to end. */
+static bool
+is_cancelled(const struct mu_sched_action *action)
+{
+    uint64_t key = mu_key_recurring(MU_VERB_CANCEL, mu_key_name(action->key),
+                                    mu_key_interval_ms(action->key));
+
+    return action->verb == MU_VERB_MONITOR && mu_action_has(action, MU_FLAG_OPTIONAL) &&
+           mu_action_find(action->resource, key, action->node);
+}
+
 void
 mu_remote_order_run(struct mu_sched *sched)
 {
@@ -189,7 +200,7 @@ mu_remote_order_run(struct mu_sched *sched)
             continue;
         }
         if (action->node == MU_STATE_NONE || !sched->nodes[action->node].connection ||
-            mu_action_has(action, MU_FLAG_PSEUDO)) {
+            mu_action_has(action, MU_FLAG_PSEUDO) || is_cancelled(action)) {
             continue;
         }
         if (action->verb == MU_VERB_START) {
