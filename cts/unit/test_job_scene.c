@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "model/series_name.h"
 #include "replica/job_scene.h"
 
 static struct mu_arena arena;
@@ -251,6 +252,22 @@ START_TEST(schedules_belong_to_the_configuration)
 }
 END_TEST
 
+START_TEST(series_name_is_split_at_the_node)
+{
+    char too_long[2 * MU_NAME_SIZE_MAX] = "";
+    struct mu_series_name name = mu_series_name_split(mu_series_name_join(&scratch, "db", "b"));
+
+    ck_assert_str_eq(name.resource, "db");
+    ck_assert_str_eq(name.node, "b");
+    name = mu_series_name_split(mu_series_name_join(&scratch, "db", ""));
+    ck_assert_str_eq(name.resource, "db");
+    ck_assert_ptr_null(name.node);
+    memset(too_long, 'x', sizeof(too_long) - 1);
+    name = mu_series_name_split(too_long);
+    ck_assert_str_eq(name.resource, "");
+}
+END_TEST
+
 static uint64_t
 scheduled_submit(const char *series, const char *resource)
 {
@@ -311,6 +328,7 @@ main(void)
     tcase_add_test(tcase, life_is_over_by_proof);
     tcase_add_test(tcase, limits_come_from_the_configuration);
     tcase_add_test(tcase, schedules_belong_to_the_configuration);
+    tcase_add_test(tcase, series_name_is_split_at_the_node);
     tcase_add_test(tcase, waiting_job_of_a_deleted_schedule_is_cancelled);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

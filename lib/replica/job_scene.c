@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/rule.h"
+#include "model/series_name.h"
 #include "replica/feature.h"
 #include "replica/fence_lease.h"
 #include "replica/job_scene.h"
@@ -465,26 +466,17 @@ mu_job_scene_review(const struct mu_state *state, struct mu_arena *arena,
 bool
 mu_job_scene_has_schedule(const struct mu_state *state, const char *name)
 {
-    char resource[MU_NAME_SIZE_MAX];
-    size_t length = strcspn(name, "@");
-    bool has_node = !name[length];
+    const struct mu_series_name parts = mu_series_name_split(name);
 
-    for (uint32_t i = 0; !has_node && i < state->nodes_count; i++) {
-        has_node = strcmp(state->nodes[i].name, name + length + 1) == 0;
-    }
-    return has_node &&
-           mu_text_format(resource, sizeof(resource), "%.*s", (int)length, name) &&
-           mu_config_find_resource(state->config, resource) != MU_CONFIG_NONE;
+    return (!parts.node || mu_state_find_node_by_name(state, parts.node)) &&
+           mu_config_find_resource(state->config, parts.resource) != MU_CONFIG_NONE;
 }
 
 /* A job with where=best names no resource, and can run without its schedule. */
 static bool
 is_bound_to_schedule(const struct mu_job *job)
 {
-    size_t length = strcspn(job->series, "@");
-
-    return length > 0 && strncmp(job->resource, job->series, length) == 0 &&
-           !job->resource[length];
+    return *job->resource && strcmp(job->resource, mu_series_name_split(job->series).resource) == 0;
 }
 
 bool

@@ -367,7 +367,7 @@ series_put(const struct view *view, json_t *answer)
                   : json_null());
         put(answer, "superseded",
             json_boolean(!view->call->is_own_only &&
-                         mu_job_trouble_is_superseded(view->state, name, view->scratch)));
+                         mu_job_trouble_is_superseded(view->state, name)));
     }
 }
 

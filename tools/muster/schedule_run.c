@@ -6,6 +6,7 @@
 
 #include "api/schedule_request.h"
 #include "base/text.h"
+#include "model/series_name.h"
 #include "sys/nss.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
@@ -156,22 +157,20 @@ static int
 run_init(struct run *run, const char *argument)
 {
     struct mu_tool *tool = run->tool;
-    const char *at = strchr(argument, '@');
+    const struct mu_series_name name = mu_series_name_split(argument);
     const char *node = mu_arguments_text(tool, "--node");
     int code = mu_snapshot_get(tool, &run->snapshot);
 
-    if (!code && at && node) {
+    if (!code && name.node && node) {
         code = mu_tool_usage(tool, "\"%s\" already names a node; omit --node", argument);
     }
     code = code ? code
-                : mu_schedule_find(tool, run->snapshot->config,
-                                   mu_arena_strndup(&tool->arena, argument, strcspn(argument, "@")),
-                                   &run->resource);
+                : mu_schedule_find(tool, run->snapshot->config, name.resource, &run->resource);
     code = code ? code : mu_client_ask(tool, json_pack("{s:s}", "request", "status"), &run->status);
     if (code) {
         return code;
     }
-    node = at ? at + 1 : node;
+    node = name.node ? name.node : node;
     run->id = run->snapshot->config->resources[run->resource].id;
     if (node) {
         run->node = mu_field_text(
