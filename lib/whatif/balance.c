@@ -189,7 +189,11 @@ state_find(struct search *search, uint32_t index)
     struct mu_balance_node *node = &search->nodes[index];
     struct host *host = &search->hosts[index];
 
-    if (!state->is_online || state->is_shutting_down) {
+    if (state->is_unclean) {
+        node->state = "unclean";
+        host->unfit = "is unclean";
+        host->remedy = mu_text_make(arena, "muster node fence %s", node->name);
+    } else if (!state->is_online || state->is_shutting_down) {
         node->state = state->is_online ? "shutting down" : "offline";
         host->unfit = mu_text_make(arena, "is %s", node->state);
         host->remedy = mu_text_make(arena, "start the cluster on %s", node->name);
