@@ -46,6 +46,8 @@ class Commands(LabTest):
         self.assertEqual(done.returncode, 3, done.stderr)
         job = done.stdout.strip()
         self.assertIn("two words /usr /bin/bash\n", self.good("job", "output", job))
+        self.assertRegex(self.good("job", "show", job),
+                         r"status 3; was restarted\n.*: failed with exit status 3\n")
         shown = json.loads(self.good("api", "jobs", f"id={job}"))["jobs"][0]
         self.assertEqual([shown[key] for key in ("user", "priority", "retry_delay_ms")],
                          ["nobody", 7, 1000])

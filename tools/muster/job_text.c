@@ -52,11 +52,36 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
     return text.data;
 }
 
+static bool
+has_later_run(const json_t *runs, const json_t *end)
+{
+    const json_t *run;
+    size_t i;
+
+    json_array_foreach(runs, i, run)
+    {
+        if (mu_field_number(run, "part") == mu_field_number(end, "part") &&
+            mu_field_number(run, "run") > mu_field_number(end, "run")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What follows an end that is not the outcome of its task. */
 static const char *
 sequel(const json_t *job, const json_t *end)
 {
-    if (!mu_field_is(end, "how", "refused")) {
+    bool is_refused = mu_field_is(end, "how", "refused");
+
+    if (has_later_run(json_object_get(job, "runs"), end) ||
+        has_later_run(json_object_get(job, "ends"), end)) {
+        return is_refused ? "" : "; was restarted";
+    }
+    if (mu_field_number(json_object_get(job, "parts"), "waiting") == 0) {
+        return "";
+    }
+    if (!is_refused) {
         return "; will be restarted";
     }
     return mu_field_text(job, "node") ? "" : "; trying other nodes";
