@@ -17,6 +17,7 @@ primitive report {RARE} command='echo "$NOTE $PWD $0"; exit 3' user=nobody direc
 primitive each {RARE} command='echo $MUSTER_JOB_NODE'
 clone everywhere each
 primitive off {RARE} command=true meta target-role=Stopped
+primitive broken {RARE} command=true user=ghost
 primitive slow {RARE} command="sleep 600"
 primitive wide ocf:muster:schedule params when="*:*:*" command=true needs=cpu=9999
 primitive moved {RARE} command=true
@@ -92,8 +93,13 @@ class Commands(LabTest):
 
     def test_a_stopped_schedule_needs_a_node(self):
         self.assertEqual([self.row("off")[key] for key in ("state", "next")], ["stopped", None])
-        self.assertIn("--node", self.tool("schedule", "run", "off").stderr)
+        self.assertRegex(self.tool("schedule", "run", "off").stderr, "resource start off.*--node")
         self.good("schedule", "run", "off", "--node", "node2", "--wait")
+
+    def test_a_failed_start_needs_a_cleanup(self):
+        self.lab.wait(lambda: self.row("broken")["state"] == "failed", "it has failed")
+        self.assertRegex(self.tool("schedule", "run", "broken").stderr,
+                         "it has failed; .*muster resource cleanup broken")
 
     def test_runs_do_not_overlap_unless_forced(self):
         first = self.good("schedule", "run", "slow").strip()

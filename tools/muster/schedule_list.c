@@ -33,6 +33,7 @@ struct entry {
     const json_t *series;
     const json_t *job; /* Waiting or running. */
     const char *overdue;
+    bool has_failure; /* It is not cleaned up, and no user has stopped the schedule. */
     const char *invalid; /* Why 'schedule' could not be read. */
     struct mu_schedule schedule;
     int64_t next_ms; /* 0: none, or unknown. */
@@ -48,7 +49,8 @@ state_of(const struct listing *listing, const struct entry *entry)
         return "overdue";
     }
     if (!mu_schedule_is_started(entry->instance)) {
-        return mu_field_is_true(entry->instance, "failed") ? "failed" : "stopped";
+        return mu_field_is_true(entry->instance, "failed") || entry->has_failure ? "failed"
+                                                                                 : "stopped";
     }
     if (entry->job) {
         return mu_field_is(entry->job, "state", "running") ? "running" : "waiting";
@@ -138,7 +140,9 @@ entry_add(const struct listing *listing, uint32_t resource, const char *clone_no
             mu_field_find(json_object_get(listing->status, "schedules"), "name", name), "overdue"),
     };
 
-    if (clone_node && !entry.instance && !entry.series) {
+    entry.has_failure = !mu_field_is(entry.instance, "target_role", "Stopped") &&
+                        mu_schedule_find_cleanup(listing->status, id, clone_node);
+    if (clone_node && !entry.instance && !entry.series && !entry.has_failure) {
         return;
     }
     entry.node = json_string_value(json_array_get(json_object_get(entry.instance, "nodes"), 0));
