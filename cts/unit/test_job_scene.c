@@ -228,6 +228,20 @@ START_TEST(life_is_over_by_proof)
 }
 END_TEST
 
+START_TEST(unfenced_peer_is_the_reason_for_waiting)
+{
+    state.members_count = 1;
+    state.is_complete = false;
+    state.nodes[1].state = MU_NODE_STATE_UNCLEAN;
+    ck_assert_str_eq(mu_job_scene_make(&state, &loads, 1000, &scratch).obstacle,
+                     "node \"b\" has not been fenced; fix its fencing, or power it off and run "
+                     "\"muster node clearstate b\"");
+    state.nodes[1].state = MU_NODE_STATE_DOWN;
+    state.is_complete = true;
+    ck_assert_ptr_null(mu_job_scene_make(&state, &loads, 1000, &scratch).obstacle);
+}
+END_TEST
+
 START_TEST(limits_come_from_the_configuration)
 {
     struct mu_job_scene scene = mu_job_scene_make(&state, &loads, 1000, &scratch);
@@ -326,6 +340,7 @@ main(void)
     tcase_add_test(tcase, job_gives_way_to_a_start);
     tcase_add_test(tcase, job_leaves_with_its_resource);
     tcase_add_test(tcase, life_is_over_by_proof);
+    tcase_add_test(tcase, unfenced_peer_is_the_reason_for_waiting);
     tcase_add_test(tcase, limits_come_from_the_configuration);
     tcase_add_test(tcase, schedules_belong_to_the_configuration);
     tcase_add_test(tcase, series_name_is_split_at_the_node);

@@ -98,6 +98,15 @@ mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
     mu_runs_ended(core, own_runs(core), event);
 }
 
+bool
+mu_core_has_run_ended(const struct mu_core *core, const struct mu_job_run *run)
+{
+    const struct mu_runs *runs =
+        run->node_id == core->node_id ? &core->jobs.runs : mu_remote_work_runs(core, run->node_id);
+
+    return runs && mu_runs_has_ended(runs, run->number);
+}
+
 void
 mu_jobs_disown(struct mu_core *core)
 {

@@ -241,6 +241,14 @@ mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_query *e
     }
 }
 
+const struct mu_runs *
+mu_remote_work_runs(const struct mu_core *core, uint32_t node_id)
+{
+    const struct mu_remote_work_node *node = node_find(core, node_id);
+
+    return node ? &node->runs : NULL;
+}
+
 void
 mu_remote_work_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource)
 {

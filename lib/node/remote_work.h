@@ -60,6 +60,7 @@ void mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_que
 bool mu_remote_work_vacate(struct mu_core *core, uint32_t node_id);
 
 /* For jobs.c. */
+const struct mu_runs *mu_remote_work_runs(const struct mu_core *core, uint32_t node_id);
 void mu_remote_work_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource);
 void mu_remote_work_disown(struct mu_core *core);
 

@@ -288,6 +288,7 @@ mu_runs_ended(struct mu_core *core, struct mu_runs *runs, const struct mu_event_
                 processors > runs->prefetched ? processors - runs->prefetched : 0, core->now);
     kept = mu_vec_add(runs->arena, &runs->ends);
     kept->number = end->number;
+    kept->at = core->now;
     kept->how = end->how;
     kept->rc = end->rc;
     (void)mu_text_format(kept->text, sizeof(kept->text), "%s", end->text ? end->text : "");
@@ -302,6 +303,15 @@ end_release(struct mu_core *core, const struct mu_runs *runs, uint64_t number)
         mu_remote_work_send(core, runs->node_id,
                             &(struct mu_work){.type = MU_WORK_TAKEN, .number = number});
     }
+}
+
+/* Returns the cluster's time of an end that has waited to be reported; otherwise 0. */
+static int64_t
+late_time_ms(const struct mu_core *core, const struct mu_runs_end *end)
+{
+    int64_t age_ms = core->now.ms - end->at.ms;
+
+    return age_ms >= MU_RUNS_RESEND_MS ? mu_coordination_wall_ms(core) - age_ms : 0;
 }
 
 /* While the node has tasks in stock, one commit can serve several ends. */
@@ -340,6 +350,7 @@ mu_runs_report(struct mu_core *core, struct mu_runs *runs)
             end->sent = core->now;
             body.entries[body.entries_count++] =
                 (struct mu_job_entry){.type = MU_JOB_ENTRY_END,
+                                      .wall_ms = late_time_ms(core, end),
                                       .number = end->number,
                                       .how = end->how,
                                       .rc = end->rc,

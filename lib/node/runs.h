@@ -28,6 +28,7 @@ struct mu_runs_end {
     enum mu_job_how how;
     int32_t rc;
     char text[MU_REASON_SIZE_MAX];
+    struct mu_instant at;   /* When this member learned of it. */
     struct mu_instant sent; /* Not sent: 0. */
 };
 

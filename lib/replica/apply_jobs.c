@@ -166,6 +166,18 @@ is_of_old_job(const struct mu_state *state, const struct mu_job_entry *entry)
            mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
 }
 
+/* The sender gives a time only for an end that has had to wait. */
+static int64_t
+end_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const struct mu_job_run *run = mu_job_table_find_run(&state->jobs, entry->number);
+
+    return run && mu_state_level(state) >= MU_FEATURE_JOB_END_TIME && entry->wall_ms > 0 &&
+                   entry->wall_ms >= run->granted_ms && entry->wall_ms < state->wall_ms
+               ? entry->wall_ms
+               : state->wall_ms;
+}
+
 /* A member speaks for itself, and for a remote node that has told it the end of a run. Such an
  * end stays true if the node is lost or taken over meanwhile. */
 static uint32_t
@@ -196,6 +208,7 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
         if (entry.type == MU_JOB_ENTRY_END) {
             entry.node_id = reporter_find(apply, &entry);
             entry.has_options = is_of_old_job(state, &entry);
+            entry.wall_ms = end_time_ms(state, &body->entries[i]);
         }
         if (entry.request != 0 &&
             mu_state_find_request(state, entry.incarnation, entry.request)) {

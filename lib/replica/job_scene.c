@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "model/rule.h"
 #include "model/series_name.h"
+#include "replica/apply.h"
 #include "replica/feature.h"
 #include "replica/fence_lease.h"
 #include "replica/job_scene.h"
@@ -495,19 +496,39 @@ mu_job_scene_find_orphan(const struct mu_state *state, struct mu_job_entry *ret_
     return false;
 }
 
-static const char *
-scene_obstacle(const struct mu_state *state, const struct mu_config_options *options)
+const char *
+mu_job_scene_why_unstored(const struct mu_state *state, struct mu_arena *arena)
 {
-    if (!state->config) {
-        return "the cluster has no configuration yet";
-    }
     if (!state->is_quorate) {
         return "the partition has no quorum";
     }
-    if (!state->is_complete) {
-        return "too few nodes have stored the new membership on disk";
+    if (state->is_complete ? !mu_apply_is_fencing_only(state) : mu_apply_may_complete(state)) {
+        return state->is_complete ? NULL : "too few nodes have stored the new membership on disk";
     }
-    return options->maintenance_mode ? "the cluster is in maintenance" : NULL;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
+            !mu_state_find_member(state, node->id)) {
+            return mu_text_make(arena,
+                                "node \"%s\" has not been fenced; fix its fencing, or power it off "
+                                "and run \"muster node clearstate %s\"",
+                                node->name, node->name);
+        }
+    }
+    return "musterd runs on too few nodes; run \"muster cluster start\" on more of them, or "
+           "\"muster cluster force-start\" if the others stay off";
+}
+
+static const char *
+scene_obstacle(const struct making *making, const struct mu_config_options *options)
+{
+    const char *why = mu_job_scene_why_unstored(making->state, making->arena);
+
+    if (!making->state->config) {
+        return "the cluster has no configuration yet";
+    }
+    return !why && options->maintenance_mode ? "the cluster is in maintenance" : why;
 }
 
 static int
@@ -576,7 +597,7 @@ mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, in
     }
     qsort(scene.nodes, scene.nodes_count, sizeof(*scene.nodes), node_cmp);
     queues_make(&making, &scene);
-    scene.obstacle = scene_obstacle(state, &options);
+    scene.obstacle = scene_obstacle(&making, &options);
     return scene;
 }
 

@@ -18,6 +18,9 @@ struct mu_job_scene mu_job_scene_make(const struct mu_state *state, const struct
 /* Returns the capacity "cpu" that 'load' gives its node; 0 if it is declared or unknown. */
 uint32_t mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load);
 
+/* Returns why the job table cannot change, with the remedy; null if it can. */
+const char *mu_job_scene_why_unstored(const struct mu_state *state, struct mu_arena *arena);
+
 /* Tells whether a node runs jobs and is measured. A bundle's node is only part of its host. */
 bool mu_job_scene_is_host(const struct mu_state *state, uint32_t node_id);
 

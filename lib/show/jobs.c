@@ -20,6 +20,7 @@ struct view {
     const struct mu_show_jobs_call *call;
     struct mu_arena *scratch;
     struct mu_job_scene scene;
+    const char *why_unstored; /* Why the job table cannot change, or null. */
 };
 
 static void
@@ -65,10 +66,12 @@ runs_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_
         if (run->job == job->id && index >= first && index <= last) {
             (void)json_array_append_new(
                 json_object_get(row, "runs"),
-                json_pack("{s:I, s:I, s:s?, s:o, s:I, s:b}", "part", (json_int_t)index, "run",
+                json_pack("{s:I, s:I, s:s?, s:o, s:I, s:b, s:b}", "part", (json_int_t)index, "run",
                           (json_int_t)run->number, "node", mu_show_node(view->state, run->node_id),
                           "since", mu_show_time(run->granted_ms), "tries", (json_int_t)run->tries,
-                          "stopping", run->stop != MU_JOB_STOP_NONE));
+                          "stopping", run->stop != MU_JOB_STOP_NONE, "finished",
+                          view->why_unstored && view->call->core &&
+                              mu_core_has_run_ended(view->call->core, run)));
         }
     }
 }
@@ -78,6 +81,9 @@ reason_put(const struct view *view, const struct mu_job *job, json_t *row)
 {
     const char *why = job->ended_ms ? NULL : mu_job_why(&view->scene, job, view->scratch);
 
+    if (job->running > 0 && view->why_unstored) {
+        why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
+    }
     if (why) {
         put(row, "reason", mu_show_job_text(why, view->scratch));
     }
@@ -284,7 +290,8 @@ one_add(const struct view *view, json_t *rows)
         runs_add(view, job, row, query->first, last);
     }
     /* A reason costs a trial placement, and "job output --follow" polls its running task. */
-    if (job && (query->first != query->last || !json_array_size(json_object_get(row, "runs")))) {
+    if (job && (query->first != query->last || view->why_unstored ||
+                !json_array_size(json_object_get(row, "runs")))) {
         reason_put(view, job, row);
     }
     if (!is_own(call, results)) {
@@ -378,6 +385,7 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     const struct view view = {.state = state,
                               .call = call,
                               .scratch = scratch,
+                              .why_unstored = mu_job_scene_why_unstored(state, scratch),
                               .scene = mu_job_scene_make(state, call->loads, wall_ms, scratch)};
     json_t *rows = json_array();
     json_t *answer = json_pack("{s:O, s:o}", "jobs", rows, "queues", queues_json(&view));

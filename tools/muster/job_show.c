@@ -231,6 +231,11 @@ write_runs(struct mu_tool *tool, const json_t *job)
 
     json_array_foreach(json_object_get(job, "runs"), i, one)
     {
+        if (mu_field_is_true(one, "finished")) {
+            mu_output_format("  task %lld has finished on %s; its result is not stored yet\n",
+                             (long long)mu_field_number(one, "part"), mu_field_text(one, "node"));
+            continue;
+        }
         mu_output_format("  task %lld running on %s since %s%s\n",
                          (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
                          mu_field_text(one, "since"),
