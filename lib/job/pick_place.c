@@ -217,7 +217,7 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
         struct offer offer = {.host = host};
         enum fit fit;
 
-        if (host->node->obstacle || !mu_pick_is_allowed(host->node, turn->job) ||
+        if (host->node->obstacle || !mu_pick_is_allowed(host, turn->job) ||
             !mu_pick_queue_has_room(pick, host, queue)) {
             continue;
         }

@@ -72,7 +72,7 @@ is_alive(const struct mu_state *state, const struct mu_job_entry *entry)
 
 /* Whether an entry is worth storing. A client hears why not. */
 static int
-entry_check(struct mu_apply *apply, const struct mu_job_entry *entry,
+entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t size_waiting,
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
@@ -86,8 +86,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry,
                            "with \"muster configure\"");
         return -EPROTO;
     }
-    if (state->job_entries_count >= WAITING_COUNT_MAX ||
-        waiting_size(state) > WAITING_SIZE_MAX) {
+    if (state->job_entries_count >= WAITING_COUNT_MAX || size_waiting > WAITING_SIZE_MAX) {
         mu_errbuf_set(err, "too many job updates are waiting to be committed; "
                            "try again later");
         return -EAGAIN;
@@ -193,6 +192,7 @@ void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     struct mu_state *state = apply->state;
+    size_t size_waiting = waiting_size(state);
 
     if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS && has_options(body)) {
         level_refuse(apply, body);
@@ -219,9 +219,10 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
             is_waiting(state, entry.incarnation, entry.request)) {
             continue; /* Sent again after a view change. */
         }
-        r = entry_check(apply, &entry, &err);
+        r = entry_check(apply, &entry, size_waiting, &err);
         if (r == 0) {
             entry_add(apply, &entry);
+            size_waiting += state->job_entries[state->job_entries_count - 1].bytes.size;
         } else if (entry.request != 0) {
             mu_apply_answer(apply, entry.request, r, err.text);
         }

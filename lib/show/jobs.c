@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/text.h"
 #include "load/load.h"
 #include "replica/job_scene.h"
@@ -219,25 +220,18 @@ status_put(const struct view *view, const struct mu_job_results *results, json_t
     }
 }
 
-static bool
-is_running_on(const struct view *view, const struct mu_job *job, uint32_t node_id)
-{
-    const struct mu_jobs *jobs = &view->state->jobs;
-
-    for (uint32_t i = 0; job->running > 0 && i < jobs->runs_count; i++) {
-        if (jobs->runs[i].job == job->id && jobs->runs[i].node_id == node_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* One entry for each node that runs a task of 'job', which may be null. */
 static json_t *
 usage_json(const struct view *view, const struct mu_job *job)
 {
+    const struct mu_jobs *jobs = &view->state->jobs;
     json_t *nodes = json_array();
+    struct mu_map tasks; /* By node ID. */
 
+    mu_map_init(&tasks, view->scratch);
+    for (uint32_t i = 0; job && job->running > 0 && i < jobs->runs_count; i++) {
+        *mu_map_at(&tasks, jobs->runs[i].node_id) += jobs->runs[i].job == job->id;
+    }
     for (uint32_t i = 0; job && i < view->state->nodes_count; i++) {
         const struct mu_state_node *node = &view->state->nodes[i];
         const struct mu_load *load = mu_loads_find_id(view->call->loads, node->id);
@@ -245,7 +239,7 @@ usage_json(const struct view *view, const struct mu_job *job)
         int32_t cpu = used ? used->cpu_milli : MU_LOAD_UNKNOWN;
         int32_t memory = used ? used->memory_mib : MU_LOAD_UNKNOWN;
 
-        if (is_running_on(view, job, node->id)) {
+        if (mu_map_find(&tasks, node->id) > 0) {
             (void)json_array_append_new(
                 nodes, json_pack("{s:s, s:o, s:o, s:s?}", "node", node->name, "cpu_milli",
                                  number_json(cpu, cpu != MU_LOAD_UNKNOWN), "memory_mib",
