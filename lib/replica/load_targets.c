@@ -9,6 +9,7 @@
 #include "model/names.h"
 #include "model/unit_name.h"
 #include "replica/evidence.h"
+#include "replica/remotes.h"
 
 /* OCF agents that configure the kernel, or only keep a state. */
 static const char PROCESSLESS[] =
@@ -94,10 +95,12 @@ mu_load_target_make(const struct mu_config *config, const char *id, struct mu_ar
     return target;
 }
 
+/* A connection is part of musterd, and a member can hold hundreds. */
 static bool
 is_active(const struct mu_state *state, const struct mu_state_history *row)
 {
-    return row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES;
+    return row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES &&
+           (state->remotes_count == 0 || !mu_remotes_find_by_connection(state, row->op.resource));
 }
 
 struct mu_load_targets
