@@ -41,7 +41,8 @@ mu_authorize_remote_request(const struct mu_authorize_client *client,
                       who->remote_node);
         return -EPERM;
     }
-    if (kind->is_raw || kind->is_work ||
+    /* schedule_remote.h decides about a submission. */
+    if (kind->is_raw || (kind->is_work && strcmp(kind->name, "job-submit") != 0) ||
         (kind->is_change && !mu_names_is_among(kind->name, "attribute cleanup refresh fail"))) {
         mu_errbuf_set(err,
                       "permission denied: remote node \"%s\" cannot send the request \"%s\"; run "
