@@ -430,6 +430,11 @@ def apart_interleaved(case):
         if clone.get("id") in apart and "interleave" in meta:
             yield case.edited(meta_setter("interleave", "false"), clone,
                               is_said=True)
+    # With a bundle it always does so.
+    bundles = {bundle.get("id") for bundle in case.bundles}
+    for link in case.links():
+        if is_negative(link.score) and link.primary in bundles:
+            yield case.without(link.constraint)
 
 
 def apart_by_role(case):

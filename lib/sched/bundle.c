@@ -50,7 +50,7 @@ instance_link(struct mu_sched *sched, struct mu_sched_resource *instance,
     }
 }
 
-/* Makes the node of 'replica' its own. Only members run its connection. */
+/* Makes the node of 'replica' its own. Its connection does not run on a removed node. */
 static void
 connection_link(struct mu_sched *sched, struct mu_sched_replica *replica)
 {
@@ -60,7 +60,8 @@ connection_link(struct mu_sched *sched, struct mu_sched_replica *replica)
         sched->nodes[replica->node].score = -MU_SCORE_INFINITY;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (sched->nodes[i].is_remote && replica->connection->scores[i] != MU_SCORE_ABSENT) {
+        if (sched->nodes[i].is_remote && !sched->nodes[i].connection &&
+            replica->connection->scores[i] != MU_SCORE_ABSENT) {
             replica->connection->scores[i] = -MU_SCORE_INFINITY;
         }
     }

@@ -336,6 +336,10 @@ removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
+        if (node->replica && node->replica->instance &&
+            strcmp(node->replica->instance->name, resource->name) == 0) {
+            continue; /* The primitive of a removed replica has the name of the others. */
+        }
         if (node->is_online &&
             mu_failure_count(sched, resource, i, true, NULL) > 0) {
             failcount_clear(sched, resource, i);

@@ -260,6 +260,9 @@ guest_fence(struct mu_sched *sched, struct mu_sched_node *guest)
     fence->name = mu_text_make(sched->arena, "stonith-%s-%s", guest->name,
                                fence->is_fence_off ? "off" : "reboot");
     mu_action_require(fence);
+    if (!guest->unclean_cause) {
+        mu_explain_cause(sched, fence, "the resource that runs the node has failed or is lost");
+    }
     if (stop && mu_action_has(stop, MU_FLAG_PSEUDO) && stop->node != MU_STATE_NONE &&
         sched->nodes[stop->node].fence && is_host_known(sched, guest, stop->node)) {
         (void)mu_order_edge(sched, sched->nodes[stop->node].fence, fence, flags);

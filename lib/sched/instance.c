@@ -386,15 +386,15 @@ mu_instance_find_colocated(struct mu_sched *sched, const struct mu_sched_resourc
     return partner && (role == MU_ROLE_UNKNOWN || role == partner->next_role) ? partner : NULL;
 }
 
-/* Only instances pair up: always with a replica, and with an instance of a clone if the dependent
- * wants it, to be together and not to be apart. */
+/* Only instances pair up, to be together and not to be apart: always with a replica, and with an
+ * instance of a clone if the dependent wants it. */
 static bool
 may_pair(const struct mu_colocation *colocation)
 {
     const struct mu_sched_resource *dependent = colocation->dependent;
 
     if (colocation->primary->kind == MU_RESOURCE_BUNDLE) {
-        return mu_state_has_instances(dependent);
+        return colocation->score > 0 && mu_state_has_instances(dependent);
     }
     return colocation->score > 0 && mu_state_has_instances(dependent) &&
            dependent->traits->is_interleave &&
