@@ -112,15 +112,29 @@ class RemoteSetup(LabTest):
         self.assertEqual(self.lab.files("node1", "/run/resource-agents/Dummy-vm.state"), state)
 
 
-class Destroy(LabTest):
+class WholeCluster(LabTest):
     @classmethod
     def make_lab(cls):
         return Lab(1, remote=1, trace=False)
 
-    def test_all_includes_the_remote_nodes(self):
+    def lose_the_core(self):
+        """The remote daemon restarts too, or it would prefer its old connection for a minute."""
+        self.lab.freeze("node1", "musterd")
+        self.lab.shell("remote1", "pkill -KILL -x muster-remoted")
+        self.lab.shell("node1", "rm -r /var/lib/muster/*; pkill -KILL -x musterd")
+        self.lab.wait(lambda: self.lab.online("node1") == ["node1"], "a new cluster runs")
+
+    def test_restore_finds_what_runs_on_remote_nodes_and_destroy_includes_them(self):
         state = "/run/resource-agents/Dummy-one.state"
         self.good("configure", text=f"primitive one {DUMMY}\nlocation at one inf: remote1\n")
-        self.lab.wait(lambda: self.lab.files("remote1", state), "it runs")
+        running = self.lab.wait(lambda: self.lab.files("remote1", state), "it runs")
+        self.good("cluster", "backup", "/var/lib/backup.tar")
+        self.lose_the_core()
+        self.good("cluster", "restore", "--yes", "/var/lib/backup.tar")
+        self.settle()
+        self.assertEqual(self.lab.both(state), {("remote1", state): running[state]})
+        self.assertNotIn("start of one", self.good("history"))
+
         self.assertIn("remote1", self.good("cluster", "destroy", "--all", "--yes"))
         self.assertFalse(self.lab.files("remote1", state))
         self.lab.wait(lambda: not self.lab.files("remote1", KEY), "the key is deleted")

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_SETUP_REMOTE_H
 #define MU_TOOLS_SETUP_REMOTE_H
 
-/* Setup remote: what "cluster join", "remove" and "destroy" do for remote and guest nodes.
+/* Setup remote: what "cluster join", "remove", "destroy" and "restore" do for remote nodes.
  *
  * Such a machine has a key and muster-remoted, and nothing of Corosync. It might have no systemd
  * either. A function that returns an int returns an exit code. */
@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "base/attr.h"
+#include "base/span.h"
 #include "tools/common/tool.h"
 #include "tools/setup/machine.h"
 
@@ -43,5 +44,14 @@ MU_NODISCARD int mu_setup_remote_dismiss_all(struct mu_tool *tool);
 /* Returns the remote and guest nodes of 'status' that are online, or those that are not, with
  * commas between them; "" for none. */
 const char *mu_setup_remote_names(struct mu_tool *tool, const json_t *status, bool are_online);
+
+/* remote_restore.c */
+
+/* Returns a CIB with only the connections of the backup 'xml', to be loaded before it. Returns
+ * null if there is none, or if the cluster already has other resources. */
+const char *mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml);
+
+/* Waits until those remote nodes are online. With --force, a timeout only warns. */
+MU_NODISCARD int mu_setup_remote_stage_wait(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_SETUP_REMOTE_H */
