@@ -386,6 +386,10 @@ clone_meta_add(struct resolver *resolver, struct picks *picks)
             return;
         }
     }
+    text = mu_params_meta(resolver->context, "container-attribute-target", NULL);
+    if (text) {
+        picks_add_pair(picks, "container_attribute_target", text);
+    }
     picks_add_pair(picks, "globally_unique",
                    mu_params_is_unique(&context) ? "true" : "false");
     text = mu_params_meta(&context, "promotable", NULL);
