@@ -283,10 +283,9 @@ remote_configure(bool has_acls)
         .node_id = 1,
         .op = {.resource = "box-podman-0", .name = "start"},
         .agent = {.class_name = "ocf", .provider = "heartbeat", .type = "podman"}};
+    const struct mu_span span = {(const unsigned char *)xml, strlen(xml)};
 
-    ck_assert_int_eq(
-        mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, &err),
-        0);
+    ck_assert_int_eq(mu_state_set_config(&state, span, &err), 0);
     (void)mu_state_add_node(&state, 1, "n1");
     (void)mu_state_add_node(&state, 2, "w1");
     mu_state_put_history(&state, &started)->exit_reason = "";

@@ -348,13 +348,17 @@ mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler)
 void
 mu_asks_free(struct mu_asks *asks)
 {
-    struct mu_asks_node *node;
-
     if (!asks) {
         return;
     }
-    while ((node = TAILQ_FIRST(&asks->nodes))) {
-        client_free(node, TAILQ_FIRST(&node->clients));
+    for (struct mu_asks_node *node = TAILQ_FIRST(&asks->nodes), *next; node; node = next) {
+        next = TAILQ_NEXT(node, entry);
+        for (struct client *client = TAILQ_FIRST(&node->clients), *after; client; client = after) {
+            after = TAILQ_NEXT(client, entry);
+            free(client->request);
+            free(client);
+        }
+        node_free(node);
     }
     mu_loop_timer_disarm(&asks->work);
     mu_arena_done(&asks->scratch);

@@ -22,7 +22,7 @@ struct mu_asks_node; /* The clients of one link. */
 /* 'handler' is copied. */
 struct mu_asks *mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler);
 
-/* Calls no handler. Null is accepted. */
+/* All nodes must be closed. Calls no handler. Null is accepted. */
 void mu_asks_free(struct mu_asks *asks);
 
 /* 'stream' is borrowed until mu_asks_close(). */

@@ -23,7 +23,7 @@ static const struct {
     [MU_TLS_FAULT_HANGUP] = {MU_LINK_FAULT_REFUSED, "the TLS handshake was aborted by", REPLACE},
     [MU_TLS_FAULT_FOREIGN] = {MU_LINK_FAULT_HANDSHAKE, "another program than muster-remoted is at",
                               REPLACE},
-    [MU_TLS_FAULT_NO_KEY] = {MU_LINK_FAULT_HANDSHAKE, "there is no key in /etc/muster/remote.key at",
+    [MU_TLS_FAULT_NO_KEY] = {MU_LINK_FAULT_HANDSHAKE, "there is no key file on the node at",
                              "join the node to the cluster, see muster-remote(7)"},
     [MU_TLS_FAULT_OTHER_NAME] = {MU_LINK_FAULT_HANDSHAKE, "the key of another node is at",
                                  "correct the address of the connection, or " REJOIN},

@@ -23,6 +23,11 @@ struct entry {
     struct entry *next; /* In the queue. */
 };
 
+/* Entries stay in place. */
+struct slot {
+    struct entry *entry;
+};
+
 struct mu_resolver {
     struct mu_loop *loop;
     mu_resolver_function *function;
@@ -30,7 +35,7 @@ struct mu_resolver {
     int fds[2]; /* Threads write whole lookups to their own copy of the second. */
     struct mu_arena arena;
     struct mu_index index;
-    MU_VEC(struct entry *) entries;
+    MU_VEC(struct slot) slots;
     struct entry *queue_first; /* These wait for a thread. */
     struct entry *queue_last;
     uint32_t threads_count;
@@ -113,7 +118,7 @@ on_result(void *user, int fd, int events)
 
     (void)events;
     while (recv(fd, &lookup, sizeof(lookup), MSG_DONTWAIT) == (ssize_t)sizeof(lookup)) {
-        struct mu_resolver_host *host = &resolver->entries.items[lookup.index]->host;
+        struct mu_resolver_host *host = &resolver->slots.items[lookup.index].entry->host;
 
         lookup.host.first = host->first;
         lookup.host.is_pending = false;
@@ -171,12 +176,12 @@ entry_get(struct mu_resolver *resolver, const char *name)
     (void)mu_text_format(key, sizeof(key), "%s", name);
     index = mu_index_find(&resolver->index, key);
     if (index != MU_INDEX_NONE) {
-        return resolver->entries.items[index];
+        return resolver->slots.items[index].entry;
     }
     entry = mu_arena_new(&resolver->arena, struct entry, 1);
     memcpy(entry->host.name, key, strlen(key) + 1);
-    (void)mu_index_add(&resolver->index, entry->host.name, (uint32_t)resolver->entries.count);
-    *mu_vec_add(&resolver->arena, &resolver->entries) = entry;
+    (void)mu_index_add(&resolver->index, entry->host.name, (uint32_t)resolver->slots.count);
+    mu_vec_add(&resolver->arena, &resolver->slots)->entry = entry;
     return entry;
 }
 

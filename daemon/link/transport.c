@@ -193,7 +193,7 @@ stream_open(struct link *link)
 {
     static const struct mu_tls_stream_handler handler = {
         .message_size_max = MU_LINK_REMOTE_SIZE_MAX,
-        .queue_size_max = 2 * MU_LINK_SIZE_MAX,
+        .queue_size_max = (size_t)2 * MU_LINK_SIZE_MAX,
         .open_ms = OPEN_MS,
         .stall_ms = STALL_MS,
         .opened = on_opened,

@@ -13,9 +13,9 @@ enum { FINISH_MS = 3000, RESET_PAUSE_MS = 5000 };
 static void
 timer_arm(struct mu_remoted_lease *lease)
 {
-    mu_loop_timer_arm(&lease->timer,
-                      lease->fault[0] ? mu_clock_now()
-                                      : mu_instant_min(lease->watchdog.stuck_due, lease->reset_due));
+    struct mu_instant due = mu_instant_min(lease->watchdog.stuck_due, lease->reset_due);
+
+    mu_loop_timer_arm(&lease->timer, lease->fault[0] ? mu_clock_now() : due);
 }
 
 static void
@@ -99,11 +99,12 @@ mu_remoted_lease_recall(const struct mu_remoted_lease *lease, struct mu_remote_m
 static void
 remember(const struct mu_remoted_lease *lease, const struct mu_remote_memory *memory)
 {
-    mu_guardd_memory_set(lease->memory,
-                         &(struct mu_guard_memory){.lease_id = (uint64_t)memory->terms.lease_ms << 32 |
-                                                               (uint32_t)memory->terms.watchdog_ms,
-                                                   .deadline_ms = memory->lease_end_ms,
-                                                   .is_holding = memory->is_holding});
+    const struct mu_guard_memory kept = {
+        .lease_id = (uint64_t)memory->terms.lease_ms << 32 | (uint32_t)memory->terms.watchdog_ms,
+        .deadline_ms = memory->lease_end_ms,
+        .is_holding = memory->is_holding};
+
+    mu_guardd_memory_set(lease->memory, &kept);
 }
 
 static void
@@ -133,9 +134,10 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
         lease->has_watchdog = true;
     }
     if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_OPEN) {
-        mu_guardd_watchdog_open(watchdog,
-                                &(struct mu_guardd_open){.timeout_ms = effect->watchdog.timeout_ms,
-                                                         .is_running = effect->watchdog.is_running});
+        const struct mu_guardd_open request = {.timeout_ms = effect->watchdog.timeout_ms,
+                                               .is_running = effect->watchdog.is_running};
+
+        mu_guardd_watchdog_open(watchdog, &request);
     } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_FEED) {
         fault = mu_guardd_watchdog_feed(watchdog);
     } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_STOP) {

@@ -180,7 +180,7 @@ peer_add(struct mu_remoted_listener *listener, int fd, const char *address)
 {
     static const struct mu_tls_stream_handler handler = {
         .message_size_max = MU_LINK_SIZE_MAX,
-        .queue_size_max = 16 * MU_LINK_REMOTE_SIZE_MAX,
+        .queue_size_max = (size_t)16 * MU_LINK_REMOTE_SIZE_MAX,
         .open_ms = HANDSHAKE_MS,
         .stall_ms = STALL_MS,
         .find_key = on_key_wanted,

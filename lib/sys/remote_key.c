@@ -97,7 +97,7 @@ mu_remote_key_derive(const struct mu_remote_secret *secret, const char *node, co
     for (length = 0; ret_key->node[length]; length++) {
         char letter = ret_key->node[length];
 
-        text[length] = letter >= 'A' && letter <= 'Z' ? (char)(letter + 'a' - 'A') : letter;
+        text[length] = (char)(letter >= 'A' && letter <= 'Z' ? letter + 'a' - 'A' : letter);
     }
     text[length++] = '\0';
     (void)mu_text_format(text + length, MU_NAME_SIZE_MAX, "%s", salt ? salt : "");
@@ -154,7 +154,8 @@ mu_remote_key_read(const char *path, struct mu_remote_key *ret_key, struct mu_er
     int error = content_read(path, &content, err);
 
     if (!error && !mu_remote_key_parse(content.bytes, ret_key)) {
-        mu_errbuf_set(err, "invalid key file \"%s\": expected \"%sNODE KEY\"; see muster-remoted(8)",
+        mu_errbuf_set(err,
+                      "invalid key file \"%s\": expected \"%sNODE KEY\"; see muster-remoted(8)",
                       path, header);
         error = -EBADMSG;
     }

@@ -126,8 +126,8 @@ take_port(uint16_t *setting, const char *name, const char *value, struct mu_errb
 
     if (!(may_be_none && strcmp(value, "none") == 0) &&
         (mu_text_parse_int64(value, &port) < 0 || port < 1 || port > UINT16_MAX)) {
-        mu_errbuf_set(err, "invalid value \"%s\" for %s: expected a number from 1 to 65535%s", value,
-                      name, may_be_none ? ", or \"none\"" : "");
+        mu_errbuf_set(err, "invalid value \"%s\" for %s: expected a number from 1 to 65535%s",
+                      value, name, may_be_none ? ", or \"none\"" : "");
         return -EBADMSG;
     }
     *setting = (uint16_t)port;

@@ -140,9 +140,10 @@ output_flush(struct mu_tls_stream *stream)
 
     while (buffer_size(output) > 0) {
         size_t size = buffer_size(output) < RECORD_SIZE ? buffer_size(output) : RECORD_SIZE;
-        ssize_t count = stream->is_resuming ? gnutls_record_send(stream->session, NULL, 0)
-                                            : gnutls_record_send(stream->session,
-                                                                 output->data + output->start, size);
+        ssize_t count =
+            stream->is_resuming
+                ? gnutls_record_send(stream->session, NULL, 0)
+                : gnutls_record_send(stream->session, output->data + output->start, size);
 
         stream->is_resuming = count == GNUTLS_E_AGAIN || count == GNUTLS_E_INTERRUPTED;
         if (stream->is_resuming) {
