@@ -56,6 +56,8 @@ WORDS = 0.33
 
 # These seeds have remote and guest nodes.
 REMOTE_SEEDS = range(100001, 200001)
+# In these, their state is as Muster reports it: Pacemaker cannot be asked about them.
+LIVE_SEEDS = range(190001, 200001)
 BUNDLE_SEEDS = range(200001, 300001)
 
 
@@ -147,7 +149,7 @@ class Cluster:
         self.defaults_make(configuration)
         if seed in REMOTE_SEEDS:
             generate_remote.resources_add(self)
-            generate_remote.RemoteHistory(self).status_make()
+            generate_remote.RemoteHistory(self, seed in LIVE_SEEDS).status_make()
         else:
             generate_history.make(self)
 

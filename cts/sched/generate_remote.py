@@ -23,6 +23,9 @@ STORIES = {
 # For History: whether the node has a history, a state without one, or neither.
 STATES = {"new": "unseen", "stopped": "offline", "fenced": "offline", "unreached": "offline",
           "unconnected": "offline", "leaving": "leaving"}
+# What a running Muster cluster makes of the stories; the others are "online".
+LIVE_STATES = {"new": ["down"], "stopped": ["down"], "fenced": ["down"], "unreached": ["down"],
+               "unconnected": ["down"], "failed": ["held", "unclean"]}
 
 
 def nodes_add(cluster: Any) -> None:
@@ -98,8 +101,9 @@ def resources_add(cluster: Any) -> None:
 
 
 class RemoteHistory(History):
-    def __init__(self, cluster: Any) -> None:
+    def __init__(self, cluster: Any, is_live: bool) -> None:
         super().__init__(cluster)
+        self.is_live = is_live
         self.members = [one for one in cluster.nodes if "kind" not in one]
         self.remotes = [one for one in cluster.nodes if "kind" in one]
 
@@ -110,6 +114,8 @@ class RemoteHistory(History):
         for node in self.remotes:
             node["story"] = self.make.pick(STORIES[node["kind"]])
             node["state"] = STATES.get(node["story"], "online")
+            if self.is_live and node["state"] == "unseen":
+                node["state"] = "offline"
 
     def settle(self) -> None:
         super().settle()
@@ -167,6 +173,8 @@ class RemoteHistory(History):
             if story != "container cleaned":
                 self.probed(container, CONTAINER)
         self.params[name] = node["params"]
+        if self.is_live and story in LIVE_STATES:
+            return  # A connection that is lost is not running, and has not failed.
         if story == "unreached":
             self.failed(host, name, "start")
         elif story not in ("stopped", "unconnected"):
@@ -187,5 +195,8 @@ class RemoteHistory(History):
             for word in ("crmd", "join", "expected"):
                 del element.attrib[word]
             element.set("remote_node", "true")
+            if self.is_live:
+                element.set("muster-remote-state",
+                            self.make.pick(LIVE_STATES.get(node["story"], ["online"])))
             if node["story"] == "fenced":
                 element.set("node_fenced", str(NOW_S - 5))

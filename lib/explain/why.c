@@ -292,15 +292,19 @@ mu_why_node(const struct mu_why *why, uint32_t node)
 {
     const struct mu_plan_node *state = &why->plan->nodes_before[node];
     const struct mu_status_node *status = &why->snapshot->status->nodes[node];
+    bool is_offline = !state->is_online && !state->is_connecting;
 
-    if (status->is_remote && (!state->is_online || state->is_pending) && !state->is_unclean) {
+    if (status->is_remote && (is_offline || state->is_pending) && !state->is_unclean) {
         return remote_text(why, status, state->is_pending);
+    }
+    if (state->is_disconnecting && !state->is_unclean) {
+        return "the node is being disconnected: its connection cannot run on any node";
     }
     if (state->is_unclean) {
         return status->is_member_unknown ? "the node has not joined since the cluster started"
                                          : "the node is unclean and must be fenced";
     }
-    if (!state->is_online) {
+    if (is_offline) {
         return "the node is offline";
     }
     if (state->is_pending) {

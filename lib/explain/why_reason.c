@@ -57,6 +57,7 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_MEMBERS_ONLY] = "members-only",
         [MU_REASON_CONTAINER] = "container",
         [MU_REASON_RECONNECT] = "reconnect",
+        [MU_REASON_LEAVING] = "leaving",
         [MU_REASON_AVOIDED] = "avoided",
         [MU_REASON_PROMOTION] = "promotion",
         [MU_REASON_REPLICA] = "replica",
@@ -680,6 +681,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         [MU_REASON_MEMBERS_ONLY] =
             "connections, fence devices and guests' containers cannot run on a remote node",
         [MU_REASON_RECONNECT] = "the last attempt to connect failed, and the next one is not due",
+        [MU_REASON_LEAVING] = "its remote node is shutting down",
         [MU_REASON_AVOIDED] = "this node has just lost or failed to open the connection",
     };
 
@@ -771,6 +773,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_MEMBERS_ONLY:
     case MU_REASON_CONTAINER:
     case MU_REASON_RECONNECT:
+    case MU_REASON_LEAVING:
     case MU_REASON_AVOIDED:
         return state_text(why, reason);
     }
@@ -840,6 +843,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_MEMBERS_ONLY:
     case MU_REASON_CONTAINER:
     case MU_REASON_RECONNECT:
+    case MU_REASON_LEAVING:
     case MU_REASON_AVOIDED:
     case MU_REASON_PROMOTION:
         break;

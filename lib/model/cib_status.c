@@ -48,6 +48,8 @@ enum word {
     WORD_HELD,
     WORD_REMOTE_STATE,
     WORD_AVOID,
+    WORD_ARMED,
+    WORD_DELAYED,
     WORD_FENCING_PAUSED,
     WORD_WITHOUT_REMOTE,
     WORD_CLASS,
@@ -98,6 +100,8 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_HELD] = "held",
     [WORD_REMOTE_STATE] = "muster-remote-state",
     [WORD_AVOID] = "muster-avoid",
+    [WORD_ARMED] = "muster-armed",
+    [WORD_DELAYED] = "muster-reconnect-delayed",
     [WORD_FENCING_PAUSED] = "muster-remote-fencing-paused",
     [WORD_WITHOUT_REMOTE] = "muster-without-remote",
     [WORD_CLASS] = "class",
@@ -306,6 +310,12 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
                 node->remote_state = (enum mu_remote_state)i;
             }
         }
+        break;
+    case WORD_ARMED:
+        node->is_armed = mu_text_equal(text_of(reader, attr->value), "true");
+        break;
+    case WORD_DELAYED:
+        node->is_reconnect_delayed = mu_text_equal(text_of(reader, attr->value), "true");
         break;
     case WORD_AVOID:
         node->avoid = text_of(reader, attr->value);

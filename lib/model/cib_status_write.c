@@ -222,6 +222,8 @@ remote_write(struct writer *writer, const struct mu_status_node *node)
     attribute(writer, "in_ccm", is_up ? "true" : "false");
     attribute(writer, "muster-remote-state", mu_cib_status_remote_states[node->remote_state]);
     attribute(writer, "muster-avoid", node->avoid);
+    attribute(writer, "muster-reconnect-delayed", node->is_reconnect_delayed ? "true" : NULL);
+    attribute(writer, "muster-armed", node->is_armed ? "true" : NULL);
 }
 
 static void

@@ -280,6 +280,7 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
                            : MU_REMOTE_STATE_HELD;
     to->is_seen = true;
     to->is_fenced = from->was_fenced;
+    to->is_armed = from->remote.watchdog_ms > 0;
     to->avoid = avoided ? avoided->name : NULL;
     to->is_reconnect_delayed = from->remote.retry_ms != 0;
 }

@@ -255,6 +255,15 @@ mu_action_get(struct mu_sched *sched, struct mu_sched_resource *resource,
 }
 
 struct mu_sched_action *
+mu_action_new_probe(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+{
+    struct mu_sched_action *probe = mu_action_new(sched, resource, mu_key(MU_VERB_MONITOR), node);
+
+    runnable_update(sched, probe);
+    return probe;
+}
+
+struct mu_sched_action *
 mu_action_get_pseudo(struct mu_sched *sched, struct mu_sched_resource *resource,
                      uint64_t key, bool is_required)
 {
@@ -476,9 +485,8 @@ meta_fill(struct mu_sched *sched, const struct mu_sched_action *action,
 {
     struct mu_sched_resource *resource = action->resource;
     struct mu_sched_resource *clone = mu_state_clone_of(resource);
-    struct mu_pair *meta =
-        mu_arena_new(sched->arena, struct mu_pair,
-                     META_COUNT_MAX + (size_t)action->meta_count);
+    struct mu_pair meta[META_COUNT_MAX];
+    struct mu_pair *all;
     uint32_t host = physical_host(sched, action);
     uint32_t count = 0;
 
@@ -522,11 +530,12 @@ meta_fill(struct mu_sched *sched, const struct mu_sched_action *action,
         meta[count++] = (struct mu_pair){
             "migrate_target", sched->nodes[action->migrate_target].name};
     }
-    for (uint32_t i = 0; i < action->meta_count; i++) {
-        meta[count++] = action->meta[i];
+    out->meta_count = count + action->meta_count;
+    all = mu_arena_new(sched->arena, struct mu_pair, out->meta_count);
+    for (uint32_t i = 0; i < out->meta_count; i++) {
+        all[i] = i < count ? meta[i] : action->meta[i - count];
     }
-    out->meta = meta;
-    out->meta_count = count;
+    out->meta = all;
 }
 
 void

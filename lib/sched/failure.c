@@ -341,16 +341,17 @@ mu_failure_answer(struct mu_sched *sched,
     enum mu_on_fail on_fail = on_fail_find(sched, resource, node, op);
     bool is_default = on_fail == MU_ON_FAIL_DEFAULT || on_fail == MU_ON_FAIL_RESTART_CONTAINER;
 
+    /* A live cluster judges by itself whether a node without a connection is lost. */
+    if (is_default && mu_remote_is_live(sched, resource) && op->task != MU_OP_TASK_START) {
+        return MU_ANSWER_RESTART;
+    }
     if (is_default && resource->container) {
         return MU_ANSWER_RESTART_CONTAINER;
     }
     /* A start or probe that fails has had no connection to lose. */
-    if (mu_remote_is_of_machine(resource) && (is_default || !resource->is_managed) &&
-        op->task != MU_OP_TASK_START &&
+    if (mu_remote_is_of_machine(resource) && !mu_remote_is_live(sched, resource) &&
+        (is_default || !resource->is_managed) && op->task != MU_OP_TASK_START &&
         (op->task != MU_OP_TASK_MONITOR || op->key.interval_ms > 0)) {
-        if (mu_remote_is_live(sched, resource)) {
-            return MU_ANSWER_RESTART;
-        }
         return resource->is_managed ? MU_ANSWER_RESET_REMOTE : MU_ANSWER_STOP;
     }
     switch (on_fail) {

@@ -246,6 +246,20 @@ is_host_known(const struct mu_sched *sched, const struct mu_sched_node *guest, u
            mu_text_natural_cmp(sched->nodes[host].name, guest->name) < 0;
 }
 
+/* What cannot be stopped on a remote node, nor by fencing it, must not start elsewhere. */
+static void
+actions_block(const struct mu_sched_node *node)
+{
+    for (size_t i = 0; i < node->running.count; i++) {
+        for (struct mu_sched_action *action = node->running.items[i]->actions; action;
+             action = action->next) {
+            if (action->node == node->index) {
+                mu_action_clear(action, MU_FLAG_RUNNABLE);
+            }
+        }
+    }
+}
+
 /* A point of order: the container has been stopped, or its host fenced. */
 static void
 guest_fence(struct mu_sched *sched, struct mu_sched_node *guest)
@@ -387,6 +401,8 @@ mu_fence_run(struct mu_sched *sched)
                     MU_ORDER_ORDERED);
             }
             *mu_vec_add(sched->arena, &sched->fences) = action;
+        } else if (node->is_remote && node->is_unclean) {
+            actions_block(node);
         } else if (node->is_online && node->is_shutting_down && !node->is_remote) {
             action = shutdown_make(sched, i);
             if (i == sched->coordinator) {

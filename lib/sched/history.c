@@ -773,7 +773,8 @@ migrate_read_to_done(struct mu_history *history)
         }
         return;
     }
-    if (is_online(&move, move.target) && is_unknown_on(&move, move.target)) {
+    if (is_online(&move, move.target) && is_unknown_on(&move, move.target) &&
+        !mu_remote_is_live(history->sched, resource)) {
         return; /* A probe will tell. */
     }
     if (is_active_on_target) {

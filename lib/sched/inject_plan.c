@@ -355,6 +355,7 @@ connection_act(struct course *course, const struct mu_action *action)
         }
     } else if (is_live && action->task == MU_TASK_STOP &&
                node->remote_state == MU_REMOTE_STATE_ONLINE &&
+               course->plan->nodes_before[index].is_online &&
                !course->plan->nodes_after[index].is_online) {
         node->remote_state = MU_REMOTE_STATE_DOWN;
     }
@@ -370,6 +371,30 @@ node_fence(struct course *course, uint32_t index)
     node->is_fenced = node->is_remote;
 }
 
+/* A container that stops, unless it has migrated, takes its guest with it. */
+static void
+container_act(struct course *course, const struct mu_action *action)
+{
+    const struct mu_config *config = course->snapshot->config;
+    uint32_t guest = action->primitive == MU_PLAN_NONE
+                         ? MU_CONFIG_NONE
+                         : config->resources[action->primitive].guest_node;
+    uint32_t index = guest == MU_CONFIG_NONE ? MU_PLAN_NONE : course->by_config[guest];
+
+    if (index == MU_PLAN_NONE || action->task != MU_TASK_STOP ||
+        course->status->nodes[index].remote_state == MU_REMOTE_STATE_UNSET) {
+        return;
+    }
+    for (uint32_t i = 0; i < course->status->nodes_count; i++) {
+        const struct mu_status_resource *row = row_find(&course->nodes[i], action);
+
+        if (row && is_active(row)) {
+            return;
+        }
+    }
+    node_fence(course, index);
+}
+
 static void
 act(struct course *course, const struct mu_action *action)
 {
@@ -377,6 +402,7 @@ act(struct course *course, const struct mu_action *action)
     case MU_ACTION_RESOURCE:
         act_on_resource(course, action, true);
         connection_act(course, action);
+        container_act(course, action);
         return;
     case MU_ACTION_FENCE:
         if (action->task == MU_TASK_FENCE_ON) {

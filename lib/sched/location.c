@@ -9,6 +9,7 @@
 #include "sched/explain.h"
 #include "sched/failure.h"
 #include "sched/node_state.h"
+#include "sched/remote.h"
 #include "sched/score.h"
 #include "sched/setup.h"
 
@@ -312,6 +313,7 @@ resource_read(const struct origin *origin, struct mu_sched_resource *resource,
     struct mu_sched *sched = origin->sched;
     const struct mu_config_location *config = origin->config;
     struct mu_location *location;
+    uint32_t node;
 
     if (!resource) {
         return;
@@ -334,7 +336,11 @@ resource_read(const struct origin *origin, struct mu_sched_resource *resource,
         return;
     }
     location = location_make(origin, resource, role);
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+    node = mu_state_find_node(sched, config->node);
+    if (node != MU_STATE_NONE) {
+        location->scores[node] = score;
+    }
+    for (uint32_t i = 0; node == MU_STATE_NONE && i < sched->nodes_count; i++) {
         if (mu_text_casecmp(sched->nodes[i].name, config->node) == 0) {
             location->scores[i] = score;
         }
@@ -393,7 +399,7 @@ static bool
 may_wait(struct mu_sched_resource *resource)
 {
     return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           !resource->is_fence_device && !resource->is_connection &&
+           !resource->is_fence_device && !mu_remote_is_of_machine(resource) &&
            !mu_state_clone_of(resource) && !resource->bundle;
 }
 
@@ -621,6 +627,8 @@ discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
 void
 mu_location_apply(struct mu_sched *sched)
 {
+    MU_VEC(uint32_t) failed = {0}; /* Nodes with fail counts. */
+
     lock_apply(sched);
     for (size_t i = 0; i < sched->locations.count; i++) {
         struct mu_location *location = sched->locations.items[i];
@@ -634,12 +642,19 @@ mu_location_apply(struct mu_sched *sched)
     for (size_t i = 0; i < sched->top.count; i++) {
         stickiness_apply(sched, sched->top.items[i]);
     }
-    for (size_t i = 0; i < sched->top.count; i++) {
-        for (uint32_t node = 0; node < sched->nodes_count; node++) {
-            threshold_apply(sched, sched->top.items[i], node);
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        if (sched->failcounts[node].count > 0) {
+            *mu_vec_add(sched->arena, &failed) = node;
         }
-        for (uint32_t node = 0; node < sched->nodes_count; node++) {
-            discovery_apply(sched, sched->top.items[i], node);
+    }
+    for (size_t i = 0; i < sched->top.count; i++) {
+        struct mu_sched_resource *top = sched->top.items[i];
+
+        for (size_t k = 0; k < failed.count; k++) {
+            threshold_apply(sched, top, failed.items[k]);
+        }
+        for (uint32_t node = 0; top->has_exclusive_discovery && node < sched->nodes_count; node++) {
+            discovery_apply(sched, top, node);
         }
     }
 }

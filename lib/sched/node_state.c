@@ -373,11 +373,25 @@ mu_node_state_run(struct mu_sched *sched)
     quorum_policy_apply(sched);
 }
 
+/* Tells whether a partition with quorum may have connected to 'node' by now. */
+static bool
+may_be_taken(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    for (uint32_t i = 0; node->connection && i < sched->nodes_count; i++) {
+        if (!sched->nodes[i].is_remote && !sched->nodes[i].is_online &&
+            node->connection->scores[i] >= 0) {
+            return true;
+        }
+    }
+    return node->is_live;
+}
+
 static bool
 has_device_for(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
     return sched->is_fencing_enabled && sched->has_fence_device &&
-           (sched->is_quorate || sched->quorum_policy == MU_QUORUM_IGNORE || node->is_online);
+           (sched->is_quorate || sched->quorum_policy == MU_QUORUM_IGNORE ||
+            (node->is_online && !may_be_taken(sched, node)));
 }
 
 bool

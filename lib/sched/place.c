@@ -465,16 +465,18 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     uint32_t current = mu_state_current_node(sched, resource);
     uint32_t roomiest = utilization_ban(sched, resource);
     uint32_t best = MU_STATE_NONE;
+    int32_t least = MU_SCORE_ABSENT + 1; /* What a node needs to be a match for the best. */
 
     if (preferred == MU_STATE_NONE) {
         preferred = roomiest;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (resource->scores[i] != MU_SCORE_ABSENT &&
+        if (resource->scores[i] >= least &&
             (best == MU_STATE_NONE ||
              mu_assign_nodes_cmp(sched, resource->scores, current,
                                  (uint32_t[2]){best, i}) > 0)) {
             best = i;
+            least = mu_assign_usable_score(sched, resource->scores, i);
         }
     }
     if (best == MU_STATE_NONE) {
@@ -494,6 +496,21 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         choice_note(sched, resource, best);
     }
     (void)mu_assign_node(sched, resource, best, false, stops_if_nowhere);
+}
+
+static enum mu_reason_kind
+stop_reason(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    if (resource->is_target_stopped) {
+        return MU_REASON_STOPPED;
+    }
+    if (resource->failed_op) {
+        return MU_REASON_ON_FAIL_STOP;
+    }
+    return resource->remote_node != MU_STATE_NONE &&
+                   sched->nodes[resource->remote_node].is_shutting_down
+               ? MU_REASON_LEAVING
+               : MU_REASON_NONE;
 }
 
 /* Places what is around the resource first. A resource that is being placed
@@ -516,9 +533,7 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     if (resource->next_role == MU_ROLE_STOPPED) {
         const struct mu_plan_reason stopped = {
-            .kind = resource->is_target_stopped ? MU_REASON_STOPPED
-                    : resource->failed_op       ? MU_REASON_ON_FAIL_STOP
-                                                : MU_REASON_NONE,
+            .kind = stop_reason(sched, resource),
             .numbers = {0, resource->is_blocked},
             .op = resource->failed_op};
 
@@ -547,7 +562,9 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         (void)mu_assign_node(sched, resource, MU_STATE_NONE, true,
                              stops_if_nowhere);
     } else if (resource->is_unassigned) {
+        mu_remote_place_open(sched, resource, true);
         best_assign(sched, resource, preferred, stops_if_nowhere);
+        mu_remote_place_open(sched, resource, false);
     }
     mu_outline_note_assigned(sched, resource);
     if (resource->remote_node != MU_STATE_NONE) {
@@ -628,6 +645,7 @@ mu_place_run(struct mu_sched *sched)
         for (uint32_t i = 0; i < count; i++) {
             (void)mu_place_assign(sched, connections[i], connections[i]->migrate_target, true);
         }
+        mu_remote_place_finish(sched);
     }
     for (size_t i = 0; i < sched->top.count; i++) {
         if (!sched->top.items[i]->bundle) {

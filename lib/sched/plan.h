@@ -122,6 +122,8 @@ struct mu_plan_node {
     const char *standby_cause; /* Then: a sentence. */
     bool is_in_maintenance;
     bool is_shutting_down;
+    bool is_connecting;    /* A remote node that is offline, and used once the plan connects it. */
+    bool is_disconnecting; /* A remote node whose connection cannot stay or start anywhere. */
 };
 
 /* A primitive instance on a node, before or after the plan. */
@@ -197,6 +199,7 @@ enum mu_reason_kind {
     MU_REASON_MEMBERS_ONLY,    /* Its kind cannot run on a remote node. */
     MU_REASON_CONTAINER,       /* Its "container" is the node 'other_node'. */
     MU_REASON_RECONNECT,       /* A connection waits for its next attempt. */
+    MU_REASON_LEAVING,         /* The remote node of this connection is shutting down. */
     MU_REASON_AVOIDED,         /* The member has just failed to reach the remote node. */
     MU_REASON_PROMOTION,       /* Node attribute 'detail'. */
     MU_REASON_REPLICA,         /* A replica of bundle 'other' runs its own instance only. */

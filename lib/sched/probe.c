@@ -80,8 +80,7 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (!is_wanted(sched, resource, node)) {
         return false;
     }
-    probe = mu_action_get(sched, resource, mu_key(MU_VERB_MONITOR), node, true);
-    mu_action_require(probe);
+    probe = mu_action_new_probe(sched, resource, node);
     mu_fence_unfence_before(sched, resource, node, probe, MU_ORDER_ORDERED);
     probe->expected_rc = MU_RC_NOT_RUNNING;
     if (mu_state_runs_on(resource, node)) {
@@ -101,11 +100,12 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
                                               .then_resource = starting,
                                               .then_key = mu_key(MU_VERB_START),
                                               .flags = flags});
-    mu_order_add(sched,
-                 &(struct mu_ordering){.first = probe,
-                                       .then_resource = starting,
-                                       .then_key = mu_key(MU_VERB_RELOAD),
-                                       .flags = MU_ORDER_ORDERED});
+    if (starting->is_reload) {
+        mu_order_add(sched, &(struct mu_ordering){.first = probe,
+                                                  .then_resource = starting,
+                                                  .then_key = mu_key(MU_VERB_RELOAD),
+                                                  .flags = MU_ORDER_ORDERED});
+    }
     return true;
 }
 
@@ -123,7 +123,10 @@ clone_probe(struct mu_sched *sched, struct mu_sched_resource *clone,
     if (clone->bundle) {
         return false; /* Each instance is probed in its replica only. */
     }
-    mu_instance_sort_by_number(clone);
+    if (!clone->is_probed) {
+        mu_instance_sort_by_number(clone);
+        clone->is_probed = true;
+    }
     if (clone->has_exclusive_discovery &&
         (clone->scores[node] == MU_SCORE_ABSENT || !clone->discovery ||
          clone->discovery[node] != MU_DISCOVERY_EXCLUSIVE)) {
@@ -177,6 +180,14 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
 void
 mu_probe_run(struct mu_sched *sched)
 {
+    MU_VEC(struct mu_sched_resource *) probed = {0};
+
+    /* A live cluster knows where its connections are. */
+    for (size_t i = 0; i < sched->top.count; i++) {
+        if (!mu_remote_is_live(sched, sched->top.items[i])) {
+            *mu_vec_add(sched->arena, &probed) = sched->top.items[i];
+        }
+    }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
@@ -191,8 +202,8 @@ mu_probe_run(struct mu_sched *sched)
         if (node->replica && node->replica->instance) {
             (void)primitive_probe(sched, node->replica->instance, i);
         }
-        for (size_t j = 0; !node->replica && j < sched->top.count; j++) {
-            (void)resource_probe(sched, sched->top.items[j], i);
+        for (size_t j = 0; !node->replica && j < probed.count; j++) {
+            (void)resource_probe(sched, probed.items[j], i);
         }
     }
 }

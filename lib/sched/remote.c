@@ -81,13 +81,14 @@ mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *nod
     return connection->role == MU_ROLE_STARTED || sched->options->shutdown_lock;
 }
 
-static bool
-is_on_lost_node(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+/* Returns the one node that 'resource' is active on, if that is to be fenced; or null. */
+static const struct mu_sched_node *
+unclean_host(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     const struct mu_sched_node *host =
         resource->running_on.count == 1 ? &sched->nodes[resource->running_on.items[0]] : NULL;
 
-    return host && !host->is_online && host->is_unclean;
+    return host && host->is_unclean ? host : NULL;
 }
 
 static void
@@ -95,6 +96,7 @@ derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const struct mu_sched_resource *connection = node->connection;
     const struct mu_sched_resource *container = connection->container;
+    const struct mu_sched_node *host = unclean_host(sched, connection);
 
     node->is_online = false;
     if (container && container->is_failed) {
@@ -104,7 +106,7 @@ derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
     } else if (connection->role == MU_ROLE_STOPPED ||
                (container && container->role == MU_ROLE_STOPPED)) {
         node->needs_reset = false;
-    } else if (container && is_on_lost_node(sched, connection)) {
+    } else if (container && host && !host->is_online) {
         node->needs_reset = true;
     } else {
         node->is_online = connection->role == MU_ROLE_STARTED;
@@ -141,7 +143,7 @@ stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
         return;
     }
     if (container && container->is_managed &&
-        (container->is_failed || is_on_lost_node(sched, container))) {
+        (container->is_failed || unclean_host(sched, container))) {
         node->needs_reset = true;
     } else if (state == MU_REMOTE_STATE_UNCLEAN && may_recover(sched, node)) {
         mu_node_state_set_unreachable(sched, node->index);

@@ -112,6 +112,9 @@ machine_order(struct mu_sched *sched, struct mu_sched_action *action)
     if (node->is_live && !mu_state_is_well(node)) {
         return; /* Its fencing does not depend on its connection. */
     }
+    if (node->is_live && reach == REACH_ALIVE && action->key == mu_key(MU_VERB_MONITOR)) {
+        return; /* There may be very many probes, and they outlast a move of the connection. */
+    }
     if (verb == MU_VERB_START || verb == MU_VERB_PROMOTE) {
         after_start(sched, connection, action,
                     reach == REACH_FAILED ? MU_ORDER_FIRST_IMPLIES_THEN : 0);
@@ -133,6 +136,13 @@ machine_order(struct mu_sched *sched, struct mu_sched_action *action)
     }
 }
 
+/* Tells whether a guest can be asked now, whatever becomes of its container. */
+static bool
+is_live_and_up(const struct mu_sched_node *guest)
+{
+    return guest->is_live && guest->was_online && !guest->needs_reset;
+}
+
 static void
 guest_order(struct mu_sched *sched, struct mu_sched_action *action)
 {
@@ -148,6 +158,8 @@ guest_order(struct mu_sched *sched, struct mu_sched_action *action)
         if (!container->is_failed) { /* Else the stop of the container implies it. */
             before_stop(sched, action, connection, MU_ORDER_NEEDED);
         }
+    } else if (action->key == mu_key(MU_VERB_MONITOR) && is_live_and_up(node)) {
+        before_stop(sched, action, connection, MU_ORDER_NEEDED);
     } else if (mu_key_interval_ms(action->key) == 0) {
         after_start(sched, connection, action, 0);
     } else if (verb == MU_VERB_MONITOR) {
@@ -243,6 +255,9 @@ mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource
         return false;
     }
     container = remote->connection->container;
+    if (is_live_and_up(remote)) {
+        return true;
+    }
     if (container->role == MU_ROLE_STOPPED) {
         if (container->assigned != MU_STATE_NONE &&
             !mu_state_has_node(container->known, container->assigned)) {
@@ -256,5 +271,5 @@ mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource
         return false;
     }
     /* Nothing waits for a guest of a live cluster that is known to be empty. */
-    return !remote->is_live || remote->was_online;
+    return !remote->is_live;
 }

@@ -108,12 +108,20 @@ share_of(const struct mu_sched *sched)
     return share + share / 4 + 1;
 }
 
+/* Returns the member that has 'connection' or is about to get it, or NONE. */
+static uint32_t
+host_of(const struct mu_sched *sched, const struct mu_sched_resource *connection)
+{
+    return connection->migrate_target != MU_STATE_NONE ? connection->migrate_target
+                                                       : mu_state_current_node(sched, connection);
+}
+
 /* Tells whether 'connection' is to stay where it is if nothing else speaks for another member. */
 static bool
 is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connection,
            uint32_t *room)
 {
-    uint32_t host = mu_state_current_node(sched, connection);
+    uint32_t host = host_of(sched, connection);
 
     if (host == MU_STATE_NONE || connection->container || !mu_remote_is_live(sched, connection)) {
         return false;
@@ -122,7 +130,8 @@ is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connect
         room[host]--;
         return true;
     }
-    return connection->pending_task || sched->nodes[connection->remote_node].status->avoid;
+    return connection->pending_task || connection->is_half_moved ||
+           sched->nodes[connection->remote_node].status->avoid;
 }
 
 uint32_t
@@ -171,7 +180,7 @@ void
 mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connection)
 {
     const struct mu_status_node *status = sched->nodes[connection->remote_node].status;
-    uint32_t host = mu_state_current_node(sched, connection);
+    uint32_t host = host_of(sched, connection);
     uint32_t avoided = mu_state_find_node(sched, status->avoid);
 
     if (!mu_remote_is_live(sched, connection)) {
@@ -190,6 +199,59 @@ mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connect
         connection->scores[host] != MU_SCORE_ABSENT) {
         mu_score_give(sched, connection, host, 1,
                       &(struct mu_plan_reason){.kind = MU_REASON_STICKINESS});
+    }
+}
+
+/* A node is not awaited if its connection might wait for anything in turn. */
+static bool
+is_awaited(const struct mu_sched *sched, const struct mu_sched_resource *connection,
+           const bool *is_ordered)
+{
+    const struct mu_status_node *status = sched->nodes[connection->remote_node].status;
+
+    return status->remote_state == MU_REMOTE_STATE_DOWN && !status->avoid && !status->is_fenced &&
+           !connection->container && connection->is_managed && sched->is_quorate &&
+           connection->traits->requires <= MU_REQUIRES_QUORUM &&
+           connection->this_with.list.count == 0 && !is_ordered[connection->index];
+}
+
+void
+mu_remote_place_finish(struct mu_sched *sched)
+{
+    bool *is_ordered = mu_arena_new(sched->arena, bool, sched->resources.count + 1);
+
+    for (size_t i = 0; i < sched->orderings.count; i++) {
+        const struct mu_ordering *ordering = &sched->orderings.items[i];
+
+        if (ordering->id && ordering->then_resource &&
+            mu_key_verb(ordering->then_key) == MU_VERB_START) {
+            is_ordered[ordering->then_resource->index] = true;
+        }
+    }
+    for (size_t i = 0; i < sched->top.count; i++) {
+        const struct mu_sched_resource *resource = sched->top.items[i];
+
+        if (!mu_remote_is_live(sched, resource) || resource->assigned == MU_STATE_NONE) {
+            continue;
+        }
+        sched->nodes[resource->assigned].assigned_count--;
+        if (is_awaited(sched, resource, is_ordered)) {
+            *mu_vec_add(sched->arena, &sched->awaited) = resource->remote_node;
+        }
+    }
+}
+
+void
+mu_remote_place_open(struct mu_sched *sched, const struct mu_sched_resource *resource, bool is_open)
+{
+    const struct mu_sched_resource *top = resource->parent ? resource->parent : resource;
+
+    /* Nothing that runs is to stop for a node that may never come. */
+    if (top->running_on.count > 0 || resource->running_on.count > 0) {
+        return;
+    }
+    for (size_t i = 0; i < sched->awaited.count; i++) {
+        sched->nodes[sched->awaited.items[i]].is_online = is_open;
     }
 }
 

@@ -19,6 +19,15 @@ uint32_t mu_remote_place_list(struct mu_sched *sched, struct mu_sched_resource *
 /* Narrows the choice for 'connection', once its colocations have been applied. */
 void mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connection);
 
+/* To be called when the listed connections have been placed: in a live cluster they are no load
+ * for which a service would move. Also finds the nodes that are awaited. */
+void mu_remote_place_finish(struct mu_sched *sched);
+
+/* Opens the awaited nodes to 'resource', if that is stopped, or closes them again. What is placed
+ * there starts with a later plan: there if the first attempt to connect succeeds, else elsewhere. */
+void mu_remote_place_open(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                          bool is_open);
+
 /* Updates the node of 'connection', which has been placed or has found no place. */
 void mu_remote_place_note(struct mu_sched *sched, const struct mu_sched_resource *connection);
 

@@ -353,6 +353,14 @@ traits_read_connection(struct reader *reader, struct mu_traits *traits)
         traits->requires = MU_REQUIRES_QUORUM;
     }
     if (config->container != MU_CONFIG_NONE) {
+        uint32_t node = mu_state_find_node(reader->sched, config->id);
+
+        /* Pacemaker closes the connection during the migration of a guest unless told otherwise.
+         * A live cluster would take a guest that is out of reach for so long for lost. */
+        if (node != MU_STATE_NONE && reader->sched->nodes[node].is_live && config->is_implied) {
+            traits->allows_migrate = bool_read(
+                reader, "allow-migrate", reader->sched->traits[config->container].allows_migrate);
+        }
         return;
     }
     traits->allows_migrate = bool_read(reader, "allow-migrate", true);

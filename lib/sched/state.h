@@ -399,6 +399,7 @@ struct mu_sched_resource {
                            must find it. */
 
     bool is_connection; /* ocf:pacemaker:remote */
+    bool is_probed;     /* Clones: the instances are in the order for probes. */
     bool is_settled;    /* A connection that rather stays where it is. */
     bool is_restored;   /* A connection that is started although it is not managed. */
     bool must_restart;  /* A container: something in it has failed. */
@@ -570,6 +571,7 @@ struct mu_sched {
     struct mu_sched_node *nodes;
     uint32_t nodes_count;
     struct mu_index nodes_by_name;
+    MU_VEC(uint32_t) awaited; /* Remote nodes that are about to be connected for the first time. */
     int32_t *remote_bans; /* With reasons only: -INFINITY for every remote node. */
     uint32_t words; /* 64-bit words of a bit set of nodes. */
     uint32_t coordinator;

@@ -29,6 +29,21 @@ copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
     return next;
 }
 
+static bool
+is_idle(const struct mu_status_node *node)
+{
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        int32_t start;
+        int32_t stop;
+
+        mu_history_active_range(&node->resources[i], &start, &stop);
+        if (start > stop) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The remote node 'gone' of 'next' does not answer any more: no member has its connection. */
 static void
 connection_drop(struct mu_arena *arena, struct mu_snapshot *next, struct mu_status_node *gone)
@@ -66,7 +81,7 @@ mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                         next->config->nodes[lost->config_node].container != MU_CONFIG_NONE;
 
         lost->remote_state = MU_REMOTE_STATE_UNCLEAN;
-        if (!is_guest && !next->config->options.fencing_enabled) {
+        if (!is_guest && (!next->config->options.fencing_enabled || is_idle(lost))) {
             lost->remote_state = MU_REMOTE_STATE_DOWN;
             lost->resources_count = 0;
         }

@@ -175,7 +175,7 @@ static bool
 has_member(const struct mu_snapshot *snapshot)
 {
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        if (snapshot->status->nodes[i].is_member) {
+        if (snapshot->status->nodes[i].is_member && !snapshot->status->nodes[i].is_remote) {
             return true;
         }
     }
