@@ -220,7 +220,8 @@ judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
     for (uint32_t i = 0; i < audit->events_count; i++) {
         const struct mu_audit_outcome *outcome;
 
-        if (audit->events[i].kind != MU_AUDIT_NODE) {
+        if (audit->events[i].kind != MU_AUDIT_NODE ||
+            (audit->remotes.is_tried[audit->events[i].first] && !audit->remotes.has_pairs)) {
             continue;
         }
         outcome = mu_audit_run(findings->arena, audit, audit->events[i]);

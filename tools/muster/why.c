@@ -338,7 +338,8 @@ write_cost(struct answer *answer, const char *id, json_t *object)
     for (uint32_t i = 0; i < audit->events_count; i++) {
         const struct mu_audit_outcome *outcome;
 
-        if (audit->events[i].kind != MU_AUDIT_NODE) {
+        if (audit->events[i].kind != MU_AUDIT_NODE ||
+            (audit->remotes.is_tried[audit->events[i].first] && !audit->remotes.has_pairs)) {
             continue;
         }
         outcome = mu_audit_run(arena, audit, audit->events[i]);
