@@ -18,7 +18,7 @@
 #include "base/arena.h"
 #include "base/limits.h"
 #include "node/core.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 #include "wire/msg.h"
 
 /* Called by libFuzzer, or by replay.c for each file of the corpus. */

@@ -9,7 +9,7 @@
 
 #include "base/panic.h"
 #include "remote/ask.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

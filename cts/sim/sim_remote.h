@@ -19,7 +19,7 @@
 #include "cts/sim/sim_members.h"
 #include "model/config.h"
 #include "node/effect.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 
 struct mu_sim;
 struct mu_sim_fault;

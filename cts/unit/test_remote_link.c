@@ -8,7 +8,7 @@
 #include "base/vec.h"
 #include "model/names.h"
 #include "node/core.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 #include "replica/state.h"
 
 static struct mu_arena arena;

@@ -6,7 +6,7 @@
 
 #include "model/names.h"
 #include "model/status.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 
 enum { LEASE_MS = 30000, EFFECTS_COUNT = MU_REMOTE_EFFECT_EXIT + 1 };
 
@@ -367,7 +367,7 @@ START_TEST(a_node_without_a_watchdog_reports_it_and_is_never_reset)
     watchdog_answer("no device");
     ck_assert_str_eq(frames[MU_LINK_BEAT].beat.fault, "no device");
     grant(1, false);
-    pass(10 * LEASE_MS);
+    pass((int64_t)10 * LEASE_MS);
     ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 0);
 }
 END_TEST

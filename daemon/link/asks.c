@@ -7,7 +7,7 @@
 
 #include "base/panic.h"
 #include "remote/ask.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 #include "sys/clock.h"
 
 enum {

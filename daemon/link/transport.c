@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "daemon/link/fault.h"
 #include "daemon/link/resolver.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 #include "sys/clock.h"
 #include "sys/remote_key.h"
 

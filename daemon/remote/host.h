@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_REMOTE_HOST_H
 #define MU_DAEMON_REMOTE_HOST_H
 
-/* Host: connects remote/server.h to the adapters of muster-remoted, as the driver does for the
+/* Host: connects remote/remote.h to the adapters of muster-remoted, as the driver does for the
  * core of musterd. It decides nothing itself.
  *
  * Invariant: mu_remote_step() is never entered while effects are performed. */

@@ -8,7 +8,7 @@
  * Invariant: no device is touched before the server asks for it. */
 
 #include "daemon/guard/watchdog.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 #include "sys/loop.h"
 
 struct mu_remoted_lease_config {

@@ -9,7 +9,7 @@
  * peers without the key cannot keep the cluster out, or disturb a link. */
 
 #include "base/errbuf.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 #include "sys/loop.h"
 
 struct mu_remoted_listener;

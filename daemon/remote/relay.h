@@ -9,7 +9,7 @@
  * as long as a takeover can take, and are refused afterwards. */
 
 #include "base/errbuf.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 #include "sys/loop.h"
 
 struct mu_remoted_relay;

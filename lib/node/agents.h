@@ -14,7 +14,7 @@
 #include "base/vec.h"
 #include "model/params.h"
 #include "node/core.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 #include "replica/state.h"
 
 enum {

@@ -127,6 +127,24 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
 }
 
 static void
+nodelist_change(struct mu_core *core, const struct mu_event_nodelist *event)
+{
+    nodelist_set(core, event->nodes, event->nodes_count);
+    core->allows_minority = event->allows_minority;
+}
+
+static void
+shutdown_start(struct mu_core *core, bool is_cluster_shutdown)
+{
+    if (is_cluster_shutdown) {
+        core->cluster_shutdown = core->now;
+    }
+    if (!core->is_shutting) {
+        mu_client_shutdown(core);
+    }
+}
+
+static void
 event_dispatch(struct mu_core *core, const struct mu_event *event)
 {
     switch (event->type) {
@@ -166,8 +184,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         mu_recurring_check(core, mu_agents_find(core, core->node_id), event->check_resource);
         break;
     case MU_EVENT_NODELIST:
-        nodelist_set(core, event->nodelist.nodes, event->nodelist.nodes_count);
-        core->allows_minority = event->nodelist.allows_minority;
+        nodelist_change(core, &event->nodelist);
         break;
     case MU_EVENT_JOB:
         mu_jobs_request(core, &event->job);
@@ -194,12 +211,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
         mu_link_receive(core, &event->link);
         break;
     case MU_EVENT_SHUTDOWN:
-        if (event->is_cluster_shutdown) {
-            core->cluster_shutdown = core->now;
-        }
-        if (!core->is_shutting) {
-            mu_client_shutdown(core);
-        }
+        shutdown_start(core, event->is_cluster_shutdown);
         break;
     }
 }

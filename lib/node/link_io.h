@@ -4,7 +4,7 @@
 
 /* Link I/O: the events and effects by which a core uses links to remote nodes.
  *
- * The transport carries whole frames (remote/frame.h) in order, and does not decode them. The
+ * The transport carries whole frames (remote/link.h) in order, and does not decode them. The
  * core has a deadline for every link, and ignores events with ids that it does not know. */
 
 #include <stdint.h>

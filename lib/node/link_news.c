@@ -21,20 +21,16 @@ news_find(const struct mu_core *core, const struct mu_core_link *link, enum mu_l
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 
-    if (link->phase == MU_LINK_PHASE_WELCOMED) {
-        *ret_news = MU_LINK_NEWS_UP;
-    } else if (link->phase == MU_LINK_PHASE_LOST) {
-        *ret_news = MU_LINK_NEWS_DOWN;
-    } else if (link->phase != MU_LINK_PHASE_UP || !node) {
-        return false;
-    } else if (node->remote.lease_ms > 0 && node->remote.watchdog_ms != watchdog_ms(link)) {
-        *ret_news = MU_LINK_NEWS_ARMED;
-    } else if (link->is_leaving && node->state == MU_NODE_STATE_ACTIVE) {
-        *ret_news = MU_LINK_NEWS_LEAVE;
-    } else {
-        return false;
+    if (link->phase != MU_LINK_PHASE_UP || !node) {
+        *ret_news = link->phase == MU_LINK_PHASE_LOST ? MU_LINK_NEWS_DOWN : MU_LINK_NEWS_UP;
+        return link->phase == MU_LINK_PHASE_LOST || link->phase == MU_LINK_PHASE_WELCOMED;
     }
-    return true;
+    if (node->remote.lease_ms > 0 && node->remote.watchdog_ms != watchdog_ms(link)) {
+        *ret_news = MU_LINK_NEWS_ARMED;
+        return true;
+    }
+    *ret_news = MU_LINK_NEWS_LEAVE;
+    return link->is_leaving && node->state == MU_NODE_STATE_ACTIVE;
 }
 
 struct mu_instant

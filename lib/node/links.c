@@ -136,6 +136,7 @@ mu_links_remove(struct mu_core *core, struct mu_core_link *link)
         last->heap_index = link->heap_index;
         schedule(links, last, last->due);
     }
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     *mu_vec_add(&core->execution.arena, &links->spares) = link;
 }
 
@@ -160,11 +161,13 @@ mu_links_add(struct mu_core *core, uint32_t node_id, struct mu_state_link number
     agents.link = link;
     link->agents = agents;
     at = position_find(core, node_id);
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     (void)mu_vec_add(arena, &links->sorted);
     memmove(&links->sorted.items[at + 1], &links->sorted.items[at],
             (links->sorted.count - 1 - at) * sizeof(struct mu_core_link *));
     links->sorted.items[at] = link;
     link->heap_index = links->heap.count;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     (void)mu_vec_add(arena, &links->heap);
     schedule(links, link, core->now);
     return link;

@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "base/typography.h"
 #include "model/names.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 
 enum { FILE_SIZE_MAX = 64 << 10, ARENA_SIZE_MAX = 1 << 20 };
 

@@ -10,7 +10,7 @@
 #include "crm/crm.h"
 #include "crm/edit.h"
 #include "model/ringconf.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 
 #define SALT "remote-key-salt"
 

@@ -7,7 +7,7 @@
 #include "base/panic.h"
 #include "model/names.h"
 #include "model/status.h"
-#include "remote/server_private.h"
+#include "remote/remote_private.h"
 
 static const size_t COMPACT_SIZE_MIN = (size_t)32 << 10;
 /* The result of an operation is kept until so many others have arrived. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_REMOTE_SERVER_H
-#define MU_REMOTE_SERVER_H
+#ifndef MU_REMOTE_REMOTE_H
+#define MU_REMOTE_REMOTE_H
 
-/* Server: the logic of muster-remoted, which runs operations for the executor of its node.
+/* Remote: the logic of muster-remoted, which runs operations for the executor of its node.
  *
  * It takes one event and returns effects, as lib/node does. An event is borrowed for the call.
  * Effects are performed in order and never step the server; their memory is borrowed until the
@@ -18,7 +18,7 @@
 #include "base/instant.h"
 #include "base/span.h"
 #include "base/trace.h"
-#include "remote/frame.h"
+#include "remote/link.h"
 
 /* What must outlast the process, but not the boot. Plain data. */
 struct mu_remote_memory {
@@ -150,4 +150,4 @@ struct mu_instant mu_remote_deadline(const struct mu_remote *remote);
 /* Tells whether an executor commands the node now. */
 bool mu_remote_is_connected(const struct mu_remote *remote);
 
-#endif /* MU_REMOTE_SERVER_H */
+#endif /* MU_REMOTE_REMOTE_H */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_REMOTE_FRAME_H
-#define MU_REMOTE_FRAME_H
+#ifndef MU_REMOTE_LINK_H
+#define MU_REMOTE_LINK_H
 
-/* Frame: what an executor and a remote daemon send each other over their link.
+/* Link: the frames that an executor and a remote daemon send each other.
  *
  * A link carries whole frames in order. The transport adds the length of each and never looks
  * inside. See muster-protocol(7), REMOTE NODES.
@@ -147,4 +147,4 @@ bool mu_link_is_absent(const struct mu_exec_result *probe);
 /* Returns less than, equal to or more than 0 if 'a' is older, the same or newer. */
 int mu_link_compare(struct mu_link_number a, struct mu_link_number b);
 
-#endif /* MU_REMOTE_FRAME_H */
+#endif /* MU_REMOTE_LINK_H */

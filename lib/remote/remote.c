@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "remote/server.h"
+#include "remote/remote.h"
 
 #include <stdarg.h>
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "remote/server_private.h"
+#include "remote/remote_private.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
 static const int64_t TAKE_MS = 10000;

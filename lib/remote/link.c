@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "remote/frame.h"
+#include "remote/link.h"
 
 #include "model/status.h"
 #include "wire/archive.h"
@@ -90,7 +90,7 @@ take_visit(struct mu_archive *archive, struct mu_link_take *take)
         archive->reader->size = 0;
         return;
     }
-    text_visit(archive, &take->cluster, 2 * MU_NAME_SIZE_MAX);
+    text_visit(archive, &take->cluster, (size_t)2 * MU_NAME_SIZE_MAX);
     text_visit(archive, &take->executor, MU_NAME_SIZE_MAX);
     text_visit(archive, &take->node, MU_NAME_SIZE_MAX);
     mu_archive_u32(archive, &take->node_id);
@@ -202,7 +202,7 @@ frame_visit(struct mu_archive *archive, struct mu_link_frame *frame)
         break;
     case MU_LINK_REFUSED:
     case MU_LINK_NEWS:
-        text_visit(archive, &frame->text, 4 * MU_CHANGE_TEXT_SIZE_MAX);
+        text_visit(archive, &frame->text, (size_t)4 * MU_CHANGE_TEXT_SIZE_MAX);
         break;
     case MU_LINK_KILL:
     case MU_LINK_LEAVE:

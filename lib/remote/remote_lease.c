@@ -5,7 +5,7 @@
  * delay on the link can prolong it. The node reports terms only once it is armed. */
 
 #include "base/text.h"
-#include "remote/server_private.h"
+#include "remote/remote_private.h"
 
 static const int64_t FEED_MS = 1000;
 static const int64_t OPEN_AGAIN_MS = 10000;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_REMOTE_SERVER_PRIVATE_H
-#define MU_REMOTE_SERVER_PRIVATE_H
+#ifndef MU_REMOTE_REMOTE_PRIVATE_H
+#define MU_REMOTE_REMOTE_PRIVATE_H
 
 /* The parts of a server, for the files of lib/remote only. */
 
 #include "base/vec.h"
-#include "remote/server.h"
+#include "remote/remote.h"
 
 enum {
     MU_REMOTE_CALLERS_MAX = 16,
@@ -100,7 +100,7 @@ struct mu_remote {
     struct mu_remote_lease lease;
 };
 
-/* server.c */
+/* remote.c */
 struct mu_remote_effect *mu_remote_add(struct mu_remote *remote, enum mu_remote_effect_type type);
 MU_PRINTF(3, 4)
 void mu_remote_trace(struct mu_remote *remote, enum mu_trace_level level, const char *format, ...);
@@ -109,7 +109,7 @@ void mu_remote_send(struct mu_remote *remote, const struct mu_link_frame *frame)
 /* Closes the link of the executor, if there is one. */
 void mu_remote_hang_up(struct mu_remote *remote);
 
-/* server_operations.c: runs each operation once, and keeps its result. */
+/* remote_operations.c: runs each operation once, and keeps its result. */
 void mu_remote_operations_boot(struct mu_remote *remote, const struct mu_remote_boot *boot);
 /* The link is gone, and with it the numbers of the operations. */
 void mu_remote_operations_orphan(struct mu_remote *remote);
@@ -121,7 +121,7 @@ void mu_remote_operations_compact(struct mu_remote *remote);
 /* Tells whether an operation with a sequence is running. */
 bool mu_remote_operations_are_busy(const struct mu_remote *remote);
 
-/* server_lease.c: resets the node if it holds work when its lease ends. */
+/* remote_lease.c: resets the node if it holds work when its lease ends. */
 void mu_remote_lease_boot(struct mu_remote *remote, const struct mu_remote_memory *memory);
 /* Sends a BEAT, from which a lease can run. */
 void mu_remote_lease_beat(struct mu_remote *remote);
@@ -137,4 +137,4 @@ void mu_remote_lease_consider(struct mu_remote *remote);
 void mu_remote_lease_leave(struct mu_remote *remote);
 struct mu_instant mu_remote_lease_deadline(const struct mu_remote *remote);
 
-#endif /* MU_REMOTE_SERVER_PRIVATE_H */
+#endif /* MU_REMOTE_REMOTE_PRIVATE_H */
