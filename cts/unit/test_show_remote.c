@@ -369,7 +369,7 @@ START_TEST(each_of_many_fencings_is_one_event)
         fence->device = fence->reason = fence->cause = "";
     }
     events = mu_notes_update(notes, &sight);
-    ck_assert_uint_eq(json_array_size(events), 2 * MU_STATE_FENCES_MAX);
+    ck_assert_uint_eq(json_array_size(events), 2UL * MU_STATE_FENCES_MAX);
     json_decref(events);
     events = mu_notes_update(notes, &sight);
     ck_assert_uint_eq(json_array_size(events), 0);

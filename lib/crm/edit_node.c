@@ -82,6 +82,13 @@ mu_edit_nodes_switch(struct mu_doc *cib, const struct mu_edit_switch *change,
     int r = mu_edit_begin(&edit, cib, report);
 
     for (size_t i = 0; i < change->nodes_count && r == 0; i++) {
+        const struct mu_config_node *remote =
+            change->is_on ? NULL : connected_find(&edit, change->nodes[i]);
+
+        /* Without an entry there is nothing to switch off. */
+        if (remote && remote->is_implied) {
+            continue;
+        }
         r = (change->is_maintenance ? maintenance_switch : standby_switch)(&edit, change,
                                                                            change->nodes[i]);
     }

@@ -33,7 +33,8 @@ bool
 mu_remote_check_refuses(const struct mu_config *config, const struct mu_config_warning *warning)
 {
     uint32_t index = mu_config_find_resource(config, warning->object);
-    const struct mu_config_resource *one = index == MU_CONFIG_NONE ? NULL : &config->resources[index];
+    const struct mu_config_resource *one =
+        index == MU_CONFIG_NONE ? NULL : &config->resources[index];
     const char *guest = one ? value_of(&one->meta, "remote-node") : NULL;
 
     return one && (one->kind == MU_RESOURCE_BUNDLE ||

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
+#include "replica/remotes.h"
 #include "replica/runner.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
@@ -392,12 +393,30 @@ mu_core_find_outdated(const struct mu_core *core)
     return 0;
 }
 
+static bool
+has_work(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (!mu_remotes_is_retried(state, state->pending_ops[i].op.resource)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; state->config && i < state->actions_count; i++) {
+        if (state->remotes_count == 0 ||
+            (state->actions[i].run != MU_RUN_DONE &&
+             !mu_remotes_is_retried(state, state->actions[i].op.resource))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 mu_core_is_idle(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (core->phase != MU_CORE_ACTIVE || state->pending_ops_count > 0) {
+    if (core->phase != MU_CORE_ACTIVE || has_work(state)) {
         return false;
     }
     /* A proposal that these members cannot commit waits for an administrator. */
@@ -414,9 +433,7 @@ mu_core_is_idle(const struct mu_core *core)
             return false;
         }
     }
-    return !state->config ||
-           (!state->is_plan_dropped && state->plan_version == state->version &&
-            state->actions_count == 0);
+    return !state->config || (!state->is_plan_dropped && state->plan_version == state->version);
 }
 
 bool

@@ -78,6 +78,15 @@ mu_remotes_find_by_connection(const struct mu_state *state, const char *resource
 }
 
 bool
+mu_remotes_is_retried(const struct mu_state *state, const char *resource)
+{
+    const struct mu_state_node *node = mu_remotes_find_by_connection(state, resource);
+
+    return node && node->remote.kind == MU_REMOTE_KIND_REMOTE && node->remote.attempts > 0 &&
+           (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNCLEAN);
+}
+
+bool
 mu_remotes_has_link(const struct mu_state_node *node, struct mu_state_link link)
 {
     return node->executor_id != 0 && node->remote.link.epoch == link.epoch &&

@@ -45,6 +45,10 @@ const struct mu_config_node *mu_remotes_find_config(const struct mu_state *state
 const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state *state,
                                                           const char *resource);
 
+/* Tells whether 'resource' is the connection of a remote node that has been given up for now.
+ * Attempts to start it go on for ever, so they are no news, and the cluster is idle beside them. */
+bool mu_remotes_is_retried(const struct mu_state *state, const char *resource);
+
 /* Tells whether 'node' is connected by 'link'. */
 bool mu_remotes_has_link(const struct mu_state_node *node, struct mu_state_link link);
 

@@ -19,6 +19,7 @@
 #include "base/time.h"
 #include "replica/fence_lease.h"
 #include "replica/job_trouble.h"
+#include "replica/remotes.h"
 #include "show/notes.h"
 #include "show/remote.h"
 #include "show/show.h"
@@ -840,7 +841,8 @@ compare_plan(struct pass *pass)
         return;
     }
     for (uint32_t i = 0; i < pass->state->actions_count; i++) {
-        if (pass->state->actions[i].task <= MU_TASK_PSEUDO) {
+        if (pass->state->actions[i].task <= MU_TASK_PSEUDO &&
+            !mu_remotes_is_retried(pass->state, pass->state->actions[i].op.resource)) {
             counts[pass->state->actions[i].task]++;
         }
     }
@@ -904,7 +906,8 @@ compare_flights(struct pass *pass)
         struct seen_flight *seen;
         bool is_silent = one->task == MU_TASK_MONITOR ||
                          one->task == MU_TASK_CANCEL ||
-                         one->task == MU_TASK_DELETE;
+                         one->task == MU_TASK_DELETE ||
+                         mu_remotes_is_retried(state, one->op.resource);
 
         if (at > 0) {
             history->flights[at - 1].is_there = true;

@@ -503,20 +503,8 @@ static void
 add_remote_nodes(struct report *report)
 {
     const struct mu_state *state = report->sight->state;
-    const char **fencing = mu_arena_new(report->arena, const char *, state->nodes_count + 1);
+    const char **fencing = mu_show_remote_list_fencing(state, report->arena);
 
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        const struct mu_state_fence *fence = &state->fences[i];
-        const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
-
-        if (node && fence->ended_wall_ms == 0) {
-            fencing[node - state->nodes] = mu_text_make(
-                report->arena, "fencing %s; its resources are recovered when fencing succeeds",
-                fence->rounds > 0                   ? "has failed and is being retried"
-                : mu_show_is_by_lease(state, fence) ? "is waiting for the expiry of its lease"
-                                                    : "is in progress");
-        }
-    }
     /* The state is sorted by id; users expect the order of the names. */
     for (uint32_t i = 0; i < report->sight->snapshot->status->nodes_count; i++) {
         const struct mu_status_node *named = &report->sight->snapshot->status->nodes[i];

@@ -140,6 +140,26 @@ describe_unclean_next(const struct mu_sight *sight, const struct mu_state_node *
                : "its resources are recovered when it is fenced or confirmed off";
 }
 
+const char **
+mu_show_remote_list_fencing(const struct mu_state *state, struct mu_arena *arena)
+{
+    const char **fencing = mu_arena_new(arena, const char *, state->nodes_count + 1);
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
+
+        if (node && fence->ended_wall_ms == 0) {
+            fencing[node - state->nodes] = mu_text_make(
+                arena, "fencing %s; its resources are recovered when fencing succeeds",
+                fence->rounds > 0                   ? "has failed and is being retried"
+                : mu_show_is_by_lease(state, fence) ? "is waiting for the expiry of its lease"
+                                                    : "is in progress");
+        }
+    }
+    return fencing;
+}
+
 /* The connection of a guest is tried only while its container runs. */
 static bool
 is_down_on_purpose(const struct mu_sight *sight, const struct mu_state_node *node)
@@ -191,7 +211,8 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
         problem.text = node->was_fenced ? "offline: fenced or confirmed off" : "offline";
         problem.next = failure_of(node) || node->was_fenced
                            ? "the cluster keeps trying to connect"
-                           : mu_text_make(arena, "if this persists, run: muster why %s", node->name);
+                           : mu_text_make(arena, "if this persists, run: muster why %s",
+                                          node->name);
         break;
     }
     if (failure_of(node)) {

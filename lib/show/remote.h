@@ -20,6 +20,9 @@ const char *mu_show_remote_reason(const struct mu_sight *sight, const struct mu_
 void mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_node *node,
                                bool is_paused, json_t *entry, struct mu_arena *arena);
 
+/* Returns, by position in state->nodes, a description of the pending fencing; or null. */
+const char **mu_show_remote_list_fencing(const struct mu_state *state, struct mu_arena *arena);
+
 /* Returns what is wrong with a remote node that is not connected. 'text' is null if that is
  * intended, or follows from a problem of its container. 'fencing' describes a pending fencing of
  * the node; or is null. */

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "replica/remotes.h"
 #include "show/hazard.h"
 #include "show/health.h"
 #include "show/history_index.h"
@@ -204,14 +205,34 @@ waiting_json(const struct mu_state *state, uint32_t node_id, struct mu_arena *ar
     return waiting;
 }
 
+/* Members by id, then remote nodes by name. */
+static int
+node_cmp(const void *a, const void *b)
+{
+    const struct mu_state_node *x = a;
+    const struct mu_state_node *y = b;
+
+    if (mu_state_is_voter(x) != mu_state_is_voter(y)) {
+        return mu_state_is_voter(x) ? -1 : 1;
+    }
+    return mu_state_is_voter(x) ? (x->id > y->id) - (x->id < y->id)
+                                : mu_text_natural_cmp(x->name, y->name);
+}
+
 json_t *
 mu_show_nodes(const struct mu_sight *sight, struct mu_arena *scratch)
 {
     const struct mu_state *state = sight->state;
+    uint32_t count = state ? state->nodes_count : 0;
+    struct mu_state_node *sorted = mu_arena_new(scratch, struct mu_state_node, count + 1);
     json_t *nodes = json_array();
 
-    for (uint32_t i = 0; state && i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
+    for (uint32_t i = 0; i < count; i++) {
+        sorted[i] = state->nodes[i];
+    }
+    qsort(sorted, count, sizeof(*sorted), node_cmp);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_state_node *node = &sorted[i];
         bool is_member = node->state == MU_NODE_STATE_ACTIVE ||
                          node->state == MU_NODE_STATE_LEAVING ||
                          node->state == MU_NODE_STATE_PENDING;
@@ -259,7 +280,8 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
     /* The scheduler keeps what is on an unreachable node, as if the node were online. */
     if (is_remote && node && !is_waiting(sight)) {
         is_unclean |= node->state == MU_NODE_STATE_UNCLEAN;
-        is_pending = node->state == MU_NODE_STATE_LOST_GRACE || node->state == MU_NODE_STATE_UNKNOWN;
+        is_pending =
+            node->state == MU_NODE_STATE_LOST_GRACE || node->state == MU_NODE_STATE_UNKNOWN;
         is_online = is_member;
     } else if (is_remote) {
         is_unclean = is_pending = is_online = false;
@@ -596,6 +618,12 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
             struct mu_tree_item *one = build.tree.instances[i];
 
             qsort(one->nodes, one->nodes_count, sizeof(one->nodes[0]), place_cmp);
+            if (one->is_connection && mu_remotes_is_retried(sight->state, one->id)) {
+                one->nodes_count = 0;
+                one->role = MU_ROLE_STOPPED;
+                one->next = NULL;
+                one->reason = one->is_disabled ? one->reason : "its node is unreachable";
+            }
             if (is_waiting(sight)) {
                 one->is_unknown = true;
                 one->reason = one->is_disabled ? one->reason : "the cluster has not started";

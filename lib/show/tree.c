@@ -188,8 +188,11 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
     if (colon && mu_text_parse_int64(colon + 1, &number) == 0) {
         item->number = (uint32_t)number;
     }
+    item->is_stranded = places->is_managed && places->node != MU_PLAN_NONE;
     for (uint32_t i = 0; i < count; i++) {
         if (places[i].node != MU_PLAN_NONE) {
+            item->is_stranded &= !build->plan->nodes_before[places[i].node].is_online &&
+                                 !build->plan->nodes_before[places[i].node].is_unclean;
             nodes[item->nodes_count++] = places[i].node;
             build->tree->running_counts[places[i].node]++;
             item->is_unknown |= build->plan->nodes_before[places[i].node].is_unclean ||
@@ -284,7 +287,7 @@ meta_read(const struct build *build, struct mu_tree_item *item)
     if (!copies || mu_text_parse_int64(copies, &item->copies_max)) {
         item->copies_max = build->snapshot->status->nodes_count;
     }
-    /* While fencing is paused, the scheduler keeps what is on such nodes as if it were unmanaged. */
+    /* The scheduler treats what waits for a paused fencing as unmanaged. */
     if (item->kind != MU_RESOURCE_PRIMITIVE ||
         (item->is_unknown && !item->is_managed &&
          build->snapshot->status->is_remote_fencing_paused)) {
@@ -371,6 +374,18 @@ replica_of(const struct build *build, uint32_t bundle, const struct mu_tree_item
                : MU_CONFIG_NONE;
 }
 
+/* Returns 'count' if there is none. */
+static uint32_t
+first_free(struct mu_tree_item *const *contents, uint32_t count)
+{
+    uint32_t at = 0;
+
+    while (at < count && contents[at]) {
+        at++;
+    }
+    return at;
+}
+
 /* Returns, by replica, the instance of the bundle's primitive: the one that is active there, else
  * the one of its number. Instances that fit no replica follow, up to a null. */
 static struct mu_tree_item **
@@ -398,9 +413,7 @@ contents_of(const struct build *build, uint32_t bundle, uint32_t replicas)
                 continue;
             }
             if (pass == 1 && at < replicas && contents[at]) {
-                for (at = 0; at < replicas && contents[at];) {
-                    at++;
-                }
+                at = first_free(contents, replicas);
             }
             contents[at < replicas && !contents[at] ? at : extra++] = item;
         }

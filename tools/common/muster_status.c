@@ -806,6 +806,11 @@ add_item(const struct page *page, struct mu_table *table,
             wanted, tally.count);
     }
     fill_state(page, row, item, &tally);
+    /* The parts of a replica that is stopped altogether have the same reason. */
+    if (mu_field_is(item->json, "kind", "replica") && !page->view->is_full &&
+        mu_field_is(item->json, "state", "stopped")) {
+        return;
+    }
     if (item->children.count > 0 &&
         (page->view->is_full || tally.healthy < tally.count || shows_replicas(item))) {
         add_children(page, table, item, indent + 2);
@@ -961,7 +966,8 @@ mu_muster_status_remote(const json_t *node, struct mu_arena *arena)
     if (mu_field_text(node, "names")) {
         mu_text_buffer_add(&text, "%s nodes %s", kind, mu_field_text(node, "names"));
     } else if (mu_field_number(node, "folded") > 0) {
-        mu_text_buffer_add(&text, "%lld %s nodes", (long long)mu_field_number(node, "folded"), kind);
+        mu_text_buffer_add(&text, "%lld %s nodes", (long long)mu_field_number(node, "folded"),
+                           kind);
     } else {
         mu_text_buffer_add(&text, "%s node%s%s", kind, container ? " in " : "",
                            container ? container : "");
@@ -1000,7 +1006,8 @@ mu_muster_status_nodes(const json_t *status, const char *state,
     }
     return mu_text_make(
         arena, "%zu of %zu %snodes %s%s", online[0], total[0], are_hidden ? "visible " : "",
-        total[1] > 0 ? mu_text_make(arena, "and %zu of %zu remote nodes ", online[1], total[1]) : "",
+        total[1] > 0 ? mu_text_make(arena, "and %zu of %zu remote nodes ", online[1], total[1])
+                     : "",
         state);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/index.h"
 #include "base/name_ranges.h"
+#include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "tools/common/field.h"
@@ -277,6 +278,11 @@ add_leaf_key(const struct fold *fold, const json_t *leaf, struct mu_text_buffer 
                         !mu_field_text(leaf, "parent") && mu_status_fold_is_healthy(leaf) &&
                         !mu_status_fold_is_remote(json_array_get(fold->nodes, node));
 
+    /* Whether a connection is being tried at this moment makes no difference. */
+    if (is_connection && !first_node(leaf) && !mu_field_is_true(leaf, "blocked")) {
+        mu_text_buffer_add(key, "connection %s", text_of(leaf, "target_role"));
+        return;
+    }
     mu_text_buffer_add(key, "%s %s %d%d%d%d %s ", text_of(leaf, "state"), text_of(leaf, "pending"),
                        is_connection, mu_field_is_true(leaf, "implied"),
                        mu_field_is_true(leaf, "blocked"), mu_field_is_true(leaf, "managed"),
@@ -364,6 +370,7 @@ summarize_resources(const struct fold *fold, const index_vec *members)
     for (size_t i = 0; i < members->count; i++) {
         list_leaves(fold, members->items[i], &leaves);
     }
+    mu_assert(leaves.items);
     model = json_array_get(fold->resources, leaves.items[0]);
     summary = begin_summary(model, fold->resources, members);
     name_summary(summary, "id",
@@ -399,7 +406,7 @@ fold_siblings(const struct fold *fold, const index_vec *siblings, json_t *folded
         json_t *one = json_array_get(fold->resources, index);
         bool has_copies = mu_field_is(one, "kind", "clone") || mu_field_is(one, "kind", "bundle");
 
-        if (members->count <= RESOURCES_LISTED_MAX) {
+        if (members->count <= (mu_field_text(one, "remote_node") ? 1 : RESOURCES_LISTED_MAX)) {
             one = json_copy(one);
             set_text(one, "places", list_places(fold, has_copies ? children : &self));
             (void)json_array_append_new(folded, one);
@@ -507,6 +514,7 @@ mu_status_fold(const json_t *status, struct mu_arena *arena)
     index_resources(&fold);
     resources = json_array();
     fold_siblings(&fold, &fold.children[json_array_size(fold.resources)], resources);
+    /* Jansson only reads it. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     folded = json_copy((json_t *)(uintptr_t)status);
     (void)json_object_set_new(folded, "summarized", json_true());
     (void)json_object_set_new(folded, "nodes", fold_nodes(&fold));

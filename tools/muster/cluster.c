@@ -96,7 +96,8 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     {
         if (mu_status_fold_is_remote(node)) {
             remote_count += !mu_field_is(node, "kind", "bundle");
-            online_count += !mu_field_is(node, "kind", "bundle") && mu_field_is_true(node, "online");
+            online_count +=
+                !mu_field_is(node, "kind", "bundle") && mu_field_is_true(node, "online");
             continue;
         }
         mu_output_format("Node %-3lld       %s: %s\n",

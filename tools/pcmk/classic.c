@@ -312,7 +312,7 @@ bool
 mu_classic_is_active(const struct mu_tree_item *item, bool is_all)
 {
     if (item->kind == MU_RESOURCE_PRIMITIVE) {
-        return item->nodes_count > 0;
+        return item->nodes_count > 0 && !item->is_stranded;
     }
     for (size_t i = 0; i < item->children.count; i++) {
         bool is_active = mu_classic_is_active(item->children.items[i], is_all);
@@ -407,7 +407,8 @@ mu_classic_has_node(const struct mu_classic *classic, uint32_t node)
 {
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
 
-    return !one->is_remote || one->config_node != MU_CONFIG_NONE;
+    return !one->is_remote || one->config_node != MU_CONFIG_NONE ||
+           classic->plan->nodes_before[node].is_online;
 }
 
 unsigned

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Classic remote: the containers of guest nodes, and the replicas of bundles. */
 
+#include "base/text.h"
 #include "tools/pcmk/classic.h"
 
 const char *
@@ -20,8 +21,6 @@ bundle_arrange(struct mu_classic *classic, const struct mu_tree_item *bundle)
 
     for (size_t i = 0; i < bundle->children.count; i++) {
         struct mu_tree_item *item = bundle->children.items[i];
-        const struct mu_tree_item *next =
-            i + 1 < bundle->children.count ? bundle->children.items[i + 1] : NULL;
 
         if (item->part == MU_TREE_PART_NONE) {
             break;
@@ -33,7 +32,9 @@ bundle_arrange(struct mu_classic *classic, const struct mu_tree_item *bundle)
         if (item->part == MU_TREE_PART_ADDRESS) {
             replica.address = mu_tree_get_address(classic->snapshot->config, item);
         }
-        if (next && next->part != MU_TREE_PART_NONE && next->replica == item->replica) {
+        if (i + 1 < bundle->children.count &&
+            bundle->children.items[i + 1]->part != MU_TREE_PART_NONE &&
+            bundle->children.items[i + 1]->replica == item->replica) {
             continue;
         }
         replica.bundle = bundle;
@@ -43,6 +44,24 @@ bundle_arrange(struct mu_classic *classic, const struct mu_tree_item *bundle)
         }
         replica = (struct mu_classic_replica){0};
     }
+}
+
+/* Of a guest node that is no longer configured, the history of its connection knows it. */
+static const struct mu_tree_item *
+removed_container_find(const struct mu_classic *classic, const char *name)
+{
+    const struct mu_tree_item *connection = mu_classic_find(classic, name);
+    const struct mu_status_node *host =
+        connection && connection->nodes_count > 0
+            ? &classic->snapshot->status->nodes[connection->nodes[0]]
+            : NULL;
+
+    for (uint32_t i = 0; host && i < host->resources_count; i++) {
+        if (mu_text_equal(host->resources[i].id, name)) {
+            return mu_classic_find(classic, host->resources[i].container);
+        }
+    }
+    return NULL;
 }
 
 void
@@ -60,6 +79,8 @@ mu_classic_remote_arrange(struct mu_classic *classic)
 
         if (container != MU_CONFIG_NONE) {
             classic->containers[i] = mu_classic_find(classic, config->resources[container].id);
+        } else if (node == MU_CONFIG_NONE && status->nodes[i].is_remote) {
+            classic->containers[i] = removed_container_find(classic, status->nodes[i].name);
         }
     }
     for (size_t i = 0; i < tree->items.count; i++) {
