@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/bundle.h"
 
+#include <string.h>
+
 #include "base/text.h"
 #include "model/config_bundle.h"
+#include "sched/history.h"
 #include "sched/score.h"
 
 void
@@ -156,13 +159,14 @@ location_check(struct mu_sched *sched, const struct mu_location *location)
         has_host = has_host || location->scores[i] != MU_SCORE_ABSENT;
     }
     if (has_host && (!is_promoted || resource->contents->children_count > 0)) {
-        mu_explain_warn(
-            sched, mu_text_make(sched->arena, "location \"%s\" has no effect: %s \"%s\" instead",
-                                location->id,
-                                is_promoted ? "a bundle is not promoted; specify its primitive"
-                                            : "a primitive runs in its bundle; specify the bundle",
-                                is_promoted ? sched->config->resources[resource->contents->children[0]->config].id
-                                            : resource->bundle->id));
+        const char *remedy = is_promoted ? "a bundle is not promoted; specify its primitive"
+                                         : "a primitive runs in its bundle; specify the bundle";
+        uint32_t meant = (is_promoted ? resource->contents->children[0] : resource->bundle)->config;
+
+        mu_explain_warn(sched, mu_text_make(sched->arena,
+                                            "location \"%s\" has no effect: %s \"%s\" instead",
+                                            location->id, remedy,
+                                            sched->config->resources[meant].id));
     }
 }
 
@@ -187,6 +191,27 @@ mu_bundle_reserve_nodes(struct mu_sched *sched)
             }
         }
     }
+}
+
+const char *
+mu_bundle_former_container(struct mu_sched *sched, const char *connection)
+{
+    static const char *const runtimes[] = {"podman", "docker"};
+    const char *number = strrchr(connection, '-');
+
+    for (size_t i = 0; number && i < sizeof(runtimes) / sizeof(runtimes[0]); i++) {
+        const char *id = mu_text_make(sched->arena, "%.*s-%s%s", (int)(number - connection),
+                                      connection, runtimes[i], number);
+
+        for (uint32_t node = 0; node < sched->nodes_count; node++) {
+            const struct mu_status_resource *known = mu_history_find(sched->nodes[node].status, id);
+
+            if (known && mu_text_equal_or_null(known->type, runtimes[i])) {
+                return id;
+            }
+        }
+    }
+    return NULL;
 }
 
 static uint32_t

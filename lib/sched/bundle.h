@@ -24,6 +24,10 @@ void mu_bundle_link(struct mu_sched *sched);
  * Warns of location constraints that have no effect on a bundle. */
 void mu_bundle_reserve_nodes(struct mu_sched *sched);
 
+/* Returns the id of the container if the removed 'connection' was that of a replica, else null.
+ * The history of a live cluster does not name it. */
+const char *mu_bundle_former_container(struct mu_sched *sched, const char *connection);
+
 /* Returns the node on which the attributes of 'resource' for 'node' are found: the host of a guest
  * with container-attribute-target=host, else 'node'. The host is the planned one or, with
  * 'is_current', the present one; NONE if there is none. */

@@ -2,6 +2,7 @@
 #include "sched/remote.h"
 
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/node_state.h"
 
 static void
@@ -60,6 +61,9 @@ mu_remote_link_removed(struct mu_sched *sched, struct mu_sched_resource *resourc
     resource->former_container = known->container;
     if (resource->is_connection) {
         node_link(sched, resource);
+        if (!known->container) {
+            resource->former_container = mu_bundle_former_container(sched, known->id);
+        }
     }
     if (resource->remote_node != MU_STATE_NONE) {
         sched->nodes[resource->remote_node].is_shutting_down = true;

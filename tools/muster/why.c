@@ -891,18 +891,13 @@ check_words(struct answer *answer, int argc, char **argv,
     return MU_TOOL_OK;
 }
 
-/* What is read and kept only has no place in a plan. */
+/* What the scheduler leaves alone has no place in a plan. */
 static void
 answer_kept(struct answer *answer, uint32_t resource)
 {
-    uint32_t top = mu_config_outermost(answer->config, resource);
     const char *id = answer->config->resources[resource].id;
-    const char *sentence = mu_text_make(
-        &answer->tool->arena,
-        "does not run: %s are not supported; run \"muster verify\" for details",
-        answer->config->resources[top].kind == MU_RESOURCE_BUNDLE
-            ? "bundles"
-            : "remote nodes");
+    const char *sentence = "does not run: the cluster cannot start it as it is defined, or until "
+                           "every node is upgraded; run \"muster status\" for details";
 
     mu_text_buffer_add(&answer->text, "%s %s\n", id, sentence);
     (void)json_array_append_new(answer->json,
@@ -962,10 +957,12 @@ answer_words(struct answer *answer, int argc, char **argv)
     }
     code = check_words(answer, argc, argv, &resource);
     answer->is_about_one = true;
-    if (!code && answer->config->resources[resource].is_only_kept) {
-        answer_kept(answer, resource);
-    } else if (!code) {
+    if (!code) {
         answer_resource(answer, resource);
+    }
+    if (!code && answer->config->resources[resource].is_only_kept &&
+        json_array_size(answer->json) == 0) {
+        answer_kept(answer, resource);
     }
     return code;
 }
