@@ -467,6 +467,9 @@ agent_of(const char *resource)
     if (strncmp(resource, "shoot", strlen("shoot")) == 0) {
         return "class='stonith' type='fence_dummy'";
     }
+    if (strstr(resource, "-podman-")) {
+        return "class='ocf' provider='heartbeat' type='podman'";
+    }
     if (strncmp(resource, "far", strlen("far")) == 0) {
         return "class='ocf' provider='pacemaker' type='remote'";
     }
