@@ -287,7 +287,8 @@ class Cluster:
                           kind=self.lots.pick(["Mandatory", "Mandatory", "Optional"]))
         else:
             ET.SubElement(section, "rsc_colocation",
-                          {"with-rsc": first, "with-rsc-role": "Promoted" if has_role else "Started"},
+                          {"with-rsc": first,
+                           "with-rsc-role": "Promoted" if has_role else "Started"},
                           id=self.draft.id(), rsc=then, score=score)
 
     def trouble_make(self) -> None:

@@ -706,6 +706,15 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     return fixed[reason->kind];
 }
 
+static const char *
+replica_text(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t node,
+             int32_t score)
+{
+    return score > 0 ? mu_text_make(why->arena, "this node is its replica of bundle %s",
+                                    instance_name(why, reason->other))
+                     : mu_why_bundle_obstacle(why, reason->instance, node);
+}
+
 const char *
 mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
               uint32_t node)
@@ -760,9 +769,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_PROMOTION:
         return promotion_text(why, reason, score);
     case MU_REASON_REPLICA:
-        return score > 0 ? mu_text_make(arena, "this node is its replica of bundle %s",
-                                        instance_name(why, reason->other))
-                         : mu_why_bundle_obstacle(why, reason->instance, node);
+        return replica_text(why, reason, node, score);
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_SHUTDOWN_LOCK:
     case MU_REASON_STOPPED:
@@ -792,8 +799,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_LOCATION:
         return strncmp(reason->source, "cli-", 4) == 0
                    ? mu_text_make(why->arena, "muster resource clear %s", bundle ? bundle : id)
-                   : mu_text_make(why->arena, "muster configure delete %s",
-                                  reason->source);
+                   : mu_text_make(why->arena, "muster configure delete %s", reason->source);
     case MU_REASON_THRESHOLD:
         id = part_name(why, reason->other);
         return mu_text_make(why->arena, "muster resource cleanup %s%s%s", id,

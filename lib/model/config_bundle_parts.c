@@ -249,7 +249,8 @@ address_add(struct maker *maker, const char *address)
 {
     const struct mu_config_bundle *bundle = maker->bundle;
     char *id = mu_arena_strdup(maker->arena,
-                               mu_text_make(maker->reader->scratch, "%s-ip-%s", maker->id, address));
+                               mu_text_make(maker->reader->scratch, "%s-ip-%s", maker->id,
+                                            address));
 
     for (char *colon = strchr(id, ':'); colon; colon = strchr(colon, ':')) {
         *colon = '.'; /* A colon would introduce the number of an instance. */

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "model/config_bundle.h"
-#include "sched/history.h"
 #include "sched/score.h"
 
 void
@@ -36,6 +35,7 @@ part_link(struct mu_sched *sched, struct mu_sched_resource *bundle,
         part->bundle = bundle;
         part->replica = replica;
         if (!part->parent) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
             *mu_vec_add(sched->arena, &bundle->parts) = part;
         }
     }
@@ -204,10 +204,13 @@ mu_bundle_former_container(struct mu_sched *sched, const char *connection)
                                       connection, runtimes[i], number);
 
         for (uint32_t node = 0; node < sched->nodes_count; node++) {
-            const struct mu_status_resource *known = mu_history_find(sched->nodes[node].status, id);
+            const struct mu_status_node *status = sched->nodes[node].status;
 
-            if (known && mu_text_equal_or_null(known->type, runtimes[i])) {
-                return id;
+            for (uint32_t k = 0; k < status->resources_count; k++) {
+                if (strcmp(status->resources[k].id, id) == 0 &&
+                    mu_text_equal_or_null(status->resources[k].type, runtimes[i])) {
+                    return id;
+                }
             }
         }
     }

@@ -391,7 +391,8 @@ mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connect
         for (uint32_t k = 0; known && k < known->ops_count; k++) {
             const struct mu_status_op *op = &known->ops[k];
 
-            if (op->is_failure && (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_MONITOR) &&
+            if (op->is_failure &&
+                (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_MONITOR) &&
                 mu_change_of(sched, connection, i, op) > MU_CHANGE_UNKNOWN) {
                 mu_explain_changed(sched, mu_change_clear_failcount(sched, connection, i), i, op);
             }

@@ -465,7 +465,8 @@ scores_apply(struct mu_sched *sched, struct mu_sched_resource *dependent,
             continue;
         }
         is_match = colocate_values_equal(
-            colocate_value(sched, mu_bundle_colocated_node(sched, dependent, i), colocation), value);
+            colocate_value(sched, mu_bundle_colocated_node(sched, dependent, i), colocation),
+            value);
         if (is_match && colocation->score < MU_SCORE_INFINITY) {
             work[i] = mu_score_add(colocation->score, work[i]);
         } else if (!is_match && colocation->score >= MU_SCORE_INFINITY) {

@@ -423,9 +423,10 @@ nodes_intersect(struct mu_sched *sched, struct mu_sched_resource *dependent,
 
             has_instance =
                 where != MU_STATE_NONE && !clone_is_blocked(instance) &&
-                (!needs_promoted || mu_bundle_role_holder(instance)->next_role == MU_ROLE_PROMOTED) &&
-                mu_colocate_nodes_match(sched, here, mu_bundle_colocated_node(sched, instance, where),
-                                        colocation);
+                (!needs_promoted ||
+                 mu_bundle_role_holder(instance)->next_role == MU_ROLE_PROMOTED) &&
+                mu_colocate_nodes_match(
+                    sched, here, mu_bundle_colocated_node(sched, instance, where), colocation);
         }
         if (!has_instance && dependent->scores[node] != MU_SCORE_ABSENT) {
             mu_score_set(sched, dependent, node, -MU_SCORE_INFINITY,
