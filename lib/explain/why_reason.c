@@ -732,12 +732,10 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return rule_text(why, reason, node);
     case MU_REASON_HEALTH:
         return mu_text_make(arena, "the node's health%s%s%s %s",
-                            reason->detail ? " (" : "",
-                            reason->detail ? reason->detail : "",
+                            reason->detail ? " (" : "", reason->detail ? reason->detail : "",
                             reason->detail ? ")" : "", wish_word(why, score, node));
     case MU_REASON_STICKINESS:
-        return mu_text_make(arena, "it is already there (stickiness %d)",
-                            (int)reason->score);
+        return mu_text_make(arena, "it is already there (stickiness %d)", (int)reason->score);
     case MU_REASON_THRESHOLD:
         return threshold_text(why, reason);
     case MU_REASON_FAILED:

@@ -130,7 +130,7 @@ hold(struct mu_sched_node *node)
 static bool
 may_recover(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
-    if (node->is_guest) {
+    if (node->connection && node->connection->container) {
         return node->connection->container->is_managed;
     }
     return !sched->status->is_remote_fencing_paused &&
@@ -140,7 +140,8 @@ may_recover(const struct mu_sched *sched, const struct mu_sched_node *node)
 static void
 stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
 {
-    const struct mu_sched_resource *container = node->is_guest ? node->connection->container : NULL;
+    const struct mu_sched_resource *container =
+        node->connection ? node->connection->container : NULL;
     enum mu_remote_state state = node->status->remote_state;
 
     if (state == MU_REMOTE_STATE_DOWN) {
