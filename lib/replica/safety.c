@@ -159,10 +159,9 @@ may_host(const struct mu_config *config, uint32_t primitive, const struct mu_sta
     if (resource->agent_class == MU_AGENT_FENCE || resource->remote_node != MU_CONFIG_NONE) {
         return false;
     }
-    if (bundle != MU_CONFIG_NONE) {
-        return node->remote.kind == MU_REMOTE_KIND_REMOTE;
-    }
-    return node->remote.kind != MU_REMOTE_KIND_BUNDLE && resource->guest_node == MU_CONFIG_NONE;
+    /* The container of a bundle can run on a remote or guest node; that of a guest cannot. */
+    return node->remote.kind != MU_REMOTE_KIND_BUNDLE &&
+           (bundle != MU_CONFIG_NONE || resource->guest_node == MU_CONFIG_NONE);
 }
 
 bool
