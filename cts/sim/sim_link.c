@@ -183,17 +183,18 @@ link_open(struct mu_sim *sim, uint32_t member, const struct mu_effect_link *effe
 static struct mu_sim_link *
 link_find(const struct mu_sim *sim, uint32_t member, uint64_t id)
 {
-    struct mu_sim_link *const *links = sim->remotes.member_links[member].items;
+    void *const *links = sim->remotes.member_links[member].items;
     size_t low = 0;
     size_t high = sim->remotes.member_links[member].count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
+        struct mu_sim_link *link = links[middle];
 
-        if (links[middle]->ids[TO_MEMBER] == id) {
-            return links[middle];
+        if (link->ids[TO_MEMBER] == id) {
+            return link;
         }
-        if (links[middle]->ids[TO_MEMBER] < id) {
+        if (link->ids[TO_MEMBER] < id) {
             low = middle + 1;
         } else {
             high = middle;

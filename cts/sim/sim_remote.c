@@ -95,6 +95,7 @@ daemon_end(struct mu_sim *sim, uint32_t machine)
     self->generation++;
     self->timer_at_us = -1;
     self->frozen_us = 0;
+    self->asked.count = self->begun_count = 0; /* After a cold start its numbers can repeat. */
     mu_sim_remote_orphan(sim, machine);
     mu_sim_remote_trouble(sim, machine, 0);
 }
@@ -137,7 +138,6 @@ mu_sim_remote_power_off(struct mu_sim *sim, uint32_t machine)
         mu_sim_story_tell(sim, 0, "%s loses power", self->name);
         self->is_powered = self->has_memory = false;
         self->reset_us = 0;
-        self->asked.count = self->begun_count = 0;
         daemon_end(sim, machine);
     }
 }

@@ -24,7 +24,6 @@
 struct mu_sim;
 struct mu_sim_fault;
 struct mu_sim_options;
-struct mu_sim_link;
 struct mu_sim_work;
 struct mu_state;
 
@@ -100,8 +99,8 @@ struct mu_sim_remotes {
     struct mu_sim_service *services;
     uint32_t services_count;
     struct mu_index names; /* Of machines and, after 'machines_count', of services. */
-    MU_VEC(struct mu_sim_link *) links; /* By the id that the remote daemon has, less 1. */
-    MU_VEC(struct mu_sim_link *) member_links[MU_SIM_NODES_MAX + 1]; /* By the core's id. */
+    MU_VEC(void *) links; /* By the id that the remote daemon has, less 1. */
+    MU_VEC(void *) member_links[MU_SIM_NODES_MAX + 1]; /* By the core's id. */
     bool has_clone;
     bool has_bundle;
     bool isolation_cuts; /* A member that reaches no other reaches no remote node either. */

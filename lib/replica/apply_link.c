@@ -345,12 +345,38 @@ link_begin(struct mu_apply *apply, struct mu_state_node *node, const struct mu_b
     change_report(apply, node->id);
 }
 
+/* The network is back, and the other nodes have not been tried since. Each must fail anew
+ * before it is fenced. */
+static void
+pause_end(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (!mu_remotes_is_unreachable(node) || mu_state_find_fence(state, node->id)) {
+            continue;
+        }
+        node->remote.silences = node->remote.attempts = 0;
+        node->remote.failed_ms = state->time_ms;
+        node->remote.retry_ms = 0;
+        if (node->state == MU_NODE_STATE_UNCLEAN) {
+            node->incarnation = 0; /* Its pending operations were given up: it is probed. */
+            mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
+                                "the fencing pause is over, and it is tried again");
+        }
+    }
+}
+
 static void
 up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
 {
     struct mu_state *state = apply->state;
     const struct mu_pending_op *pending = mu_state_find_pending_op(state, up->link.op_id);
     bool is_new_boot = *node->boot_id && strcmp(node->boot_id, up->boot_id) != 0;
+    bool was_paused =
+        mu_remotes_is_unreachable(node) && mu_remotes_count_unreachable(state).is_paused;
     const char *why;
 
     if (!pending || pending->remote_id != node->id || pending->node_id != apply->sender_id ||
@@ -377,6 +403,9 @@ up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_bod
     link_begin(apply, node, up);
     if (node->state != MU_NODE_STATE_LEAVING || !mu_state_get_attribute(node, "shutdown")) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE, why);
+    }
+    if (was_paused && !mu_remotes_count_unreachable(state).is_paused) {
+        pause_end(apply);
     }
     if (node->remote.is_unprobed) {
         mu_apply_touch(apply);

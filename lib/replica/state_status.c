@@ -290,8 +290,14 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
 static bool
 is_written_off(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
-           !state->config->options.fencing_enabled && state->config->options.shutdown_lock;
+    if (node->state != MU_NODE_STATE_UNCLEAN || !state->config ||
+        state->config->options.fencing_enabled) {
+        return false;
+    }
+    /* No stop can run on a remote node without a connection, so the same holds there. */
+    return node->is_remote ? node->remote.kind == MU_REMOTE_KIND_REMOTE &&
+                                 !mu_remotes_count_unreachable(state).is_paused
+                           : state->config->options.shutdown_lock;
 }
 
 static void
