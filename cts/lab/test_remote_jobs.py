@@ -75,15 +75,16 @@ class RemoteJobs(LabTest):
                       self.tool("job", "submit", "--", "true", node="remote1").stderr)
         self.good("resource", "stop", "tick", "--wait")
 
-    def test_load_and_host_facts_reach_every_member(self):
+    def test_load_reaches_every_member(self):
         self.good("configure", "load", "update", "-", text=(
             "primitive idle ocf:heartbeat:Dummy meta target-role=Stopped\n"
             "location calm idle rule -1: #load-memory gt 90\n"))
         for node in self.lab.nodes:
             self.lab.wait(lambda node=node: '"remote1"' in self.good("api", "load", node=node),
                           f"{node} has the report")
-        self.lab.wait(lambda: "#load-memory" in self.lab.nodes_told("node1")["remote1"]["attributes"],
-                      "the level is published")
+        self.lab.wait(
+            lambda: "#load-memory" in self.lab.nodes_told("node1")["remote1"]["attributes"],
+            "the level is published")
         self.assertIn("remote1", self.good("balance", "needs"))
 
 

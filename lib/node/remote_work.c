@@ -255,6 +255,7 @@ mu_remote_work_stop_bound(struct mu_core *core, uint32_t node_id, const char *re
     struct mu_remote_work_node *node = node_find(core, node_id);
 
     if (node) {
+        nodes_refresh(core);
         mu_runs_stop_bound(core, &node->runs, resource);
     }
 }
@@ -347,9 +348,12 @@ mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span pa
     if (work.type == MU_WORK_LOAD) {
         return mu_remote_loads_measured(core, node_id, work.bytes);
     }
-    /* Whichever state comes next has all runs begun again. */
+    if (work.type == MU_WORK_END && core->phase != MU_CORE_ACTIVE) {
+        node_disown(core, node); /* The node repeats the end when its runs are begun again. */
+        return true;
+    }
     if (work.type == MU_WORK_END) {
-        return core->phase != MU_CORE_ACTIVE || end_receive(core, node, &work);
+        return end_receive(core, node, &work);
     }
     return reply_receive(core, node, work.text);
 }

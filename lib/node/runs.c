@@ -111,15 +111,28 @@ void
 mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resource)
 {
     const struct mu_config *config = core->state.config;
-    uint32_t at = config && runs->bindings.count > 0 ? mu_state_find_primitive(config, resource)
-                                                     : MU_CONFIG_NONE;
+    const struct mu_jobs *jobs = &core->state.jobs;
+    /* A former executor might have started the runs that this one has not begun yet. */
+    size_t inherited = is_own(core, runs) ? 0 : runs->numbers.count;
+    uint32_t at = config && runs->bindings.count + inherited > 0
+                      ? mu_state_find_primitive(config, resource)
+                      : MU_CONFIG_NONE;
 
     for (; at != MU_CONFIG_NONE; at = config->resources[at].parent) {
+        const char *id = config->resources[at].id;
+
         for (size_t i = 0; i < runs->bindings.count; i++) {
             const struct mu_runs_binding *binding = &runs->bindings.items[i];
 
-            if (strcmp(binding->resource, config->resources[at].id) == 0) {
+            if (strcmp(binding->resource, id) == 0) {
                 run_stop(core, runs, binding->number);
+            }
+        }
+        for (size_t i = 0; i < inherited; i++) {
+            const struct mu_job_run *run = mu_job_table_find_run(jobs, runs->numbers.items[i]);
+
+            if (strcmp(mu_job_table_find(jobs, run->job)->resource, id) == 0) {
+                run_stop(core, runs, run->number);
             }
         }
     }
@@ -181,8 +194,9 @@ run_begin(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
 static struct mu_job_prefetch
 prefetch_find(struct mu_core *core, struct mu_runs *runs)
 {
+    const struct mu_load *own = &core->loads.own.load;
     const struct mu_load *load =
-        is_own(core, runs) ? &core->loads.own.load : mu_remote_loads_find(core, runs->node_id);
+        is_own(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
     uint64_t *finished = mu_arena_new(&core->scratch, uint64_t, runs->ends.count + 1);
     struct mu_job_prefetch_node node = {
         .runs = runs->numbers.items,
