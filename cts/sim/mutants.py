@@ -48,7 +48,7 @@ BEGIN_ALONE = [
 MUTANTS = [
     Mutant("promoted-twice", "S1: .* is promoted on", [
         Edit("lib/replica/safety.c",
-             "node->id != action->node_id && is_unseen(state, node, primitive)", "false")]),
+             "node->id != action->node_id && is_unseen(state, node, &subject)", "false")]),
     Mutant("refused-in-force", "every client that asked for it was refused", [KEEP_STRAYS]),
     Mutant("acknowledged-lost", "S3: .* was acknowledged", [
         KEEP_STRAYS, Edit("cts/sim/check_changes.c", "if (wrong) {", "if (false) {")]),
