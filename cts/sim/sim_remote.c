@@ -92,6 +92,7 @@ daemon_end(struct mu_sim *sim, uint32_t machine)
     }
     mu_remote_free(self->daemon);
     self->daemon = NULL;
+    self->ledger.runs.count = self->job_outbox.count = 0;
     self->generation++;
     self->timer_at_us = -1;
     self->frozen_us = 0;
@@ -188,6 +189,7 @@ perform(struct mu_sim *sim, uint32_t machine, const struct mu_remote_effect *eff
         mu_sim_link_answer(sim, effect);
         break;
     case MU_REMOTE_EFFECT_EXEC:
+        mu_sim_job_check_exec(sim, machine, &effect->exec);
         (void)mu_sim_remote_exec(sim, machine, &effect->exec);
         break;
     case MU_REMOTE_EFFECT_KILL:
@@ -200,6 +202,8 @@ perform(struct mu_sim *sim, uint32_t machine, const struct mu_remote_effect *eff
         sim->remotes.takes_count++;
         break;
     case MU_REMOTE_EFFECT_JOB:
+        mu_sim_remote_job_receive(sim, machine, effect->call.bytes);
+        break;
     case MU_REMOTE_EFFECT_ANSWER:
         break;
     case MU_REMOTE_EFFECT_REMEMBER:

@@ -19,6 +19,7 @@
 #include "cts/sim/sim_members.h"
 #include "model/config.h"
 #include "node/effect.h"
+#include "remote/ledger.h"
 #include "remote/remote.h"
 
 struct mu_sim;
@@ -71,6 +72,8 @@ struct mu_sim_machine {
     int64_t timer_at_us;      /* -1: none. */
     struct mu_remote_memory memory;
     bool has_memory;
+    struct mu_ledger ledger;
+    MU_VEC(struct mu_remote_event) job_outbox;
     const char *cluster; /* That it is bound to, or null. */
     int64_t watchdog_us; /* The timeout. */
     int64_t reset_us;    /* When the watchdog fires; 0: it is stopped. */

@@ -220,7 +220,10 @@ upgrades_init(struct mu_sim *sim)
 static bool
 has_jobs(const struct mu_sim_options *options)
 {
-    return options->drill != MU_SIM_DRILL_SURVIVOR && options->remotes_count == 0 &&
+    if (options->remotes_count > 0) {
+        return options->seed % 2 == 0;
+    }
+    return options->drill != MU_SIM_DRILL_SURVIVOR &&
            (is_mixed(options->seed) ? options->seed % 3 == 0 : options->seed >= JOBS_SEED);
 }
 
@@ -262,6 +265,7 @@ prepare(struct mu_sim *sim)
                                 sim->options.seed >= UPGRADES_SEED;
         sim->jobs.has_loads = sim->options.seed >= LOADS_SEED &&
                               sim->options.seed < JOB_OPTIONS_SEED + JOB_OPTIONS_SEEDS;
+        sim->jobs.has_loads |= sim->remotes.machines && sim->options.seed % 4 == 0;
         mu_sim_job_init(sim, sim->options.faults_us);
     }
     if (sim->options.seed >= UPGRADES_SEED ||
