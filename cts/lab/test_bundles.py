@@ -81,7 +81,8 @@ class Docker(LabTest):
     def wait_promoted(self):
         def find():
             roles = self.roles()
-            return sorted(roles.values()) == ["Promoted", "Unpromoted"] and min(roles, key=roles.get)
+            is_complete = sorted(roles.values()) == ["Promoted", "Unpromoted"]
+            return is_complete and min(roles, key=roles.get)
         return self.lab.wait(find, "one replica is promoted, and the other runs")
 
     def test_promotable_replicas_on_a_member_and_a_remote_node(self):

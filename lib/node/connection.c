@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "model/config_bundle.h"
+#include "model/remote_salt.h"
 #include "node/core_private.h"
 #include "replica/evidence.h"
 #include "replica/remotes.h"
@@ -100,20 +101,6 @@ host_address(struct mu_core *core, const struct mu_state_node *host)
     return address_read(&params, host->name);
 }
 
-static const char *
-salt_find(const struct mu_core *core, const struct mu_config_node *node)
-{
-    struct mu_params_context context = {
-        .config = core->state.config, .resource = node->connection, .now_ms = core->wall_ms};
-    const char *salt = mu_params_meta(&context, "remote-key-salt", NULL);
-
-    if (!salt && node->remote_kind == MU_REMOTE_KIND_GUEST) {
-        context.resource = node->container;
-        salt = mu_params_meta(&context, "remote-key-salt", NULL);
-    }
-    return salt && node->remote_kind != MU_REMOTE_KIND_BUNDLE ? salt : "";
-}
-
 static void
 try_refuse(struct mu_core *core, struct mu_core_link *link, const char *reason)
 {
@@ -155,7 +142,7 @@ mu_connection_try(struct mu_core *core, struct mu_core_link *link)
         mu_params_digest(&params, link->params_digest);
         effect = mu_links_open(core, link);
         effect->node = node->name;
-        effect->salt = salt_find(core, entry);
+        effect->salt = mu_remote_salt_find(core->state.config, entry, core->wall_ms);
         effect->address = address;
         effect->port = (uint16_t)port;
     }

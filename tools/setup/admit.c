@@ -550,7 +550,8 @@ remotes_run(struct mu_tool *tool, int64_t open_ms)
     if (code) {
         return code;
     }
-    if (mu_arguments_has(tool, "--count") && (admit.offer.guest || !mu_arguments_has(tool, "--remote"))) {
+    if (mu_arguments_has(tool, "--count") &&
+        (admit.offer.guest || !mu_arguments_has(tool, "--remote"))) {
         return mu_tool_usage(tool, "--count requires --remote, and excludes --guest");
     }
     if (mu_arguments_has(tool, "--count") && (admit.left < 1 || admit.left > MU_NODES_COUNT_MAX)) {

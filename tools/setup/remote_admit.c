@@ -173,10 +173,9 @@ ready_wait(struct batch *batch)
         int64_t left_ms = end_ms - mu_tool_now_ms();
         json_t *answer = NULL;
 
-        if (one->channel &&
-            (mu_setup_channel_receive(one->channel, left_ms > REACH_MS ? left_ms : REACH_MS,
-                                      &answer) ||
-             !mu_field_is_true(answer, "ready"))) {
+        if (one->channel && (mu_setup_channel_receive(
+                                 one->channel, left_ms > REACH_MS ? left_ms : REACH_MS, &answer) ||
+                             !mu_field_is_true(answer, "ready"))) {
             one->channel = NULL;
         }
         count += one->channel != NULL;

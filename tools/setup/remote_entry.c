@@ -9,10 +9,11 @@
 #include "base/text.h"
 #include "crm/crm.h"
 #include "crm/edit.h"
+#include "model/remote_salt.h"
 #include "model/ringconf.h"
 #include "remote/link.h"
 
-#define SALT "remote-key-salt"
+#define SALT MU_REMOTE_SALT_NAME
 
 static const struct mu_doc_element *
 section_find(const struct mu_doc *cib, const char *name)
@@ -82,10 +83,9 @@ known_check(const struct mu_doc *cib, const struct mu_config *config,
             const struct mu_config_node *node, const struct mu_setup_remote_entry *entry,
             struct mu_errbuf *err)
 {
-    const char *guest =
-        node->connection != MU_CONFIG_NONE && node->container != MU_CONFIG_NONE
-            ? config->resources[node->container].id
-            : NULL;
+    const char *guest = node->connection != MU_CONFIG_NONE && node->container != MU_CONFIG_NONE
+                            ? config->resources[node->container].id
+                            : NULL;
     const char *address =
         guest ? value_find(cib, guest, "remote-addr") : value_find(cib, node->name, "server");
 
@@ -173,11 +173,10 @@ mu_setup_remote_entry_add(struct mu_doc *cib, const struct mu_setup_remote_entry
     if (!guest && !resource_find(cib, entry->name)) {
         return text_apply(
             cib,
-            mu_text_make(report->arena,
-                         "primitive %s ocf:pacemaker:remote params server=\"%s\"%s%s meta " SALT
-                         "=%s\n",
-                         entry->name, entry->address, port ? " port=" : "", port ? port : "",
-                         entry->salt),
+            mu_text_make(
+                report->arena,
+                "primitive %s ocf:pacemaker:remote params server=\"%s\"%s%s meta " SALT "=%s\n",
+                entry->name, entry->address, port ? " port=" : "", port ? port : "", entry->salt),
             report);
     }
     if (guest && !resource_find(cib, entry->name) && !value_find(cib, guest, "remote-node")) {

@@ -122,8 +122,9 @@ exchange(struct join *join, json_t *message)
 
     if (mu_setup_channel_send(join->channel, message) ||
         mu_setup_channel_receive(join->channel, ANSWER_MS, &answer)) {
-        (void)mu_tool_fail(join->tool, "lost the connection to the cluster node; run \"muster "
-                                       "cluster add --remote\" on that node to get a new join code");
+        (void)mu_tool_fail(join->tool,
+                           "lost the connection to the cluster node; run \"muster "
+                           "cluster add --remote\" on that node to get a new join code");
     } else if (mu_field_text(answer, "refused")) {
         (void)mu_tool_fail(join->tool, "%s", mu_field_text(answer, "refused"));
     } else if (json_object_get(answer, "ping")) {
@@ -227,7 +228,8 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
     if (code) {
         return code;
     }
-    if (join.address && (strchr(join.address, ',') || !mu_setup_machine_has_address(join.address))) {
+    if (join.address &&
+        (strchr(join.address, ',') || !mu_setup_machine_has_address(join.address))) {
         return mu_tool_usage(tool,
                              "invalid value \"%s\" for --address: expected one address of this "
                              "machine",

@@ -11,6 +11,7 @@
 #include "model/config.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/remote_salt.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -55,13 +56,13 @@ pairs_add(struct mu_arena *arena, struct mu_doc_element *primitive, const char *
 /* Writes the resolved values, because templates and defaults are not loaded yet. Returns false
  * for a connection that is disabled. */
 static bool
-connection_add(struct mu_arena *arena, const struct mu_config *config, uint32_t index,
-               struct mu_doc_element *resources)
+connection_add(struct mu_arena *arena, const struct mu_config *config,
+               const struct mu_config_node *node, struct mu_doc_element *resources)
 {
     const struct mu_params_context context = {
-        .config = config, .resource = index, .now_ms = mu_tool_now_ms()};
-    const struct mu_pair salt = {"remote-key-salt",
-                                 mu_params_meta(&context, "remote-key-salt", NULL)};
+        .config = config, .resource = node->connection, .now_ms = mu_tool_now_ms()};
+    const struct mu_pair salt = {MU_REMOTE_SALT_NAME,
+                                 mu_remote_salt_find(config, node, context.now_ms)};
     const char *target = mu_params_meta(&context, "target-role", NULL);
     struct mu_doc_element *primitive;
     struct mu_params start;
@@ -71,13 +72,13 @@ connection_add(struct mu_arena *arena, const struct mu_config *config, uint32_t 
         return false;
     }
     primitive = mu_doc_add(resources, "primitive");
-    mu_doc_set(primitive, "id", config->resources[index].id);
+    mu_doc_set(primitive, "id", config->resources[node->connection].id);
     mu_doc_set(primitive, "class", "ocf");
     mu_doc_set(primitive, "provider", "pacemaker");
     mu_doc_set(primitive, "type", "remote");
     mu_params_resolve_values(arena, &context, "start", 0, &start);
     pairs_add(arena, primitive, "instance_attributes", start.params, start.params_count);
-    pairs_add(arena, primitive, "meta_attributes", &salt, salt.value ? 1 : 0);
+    pairs_add(arena, primitive, "meta_attributes", &salt, *salt.value ? 1 : 0);
     return true;
 }
 
@@ -105,7 +106,7 @@ mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
 
             count += node->remote_kind == MU_REMOTE_KIND_REMOTE &&
                      node->connection != MU_CONFIG_NONE &&
-                     connection_add(&tool->arena, config, node->connection, resources);
+                     connection_add(&tool->arena, config, node, resources);
         }
         mu_doc_write_file(stage, &text);
     }
