@@ -6,7 +6,7 @@
 static const struct mu_state_node *
 target_find(const struct mu_core *core, const struct mu_pending_op *pending)
 {
-    return pending && pending->task == MU_TASK_MIGRATE_TO
+    return pending->task == MU_TASK_MIGRATE_TO
                ? mu_state_find_node_by_name(&core->state, pending->migrate_target)
                : NULL;
 }
@@ -46,7 +46,7 @@ void
 mu_migration_receive(struct mu_core *core, uint32_t sender_id, uint64_t op_id)
 {
     const struct mu_pending_op *pending = mu_state_find_pending_op(&core->state, op_id);
-    const struct mu_state_node *target = target_find(core, pending);
+    const struct mu_state_node *target = pending ? target_find(core, pending) : NULL;
     struct mu_agents *agents = target ? mu_agents_find(core, pending->node_id) : NULL;
 
     if (!agents || sender_id != (target->is_remote ? target->executor_id : target->id)) {
