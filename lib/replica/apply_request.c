@@ -482,7 +482,7 @@ release_do(struct mu_apply *apply, const struct mu_body_request *body, struct mu
     uint32_t count = 0;
 
     if (!mu_remotes_count_unreachable(state).is_paused) {
-        mu_errbuf_set(err, "fencing is not paused; nothing to release");
+        mu_errbuf_set(err, "fencing is not paused; nothing to change");
         return 0;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {

@@ -87,7 +87,7 @@ mu_muster_fence_release(struct mu_tool *tool, int argc, char **argv)
     if (mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused")) {
         code = release(tool, nodes);
     } else if (!mu_tool_answer(tool, json_pack("{s:O}", "released", nodes)) && !tool->is_quiet) {
-        mu_output_line("fencing is not paused; nothing to release");
+        mu_output_line("fencing is not paused; nothing to change");
     }
     json_decref(nodes);
     json_decref(status);
