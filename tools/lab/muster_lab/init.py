@@ -317,6 +317,8 @@ class NodeInit:
         self.wants_musterd = True
         if not self.musterd_pid and not self.is_restarting:
             self.start_musterd()
+        elif self.musterd_pid and not read_text(f"/proc/{self.musterd_pid}/cmdline"):
+            self.is_stopping = True  # It has exited, but has not been reaped yet.
 
     def on_corosync_restart(self):
         """As "systemctl restart corosync": musterd stops first."""
