@@ -117,6 +117,7 @@ mu_sim_remote_member_lost(struct mu_sim *sim, uint32_t member)
 }
 
 void
+/* NOLINTNEXTLINE(misc-no-recursion): a guest that is off has no host, so the chain ends. */
 mu_sim_remote_power_off(struct mu_sim *sim, uint32_t machine)
 {
     struct mu_sim_remotes *remotes = &sim->remotes;

@@ -197,7 +197,7 @@ units_build(const struct mu_host_facts_context *context)
         }
         if ((primitive->agent_class == MU_AGENT_SYSTEMD ||
              primitive->agent_class == MU_AGENT_SERVICE) &&
-            mu_agent_unit_name(primitive->type, unit, sizeof(unit)) == 0) {
+            mu_unit_name_make(primitive->type, unit, sizeof(unit)) == 0) {
             unit_add(units, unit);
         }
         for (const char *const *twin = mu_twin_units(primitive->type);
@@ -219,7 +219,7 @@ service_name(struct mu_arena *arena, const struct mu_config_resource *primitive)
     if (primitive->kind != MU_RESOURCE_PRIMITIVE ||
         (primitive->agent_class != MU_AGENT_SYSTEMD &&
          primitive->agent_class != MU_AGENT_SERVICE) ||
-        mu_agent_unit_name(primitive->type, unit, sizeof(unit)) < 0) {
+        mu_unit_name_make(primitive->type, unit, sizeof(unit)) < 0) {
         return NULL;
     }
     dot = strrchr(unit, '.');

@@ -8,7 +8,7 @@
 #include "base/text.h"
 
 int
-mu_agent_unit_name(const char *name, char *buffer, size_t size)
+mu_unit_name_make(const char *name, char *buffer, size_t size)
 {
     static const char *const suffixes[] = {
         ".service", ".socket", ".mount", ".path",  ".timer",

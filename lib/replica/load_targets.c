@@ -88,7 +88,7 @@ mu_load_target_make(const struct mu_config *config, const char *id, struct mu_ar
                     argument_make(resource, parameter_get(resource, SERVICES[i].parameter), arena);
             }
         }
-    } else if (mu_agent_unit_name(resource->type, unit, sizeof(unit)) == 0) {
+    } else if (mu_unit_name_make(resource->type, unit, sizeof(unit)) == 0) {
         target.unit = mu_arena_strdup(arena, unit);
         target.is_processless = strstr(unit, ".mount") != NULL;
     }
