@@ -501,8 +501,9 @@ class UnitWithSlowStop(unittest.TestCase):
         machine.run("systemctl start musterd", timeout=300)
         machine.wait("muster status --format json | grep -q '\"quorate\": *true'",
                      "a cluster of one")
-        machine.run("muster configure primitive power stonith:fence_dummy "
-                    "params pcmk_host_list=solo")
+        # Without the file the device reports "off", and its periodic check would warn.
+        machine.run("printf on >/run/power && muster configure primitive power stonith:fence_dummy "
+                    "params pcmk_host_list=solo status_file=/run/power")
         machine.run("muster configure primitive lingers systemd:test-lingers "
                     "op monitor interval=600s")
         machine.wait("muster wait --timeout 1 && systemctl is-active test-lingers", "it runs")
