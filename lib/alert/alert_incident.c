@@ -5,6 +5,7 @@
 
 #include "base/index.h"
 #include "base/name_ranges.h"
+#include "base/panic.h"
 #include "base/phrase.h"
 #include "base/rows.h"
 #include "base/text.h"
@@ -157,7 +158,11 @@ find_fault(struct update *update, enum mu_alert_fault_type type, const char *sub
         (void)mu_index_add(&update->subjects[one->type], one->subject, update->indexed);
     }
     at = mu_index_find(&update->subjects[type], subject);
-    return at == MU_INDEX_NONE ? NULL : &all->faults[at];
+    if (at == MU_INDEX_NONE) {
+        return NULL;
+    }
+    mu_assert(all->faults);
+    return &all->faults[at];
 }
 
 /* Returns the fault if it is new and needs its text and facts, otherwise null. */
