@@ -7,6 +7,7 @@
 #include "model/lease.h"
 #include "replica/apply_link.h"
 #include "replica/fence.h"
+#include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -255,6 +256,43 @@ mu_apply_remote_sync(struct mu_apply *apply, bool is_cold)
     }
 }
 
+/* A node whose connection was removed before it was empty might still run anything. If the log
+ * of revisions no longer tells its kind, it needs the proof that a remote node needs. */
+static void
+removed_restore(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = NULL;
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, apply->scratch->size_max);
+    for (uint32_t i = 0; i < state->removed_count && state->nodes_count < MU_NODES_COUNT_MAX; i++) {
+        const char *name = state->removed[i].resource;
+        const struct mu_config_node *entry;
+        struct mu_state_node *node;
+
+        if (!mu_removed_is_connection(state, &state->removed[i]) ||
+            mu_state_find_node(state, mu_state_remote_id(name)) ||
+            mu_state_find_node_by_name(state, name)) {
+            continue;
+        }
+        if (mu_state_find_primitive(config, name) == MU_CONFIG_NONE) {
+            mu_arena_reset(&arena);
+            config = mu_removed_read_config(&arena, state, name);
+        }
+        entry = config ? mu_config_find_node(config, name) : NULL;
+        node = mu_state_add_remote(state, name, MU_REMOTE_KIND_REMOTE);
+        if (entry && entry->connection != MU_CONFIG_NONE && entry->container != MU_CONFIG_NONE) {
+            node->remote.kind = entry->remote_kind;
+            (void)mu_state_set_attribute(state, node, CONTAINER,
+                                         config->resources[entry->container].id);
+        }
+        doubt(state, node);
+        mu_apply_touch(apply);
+    }
+    mu_arena_done(&arena);
+}
+
 /* A joiner of release 0.2 has not received these. */
 static void
 level_settle(struct mu_state *state)
@@ -298,6 +336,9 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
         node->remote.lease_end_ms = 0;
     }
     mu_apply_remote_sync(apply, view->is_cold);
+    if (view->is_cold) {
+        removed_restore(apply);
+    }
     if (mu_state_level(state) < MU_FEATURE_REMOTE) {
         level_settle(state);
     }

@@ -6,6 +6,7 @@
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/remotes.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
 
@@ -260,10 +261,23 @@ expect(struct origin *origin, struct mu_state *state,
     }
 }
 
-/* What is recorded of it goes when it is stopped. */
+bool
+mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed)
+{
+    return mu_remotes_is_connection(
+        state, &(struct mu_agent_spec){.provider = removed->provider, .type = removed->type});
+}
+
+/* What is recorded of it goes when it is stopped. A connection stands for its node. */
 static bool
 is_left(const struct mu_state *state, const struct mu_state_removed *removed)
 {
+    if (mu_removed_is_connection(state, removed)) {
+        const struct mu_state_node *node =
+            mu_state_find_node(state, mu_state_remote_id(removed->resource));
+
+        return node && node->is_remote && node->state != MU_NODE_STATE_DOWN;
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_history row = key_of(removed, &state->nodes[i]);
 
@@ -461,7 +475,9 @@ mu_removed_expect(struct mu_state *state)
     origin_init(&origin, state);
     origin.is_cold = true;
     for (uint32_t i = 0; i < state->removed_count; i++) {
-        expect(&origin, state, &state->removed[i]);
+        if (!mu_removed_is_connection(state, &state->removed[i])) {
+            expect(&origin, state, &state->removed[i]);
+        }
     }
     mu_arena_done(&origin.arena);
 }
