@@ -422,7 +422,7 @@ proposal_commit(struct mu_apply *apply)
     struct mu_state *state = apply->state;
     struct mu_state_proposal proposal = state->proposal;
     struct mu_removed former =
-        mu_removed_list(apply->scratch, state->config);
+        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_REMOTE);
     struct mu_outcome *outcome;
     int r;
 

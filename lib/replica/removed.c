@@ -19,7 +19,7 @@ enum { LATE_COUNT_MAX = 4 };
 enum { ROW_SIZE = 5 * sizeof(uint64_t) };
 
 struct mu_removed
-mu_removed_list(struct mu_arena *arena, const struct mu_config *config)
+mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has_implied)
 {
     struct mu_removed list = {NULL, 0};
 
@@ -33,7 +33,7 @@ mu_removed_list(struct mu_arena *arena, const struct mu_config *config)
         const char *provider = resource->provider ? resource->provider : "";
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE ||
-            resource->agent_class == MU_AGENT_FENCE) {
+            resource->agent_class == MU_AGENT_FENCE || (resource->is_implied && !has_implied)) {
             continue;
         }
         list.items[list.count++] = (struct mu_state_removed){
@@ -448,7 +448,7 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
             continue;
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
-        former = mu_removed_list(scratch, config);
+        former = mu_removed_list(scratch, config, true);
         sum.items = mu_arena_new(scratch, struct mu_state_removed,
                                  (size_t)list.count + former.count + 1);
         sum.count = list.count;

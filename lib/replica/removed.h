@@ -23,9 +23,10 @@ struct mu_removed {
     uint32_t count;
 };
 
-/* Copies the primitives of 'config' (null: none) to 'arena'. */
-struct mu_removed mu_removed_list(struct mu_arena *arena,
-                                  const struct mu_config *config);
+/* Copies the primitives of 'config' (null: none) to 'arena'. The implied ones, which release
+ * 0.2 does not know, are copied only with 'has_implied'. */
+struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config *config,
+                                  bool has_implied);
 
 /* Of 'former', the primitives of the configuration before, takes up what that
  * of 'state' does not name. */

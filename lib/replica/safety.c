@@ -173,8 +173,11 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
     const char *value;
     bool is_enabled;
 
-    if (!config || primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_REMOTE) {
+    if (!config || primitive == MU_CONFIG_NONE) {
         return true;
+    }
+    if (mu_state_level(state) < MU_FEATURE_REMOTE) {
+        return !config->resources[primitive].is_implied; /* Release 0.2 does not know of it. */
     }
     if (config->resources[primitive].remote_node != MU_CONFIG_NONE ||
         !may_host(config, primitive, node)) {
