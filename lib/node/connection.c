@@ -10,6 +10,7 @@
 #include "node/core_private.h"
 #include "replica/evidence.h"
 #include "replica/remotes.h"
+#include "replica/runner.h"
 
 /* Between two tries to reach a guest that is booting. */
 static const int64_t PAUSE_MS = 250;
@@ -196,6 +197,17 @@ mu_connection_succeed(struct mu_core *core, const struct mu_core_link *link)
     answer(core, pending, (struct mu_op_result){.exec_ms = core->now.ms - link->began.ms}, &params);
 }
 
+/* A node with an operation in progress cannot be told that it is empty, and would reset itself
+ * when its lease ends. The stop must not time out over that. */
+static bool
+is_result_awaited(const struct mu_state *state, const struct mu_pending_op *stop)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, stop->remote_id);
+
+    return node && node->remote.lease_ms > 0 && mu_state_next_pending_op(state, node, NULL) &&
+           mu_runner_age_ms(state, stop) < stop->timeout_ms / 2;
+}
+
 bool
 mu_connection_stop(struct mu_core *core, struct mu_core_link *link)
 {
@@ -206,7 +218,8 @@ mu_connection_stop(struct mu_core *core, struct mu_core_link *link)
         return false;
     }
     if (link->phase == MU_LINK_PHASE_UP) {
-        if (!mu_remote_work_vacate(core, link->node_id)) {
+        if (!mu_remote_work_vacate(core, link->node_id) ||
+            is_result_awaited(&core->state, pending)) {
             return false;
         }
         mu_link_lease_release(core, link);
