@@ -386,6 +386,7 @@ plan_digest(struct mu_core *core, const struct mu_body_decide *decide)
             *action = decide->actions[i];
             action->after_count = 0;
             action->meta_count = 0;
+            action->lock_ms = 0; /* On a remote node it can be the time of the plan. */
         }
     }
     bytes = mu_body_encode(&core->coordination.plan_arena, mu_body_decide, &bare);
