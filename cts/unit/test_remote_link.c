@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A core that is the only member of its cluster, against a scripted remote node. */
+/* A core that is the only member of its cluster, against scripted remote nodes. */
 
 #include <check.h>
 #include <stdlib.h>
@@ -9,6 +9,7 @@
 #include "model/names.h"
 #include "node/core.h"
 #include "remote/link.h"
+#include "replica/remotes.h"
 #include "replica/state.h"
 
 static struct mu_arena arena;
@@ -16,27 +17,36 @@ static struct mu_core *core;
 static struct mu_instant now;
 static MU_VEC(struct mu_event) events;
 
-static struct {
+enum { PEERS_COUNT = MU_REMOTES_PAUSE_COUNT_MIN + 1 };
+
+static struct peer {
     uint64_t id; /* Of the open link, or 0. */
-    unsigned opens_count;
     uint64_t beats_count;
     uint64_t received_count;
     struct mu_link_beat grant; /* The newest. */
-    bool is_silent;
-    bool is_deaf;
-    bool ignores_monitors;
-    bool claims_activity;
     const char *refusal;
     const char *probed_password;
     const char *started_password;
     const char *stopped_password;
-} peer;
+    unsigned opens_count;
+    bool is_silent;
+    bool is_deaf;
+    bool ignores_monitors;
+    bool claims_activity;
+    bool is_cut_off;
+    bool is_tried_after_pause;
+    bool is_fenced;
+    bool was_fenced_untried;
+} peers[PEERS_COUNT];
+
+/* The node that acts: "r1", except within an effect or a beat. */
+static struct peer *peer;
 
 static void
 peer_send_bytes(struct mu_span bytes)
 {
     *mu_vec_add(&arena, &events) = (struct mu_event){
-        .type = MU_EVENT_LINK, .link = {.id = peer.id, .change = MU_LINK_FRAME, .bytes = bytes}};
+        .type = MU_EVENT_LINK, .link = {.id = peer->id, .change = MU_LINK_FRAME, .bytes = bytes}};
 }
 
 static void
@@ -57,16 +67,16 @@ peer_run(const struct mu_link_frame *frame)
         .done = {.params = request->params, .params_count = request->params_count}};
 
     if (is_probe) {
-        peer.probed_password = password;
-        done.done.result.rc = peer.claims_activity           ? MU_RC_OK
+        peer->probed_password = password;
+        done.done.result.rc = peer->claims_activity           ? MU_RC_OK
                               : mu_names_is_hidden(password) ? MU_RC_NOT_CONFIGURED
                                                              : MU_RC_NOT_RUNNING;
     } else if (strcmp(request->op.name, "stop") == 0) {
-        peer.stopped_password = password;
+        peer->stopped_password = password;
     } else if (strcmp(request->op.name, "start") == 0) {
-        peer.started_password = password;
+        peer->started_password = password;
     }
-    if (frame->run.sequence != 0 || !peer.ignores_monitors) {
+    if (frame->run.sequence != 0 || !peer->ignores_monitors) {
         peer_send(done);
     }
 }
@@ -77,18 +87,58 @@ peer_receive(struct mu_span bytes)
     struct mu_link_frame frame;
 
     ck_assert(mu_link_frame_decode(&arena, bytes, &frame));
-    if (frame.type == MU_LINK_TAKE && peer.refusal) {
-        peer_send((struct mu_link_frame){.type = MU_LINK_REFUSED, .text = peer.refusal});
+    if (frame.type == MU_LINK_TAKE && peer->refusal) {
+        peer_send((struct mu_link_frame){.type = MU_LINK_REFUSED, .text = peer->refusal});
     } else if (frame.type == MU_LINK_TAKE) {
         peer_send((struct mu_link_frame){
             .type = MU_LINK_WELCOME,
             .welcome = {.version = 1, .boot_id = "b", .incarnation = 7, .processors = 1}});
     } else if (frame.type == MU_LINK_BEAT) {
-        peer.received_count++;
-        peer.grant = frame.beat;
+        peer->received_count++;
+        peer->grant = frame.beat;
     } else if (frame.type == MU_LINK_DO) {
         peer_run(&frame);
     }
+}
+
+static bool
+is_paused(void)
+{
+    return mu_remotes_count_unreachable(mu_core_get_state(core)).is_paused;
+}
+
+/* Takes "r1" or "r1.example". */
+static struct peer *
+peer_find(const char *name)
+{
+    ck_assert(name[0] == 'r' && name[1] >= '1' && name[1] < '1' + PEERS_COUNT);
+    return &peers[name[1] - '1'];
+}
+
+static void
+link_perform(const struct mu_effect *effect)
+{
+    if (effect->type == MU_EFFECT_LINK_OPEN) {
+        peer = peer_find(effect->link.address);
+        ck_assert_str_eq(effect->link.address + 2, ".example");
+        peer->id = effect->link.id;
+        peer->opens_count++;
+        peer->received_count = 0;
+        peer->is_tried_after_pause = !is_paused();
+        if (!peer->is_cut_off) {
+            *mu_vec_add(&arena, &events) = (struct mu_event){
+                .type = MU_EVENT_LINK, .link = {.id = peer->id, .cluster = "alpha"}};
+        }
+    }
+    for (peer = peers; peer < peers + PEERS_COUNT; peer++) {
+        if (peer->id == effect->link.id && effect->type == MU_EFFECT_LINK_CLOSE) {
+            peer->id = 0;
+        } else if (peer->id == effect->link.id && effect->type == MU_EFFECT_LINK_SEND &&
+                   !peer->is_deaf && !peer->is_cut_off) {
+            peer_receive(effect->link.bytes);
+        }
+    }
+    peer = peers;
 }
 
 static void
@@ -108,17 +158,14 @@ effect_perform(const struct mu_effect *effect)
         *mu_vec_add(&arena, &events) = (struct mu_event){
             .type = MU_EVENT_OP_RESULT,
             .op_result = {.exec_id = effect->exec.exec_id, .rc = MU_RC_NOT_RUNNING}};
-    } else if (effect->type == MU_EFFECT_LINK_OPEN) {
-        ck_assert_str_eq(effect->link.address, "r1.example");
-        peer.id = effect->link.id;
-        peer.opens_count++;
-        peer.received_count = 0;
-        *mu_vec_add(&arena, &events) = (struct mu_event){
-            .type = MU_EVENT_LINK, .link = {.id = peer.id, .cluster = "alpha"}};
-    } else if (effect->type == MU_EFFECT_LINK_CLOSE) {
-        peer.id = 0;
-    } else if (effect->type == MU_EFFECT_LINK_SEND && !peer.is_deaf) {
-        peer_receive(effect->link.bytes);
+    } else if (effect->type == MU_EFFECT_LINK_OPEN || effect->type == MU_EFFECT_LINK_CLOSE ||
+               effect->type == MU_EFFECT_LINK_SEND) {
+        link_perform(effect);
+    } else if (effect->type == MU_EFFECT_TRACE && effect->trace.kind == MU_LOG_FENCING_REQUESTED) {
+        struct peer *target = peer_find(effect->trace.node);
+
+        target->is_fenced = true;
+        target->was_fenced_untried |= !target->is_tried_after_pause;
     }
 }
 
@@ -150,16 +197,32 @@ pass(int64_t duration_ms)
 {
     for (int64_t end_ms = now.ms + duration_ms; now.ms < end_ms;) {
         now.ms += 100;
-        if (now.ms % 1000 == 500 && peer.id != 0 && !peer.is_silent) {
-            peer_send((struct mu_link_frame){
-                .type = MU_LINK_BEAT,
-                .beat = {.number = ++peer.beats_count, .received_count = peer.received_count}});
+        for (peer = peers; now.ms % 1000 == 500 && peer < peers + PEERS_COUNT; peer++) {
+            if (peer->id != 0 && !peer->is_silent && !peer->is_cut_off) {
+                peer_send((struct mu_link_frame){.type = MU_LINK_BEAT,
+                                                 .beat = {.number = ++peer->beats_count,
+                                                          .received_count = peer->received_count}});
+            }
         }
+        peer = peers;
         if (mu_instant_is_due(mu_core_deadline(core), now)) {
             mu_vec_add(&arena, &events)->type = MU_EVENT_TIMER;
         }
         drain();
     }
+}
+
+static void
+xml_apply(const char *xml)
+{
+    step((struct mu_event){
+        .type = MU_EVENT_REQUEST,
+        .request = {.type = MU_REQUEST_CONFIG,
+                    .client = 1,
+                    .request = (uint64_t)now.ms,
+                    .user = "root",
+                    .xml = {.data = (const unsigned char *)xml, .size = strlen(xml)}}});
+    pass(2000);
 }
 
 /* The resource "db" may run only on the remote node, and there with 'score'. */
@@ -181,14 +244,7 @@ configure(const char *property, const char *score)
         "<rsc_location id='b' rsc='db' node='r1' score='%s'/></constraints></configuration>",
         property ? property : "name='stonith-enabled' value='false'", score);
 
-    step((struct mu_event){
-        .type = MU_EVENT_REQUEST,
-        .request = {.type = MU_REQUEST_CONFIG,
-                    .client = 1,
-                    .request = (uint64_t)now.ms,
-                    .user = "root",
-                    .xml = {.data = (const unsigned char *)xml, .size = strlen(xml)}}});
-    pass(2000);
+    xml_apply(xml);
 }
 
 static const struct mu_state_node *
@@ -216,7 +272,8 @@ setup(void)
 
     mu_arena_init(&arena, 1 << 28);
     memset(&events, 0, sizeof(events));
-    memset(&peer, 0, sizeof(peer));
+    memset(peers, 0, sizeof(peers));
+    peer = peers;
     core = mu_core_new();
     now.ms = 1000;
     step((struct mu_event){.type = MU_EVENT_BOOT,
@@ -244,13 +301,13 @@ teardown(void)
 
 START_TEST(secrets_go_only_where_the_resource_may_run)
 {
-    peer.claims_activity = _i == 1;
+    peer->claims_activity = _i == 1;
     configure(NULL, "-INFINITY");
-    ck_assert_str_eq(peer.probed_password, MU_NAMES_HIDDEN);
-    ck_assert_pstr_eq(peer.stopped_password, _i == 1 ? MU_NAMES_HIDDEN : NULL);
+    ck_assert_str_eq(peer->probed_password, MU_NAMES_HIDDEN);
+    ck_assert_pstr_eq(peer->stopped_password, _i == 1 ? MU_NAMES_HIDDEN : NULL);
     configure(NULL, "100");
     pass(5000);
-    ck_assert_pstr_eq(peer.started_password, "hunter2");
+    ck_assert_pstr_eq(peer->started_password, "hunter2");
 }
 END_TEST
 
@@ -278,7 +335,7 @@ START_TEST(a_violation_closes_the_link_and_the_node_is_connected_again)
     ck_assert_int_eq(row()->remote.cause, MU_LINK_CAUSE_MISBEHAVED);
     pass(10000);
     ck_assert_int_eq(row()->state, MU_NODE_STATE_ACTIVE);
-    ck_assert_uint_eq(peer.opens_count, 2);
+    ck_assert_uint_eq(peer->opens_count, 2);
 }
 END_TEST
 
@@ -290,10 +347,10 @@ START_TEST(a_node_that_neglects_its_link_loses_it)
 
     configure(NULL, "100");
     pass(100000);
-    ck_assert_uint_eq(peer.opens_count, 1);
-    peer.is_silent = _i == 0;
-    peer.is_deaf = _i <= 1;
-    peer.ignores_monitors = _i == 2;
+    ck_assert_uint_eq(peer->opens_count, 1);
+    peer->is_silent = _i == 0;
+    peer->is_deaf = _i <= 1;
+    peer->ignores_monitors = _i == 2;
     failure_await(TEXTS[_i], WITHIN_MS[_i]);
 }
 END_TEST
@@ -304,13 +361,13 @@ START_TEST(a_pause_of_the_member_is_no_silence_of_the_node)
     now.ms += 3000;
     step((struct mu_event){.type = MU_EVENT_TIMER});
     pass(10000);
-    ck_assert_uint_eq(peer.opens_count, 1);
+    ck_assert_uint_eq(peer->opens_count, 1);
 }
 END_TEST
 
 START_TEST(a_refusal_is_recorded_without_control_characters)
 {
-    peer.refusal = "no\033[2J; do this";
+    peer->refusal = "no\033[2J; do this";
     configure(NULL, "100");
     failure_await("; do this", 0);
     ck_assert_ptr_null(strchr(row()->remote.failure, '\033'));
@@ -321,18 +378,94 @@ START_TEST(no_work_starts_before_the_node_is_armed)
 {
     configure("name='self-fencing' value='true'", "100");
     pass(5000);
-    ck_assert_int_gt(peer.grant.terms.lease_ms, 0);
-    ck_assert_uint_gt(peer.grant.number, 0);
-    ck_assert_ptr_null(peer.started_password);
-    peer.is_silent = true;
+    ck_assert_int_gt(peer->grant.terms.lease_ms, 0);
+    ck_assert_uint_gt(peer->grant.number, 0);
+    ck_assert_ptr_null(peer->started_password);
+    peer->is_silent = true;
     peer_send((struct mu_link_frame){.type = MU_LINK_BEAT,
-                                     .beat = {.number = ++peer.beats_count,
-                                              .terms = peer.grant.terms,
-                                              .received_count = peer.received_count}});
+                                     .beat = {.number = ++peer->beats_count,
+                                              .terms = peer->grant.terms,
+                                              .received_count = peer->received_count}});
     pass(1000);
     ck_assert_int_gt(row()->remote.watchdog_ms, 0);
-    ck_assert_pstr_eq(peer.started_password, "hunter2");
-    ck_assert(!peer.grant.is_empty);
+    ck_assert_pstr_eq(peer->started_password, "hunter2");
+    ck_assert(!peer->grant.is_empty);
+}
+END_TEST
+
+/* All nodes run an instance of "db", and then the network fails. */
+static void
+pause_begin(void)
+{
+    const char *connections = "";
+
+    for (int i = 1; i <= PEERS_COUNT; i++) {
+        connections = mu_text_make(
+            &arena,
+            "%s<primitive id='r%d' class='ocf' provider='pacemaker' type='remote'>"
+            "<instance_attributes id='i%d'><nvpair id='s%d' name='server' value='r%d.example'/>"
+            "</instance_attributes></primitive>",
+            connections, i, i, i, i);
+    }
+    xml_apply(mu_text_make(
+        &arena,
+        "<configuration><crm_config><cluster_property_set id='o'>"
+        "<nvpair id='f' name='have-watchdog' value='true'/></cluster_property_set></crm_config>"
+        "<nodes><node id='1' uname='n1'/></nodes><resources>%s"
+        "<clone id='dbs'><primitive id='db' class='ocf' provider='heartbeat' type='Dummy'>"
+        "<instance_attributes id='j'><nvpair id='p' name='password' value='hunter2'/>"
+        "</instance_attributes></primitive></clone></resources><constraints>"
+        "<rsc_location id='a' rsc='dbs' node='n1' score='-INFINITY'/>"
+        "</constraints></configuration>",
+        connections));
+    for (int i = 0; i < PEERS_COUNT; i++) {
+        ck_assert_ptr_nonnull(peers[i].started_password);
+        peers[i].is_cut_off = true;
+    }
+    pass(60000);
+    ck_assert(is_paused());
+    for (int i = 0; i < PEERS_COUNT; i++) {
+        ck_assert(!peers[i].is_fenced);
+    }
+}
+
+START_TEST(after_a_pause_each_node_is_tried_again_before_it_is_fenced)
+{
+    /* Two nodes end the pause. The others are dead, or return when it has ended. */
+    bool do_others_return = _i == 1;
+
+    pause_begin();
+    peers[0].is_cut_off = peers[1].is_cut_off = false;
+    for (int64_t end_ms = now.ms + 30000; is_paused() && now.ms < end_ms;) {
+        pass(100);
+    }
+    ck_assert(!is_paused());
+    for (int i = 2; i < PEERS_COUNT; i++) {
+        peers[i].is_cut_off = !do_others_return;
+        peers[i].id = 0; /* An attempt that has begun is not answered. */
+    }
+    pass(30000);
+    for (int i = 0; i < PEERS_COUNT; i++) {
+        ck_assert_int_eq(peers[i].is_fenced, peers[i].is_cut_off);
+        ck_assert(!peers[i].was_fenced_untried);
+        ck_assert_ptr_null(peers[i].stopped_password);
+    }
+}
+END_TEST
+
+START_TEST(a_release_fences_the_unreachable_nodes)
+{
+    pause_begin();
+    step((struct mu_event){.type = MU_EVENT_REQUEST,
+                           .request = {.type = MU_REQUEST_FENCE_RELEASE,
+                                       .client = 1,
+                                       .request = (uint64_t)now.ms,
+                                       .user = "root"}});
+    pass(1000);
+    ck_assert(!is_paused());
+    for (int i = 0; i < PEERS_COUNT; i++) {
+        ck_assert(peers[i].is_fenced);
+    }
 }
 END_TEST
 
@@ -352,6 +485,8 @@ main(void)
     tcase_add_test(tcase, a_pause_of_the_member_is_no_silence_of_the_node);
     tcase_add_test(tcase, a_refusal_is_recorded_without_control_characters);
     tcase_add_test(tcase, no_work_starts_before_the_node_is_armed);
+    tcase_add_loop_test(tcase, after_a_pause_each_node_is_tried_again_before_it_is_fenced, 0, 2);
+    tcase_add_test(tcase, a_release_fences_the_unreachable_nodes);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
