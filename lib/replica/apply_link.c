@@ -92,6 +92,22 @@ link_end(struct mu_apply *apply, struct mu_state_node *node)
     change_report(apply, node->id);
 }
 
+/* Without its source, the second half of a live migration is a start. The scheduler would
+ * otherwise see no connection, and stop what runs on the node. */
+static void
+migration_convert(struct mu_state *state, const struct mu_state_node *node)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        struct mu_pending_op *pending = &state->pending_ops[i];
+
+        if (pending->remote_id == node->id && pending->task == MU_TASK_MIGRATE_FROM) {
+            pending->task = MU_TASK_START;
+            pending->op.name = "start";
+            pending->migrate_source = pending->migrate_target = "";
+        }
+    }
+}
+
 void
 mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
 {
@@ -101,6 +117,7 @@ mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
         return;
     }
     ops_cancel(apply, node->executor_id, node->id);
+    migration_convert(state, node);
     stopped_write(state, node->executor_id, node);
     /* The source of a live migration still has it on record. */
     for (uint32_t i = 0; i < state->members_count; i++) {
