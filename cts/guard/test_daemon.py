@@ -420,14 +420,15 @@ class Witness(Case):
             spy.bind(("127.0.0.2", 5416))
             self.start()
             self.order("none")
-            renew = spy.recv(4096)
+            renewals = [spy.recv(4096), spy.recv(4096)]
+        # The witness ignores a replay, and a request that is older than one that it has heard.
+        self.end(self.guard)
         self.start_witness()
         self.wait_log("serving key")
-        self.end(self.guard)
         families = [(socket.AF_INET, "127.0.0.7")]
         if os.path.exists("/proc/net/if_inet6") and Path("/proc/net/if_inet6").read_text():
             families.append((socket.AF_INET6, "::1"))
-        for family, address in families:
+        for (family, address), renew in zip(families, renewals):
             with socket.socket(family, socket.SOCK_DGRAM) as asker:
                 asker.settimeout(PATIENCE_S)
                 asker.connect((address, 5416))

@@ -3,6 +3,7 @@
 """A cluster without a majority has a way on, and loses nothing by taking it."""
 
 import os
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -122,6 +123,8 @@ class DeadQuorumDevice(Minority):
     def test_the_survivor_starts_without_it(self):
         self.lab.cut("qnetd")
         self.boot_alone("node1", "node2")
+        self.lab.wait(lambda: re.search(r"Flags:.*Qdevice", self.lab.shell(
+            "node1", "corosync-quorumtool -s || :")), "corosync-qdevice has registered")
         self.assertIn("systemctl restart corosync-qdevice",
                       self.done("cluster", "force-start", "--yes").stderr)
         self.wait_running("node1")
