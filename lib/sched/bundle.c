@@ -193,6 +193,22 @@ mu_bundle_reserve_nodes(struct mu_sched *sched)
     }
 }
 
+static bool
+has_history(const struct mu_sched *sched, const char *id, const char *type)
+{
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        const struct mu_status_node *status = sched->nodes[node].status;
+
+        for (uint32_t k = 0; k < status->resources_count; k++) {
+            if (strcmp(status->resources[k].id, id) == 0 &&
+                mu_text_equal_or_null(status->resources[k].type, type)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 const char *
 mu_bundle_former_container(struct mu_sched *sched, const char *connection)
 {
@@ -203,15 +219,8 @@ mu_bundle_former_container(struct mu_sched *sched, const char *connection)
         const char *id = mu_text_make(sched->arena, "%.*s-%s%s", (int)(number - connection),
                                       connection, runtimes[i], number);
 
-        for (uint32_t node = 0; node < sched->nodes_count; node++) {
-            const struct mu_status_node *status = sched->nodes[node].status;
-
-            for (uint32_t k = 0; k < status->resources_count; k++) {
-                if (strcmp(status->resources[k].id, id) == 0 &&
-                    mu_text_equal_or_null(status->resources[k].type, runtimes[i])) {
-                    return id;
-                }
-            }
+        if (has_history(sched, id, runtimes[i])) {
+            return id;
         }
     }
     return NULL;
