@@ -11,6 +11,7 @@ container_link(struct mu_sched *sched, struct mu_sched_resource *resource,
 {
     if (container && container != resource && container->kind == MU_RESOURCE_PRIMITIVE) {
         resource->container = container;
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
         *mu_vec_add(sched->arena, &container->launched) = resource;
     }
 }
@@ -105,10 +106,12 @@ derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
     node->is_online = false;
     if (container && container->is_failed) {
         node->needs_reset = true;
-    } else if (connection->is_failed) {
         return;
-    } else if (connection->role == MU_ROLE_STOPPED ||
-               (container && container->role == MU_ROLE_STOPPED)) {
+    }
+    if (connection->is_failed) {
+        return;
+    }
+    if (connection->role == MU_ROLE_STOPPED || (container && container->role == MU_ROLE_STOPPED)) {
         node->needs_reset = false;
     } else if (container && host && !host->is_online) {
         node->needs_reset = true;
