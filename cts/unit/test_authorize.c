@@ -242,6 +242,95 @@ START_TEST(groups_grant_rights)
 }
 END_TEST
 
+#define SET(node, name) ASK("attribute", ", \"node\": \"" node "\", \"name\": \"" name "\"")
+
+static const struct {
+    const char *asker;
+    const char *request;
+    int result;
+} remote_cases[] = {
+    {"w1", ASK("status", ""), 0},
+    {"w1", SET("w1", "master-db"), 0},
+    {"w1", SET("w1", "#health-disk"), 0},
+    {"w1", ASK("cleanup", ", \"node\": \"w1\""), 0},
+    {"w1", SET("w1", "#lease"), -EPERM},
+    {"w1", SET("n1", "master-db"), -EPERM},
+    {"w1", ASK("cleanup", ""), -EPERM},
+    {"w1", ASK("fence", ", \"node\": \"w1\""), -EPERM},
+    {"w1", ASK("config", ", \"xml\": \"<configuration/>\""), -EPERM},
+    {"w1", ASK("ticket", ", \"name\": \"t\", \"value\": \"granted\""), -EPERM},
+    {"w1", ASK("state", ""), -EPERM},
+    {"w1", ASK("job-word", ", \"id\": 1, \"word\": \"cancel\""), -EPERM},
+    {"w1", QUERY(""), -EPERM},
+    {"box-0", SET("n1", "master-db"), 0},
+    {"box-0", SET("n1", "db-last-committed"), 0},
+    {"box-0", SET("n1", "standby"), -EPERM},
+    {"box-0", SET("n1", "master-web"), -EPERM},
+    {"box-0", SET("w1", "master-db"), -EPERM},
+};
+
+/* The container of box-0 runs on n1. */
+static void
+remote_configure(bool has_acls)
+{
+    const char *xml = config_make(
+        has_acls, "<primitive id='w1' class='ocf' provider='pacemaker' type='remote'/>"
+                  "<bundle id='box'><podman image='i'/><network control-port='3122'/>"
+                  "<meta_attributes id='m'>"
+                  "<nvpair id='t' name='container-attribute-target' value='host'/>"
+                  "</meta_attributes>" DUMMY("db") "</bundle>");
+    const struct mu_state_history started = {
+        .node_id = 1,
+        .op = {.resource = "box-podman-0", .name = "start"},
+        .agent = {.class_name = "ocf", .provider = "heartbeat", .type = "podman"}};
+    const struct mu_span span = {(const unsigned char *)xml, strlen(xml)};
+
+    ck_assert_int_eq(mu_state_set_config(&state, span, &err), 0);
+    (void)mu_state_add_node(&state, 1, "n1");
+    (void)mu_state_add_node(&state, 2, "w1");
+    mu_state_put_history(&state, &started)->exit_reason = "";
+}
+
+static int
+remote_authorize(const char *node, bool is_root, const char *request)
+{
+    struct mu_api_credentials who;
+
+    mu_credentials_make_remote(
+        node, &(struct mu_ask){.is_root = is_root, .may_change = true, .user = "root"}, &who);
+    ck_assert(!mu_authorize_is_job_owner(&who, &(struct mu_job){.user = "root"}));
+    return authorize(&who, json_loads(request, 0, NULL));
+}
+
+START_TEST(a_remote_node_changes_only_its_own_status)
+{
+    remote_configure(_i % 2);
+    ck_assert_int_eq(
+        remote_authorize(remote_cases[_i / 2].asker, true, remote_cases[_i / 2].request),
+        remote_cases[_i / 2].result);
+    ck_assert_int_eq(remote_authorize("w1", false, ASK("status", "")), _i % 2 ? -EACCES : 0);
+}
+END_TEST
+
+START_TEST(the_attributes_of_a_remote_node_are_bounded)
+{
+    static const char request[] =
+        ASK("attribute", ", \"node\": \"w1\", \"name\": \"%d\", \"value\": \"%0*d\"");
+    int count = 0;
+
+    remote_configure(false);
+    ck_assert_int_eq(remote_authorize("w1", true, mu_text_make(&arena, request, 0, 5000, 0)),
+                     -E2BIG);
+    while (count < 1000 &&
+           remote_authorize("w1", true, mu_text_make(&arena, request, count, 1, 0)) == 0) {
+        (void)mu_state_set_attribute(&state, mu_state_get_node(&state, 2), change.name, "0");
+        count++;
+    }
+    ck_assert_int_eq(count, 512);
+    ck_assert_int_eq(remote_authorize("w1", true, mu_text_make(&arena, request, 0, 1, 1)), 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -258,6 +347,9 @@ main(void)
     tcase_add_test(tcase, a_reader_cannot_get_the_raw_state);
     tcase_add_test(tcase, jobs_belong_to_their_owner_and_root);
     tcase_add_test(tcase, groups_grant_rights);
+    tcase_add_loop_test(tcase, a_remote_node_changes_only_its_own_status, 0,
+                        (int)(2 * sizeof(remote_cases) / sizeof(remote_cases[0])));
+    tcase_add_test(tcase, the_attributes_of_a_remote_node_are_bounded);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -60,6 +60,7 @@ static const struct mu_request_kind kinds[] = {
     {.name = "confirm",
      .is_change = true,
      .fields = {REQUIRED("node"), RECORD}},
+    {.name = "fence-release", .is_change = true, .fields = {RECORD}},
     {.name = "force-start", .is_change = true, .fields = {TEXT("value"), RECORD}},
     {.name = "alert-test",
      .is_change = true,

@@ -326,9 +326,10 @@ location_is_of(const struct mu_config_location *location, uint32_t resource)
     return false;
 }
 
+/* Tells whether 'location' bans from the node or, unless 'is_ban', admits to it. */
 static bool
-location_bans(const struct mu_config_location *location,
-              const struct mu_params_context *device)
+location_says(const struct mu_config_location *location,
+              const struct mu_params_context *device, bool is_ban)
 {
     const struct mu_rule_input input = {.now_ms = device->now_ms,
                                         .node_lookup = mu_params_lookup_node,
@@ -337,14 +338,20 @@ location_bans(const struct mu_config_location *location,
                                         .meta_lookup = mu_params_lookup_meta,
                                         .resource_context = device};
 
+    if (is_ban && location->role == MU_ROLE_PROMOTED) {
+        return false;
+    }
     if (location->node) {
-        return location->score <= -MU_SCORE_INFINITY &&
+        return (is_ban ? location->score <= -MU_SCORE_INFINITY : location->score >= 0) &&
                mu_text_casecmp(location->node, device->node->name) == 0;
     }
     for (uint32_t i = 0; i < location->rules_count; i++) {
-        if (!location->rules[i].score_attribute &&
-            location->rules[i].score <= -MU_SCORE_INFINITY &&
-            mu_rule_is_true(location->rules[i].rule, &input, NULL)) {
+        const struct mu_config_location_rule *rule = &location->rules[i];
+        bool is_score = is_ban ? !rule->score_attribute && rule->score <= -MU_SCORE_INFINITY &&
+                                     rule->role != MU_ROLE_PROMOTED
+                               : rule->score_attribute || rule->score >= 0;
+
+        if (is_score && mu_rule_is_true(rule->rule, &input, NULL)) {
             return true;
         }
     }
@@ -371,8 +378,8 @@ mu_device_cover(struct mu_arena *arena, const struct mu_params_context *context,
     return cover;
 }
 
-bool
-mu_device_is_banned(const struct mu_params_context *device)
+static bool
+is_located(const struct mu_params_context *device, bool is_ban)
 {
     const struct mu_config *config = device->config;
 
@@ -384,11 +391,23 @@ mu_device_is_banned(const struct mu_params_context *device)
             at = config->resources[at].parent;
         }
         if (at != MU_CONFIG_NONE &&
-            location_bans(&config->locations[i], device)) {
+            location_says(&config->locations[i], device, is_ban)) {
             return true;
         }
     }
     return false;
+}
+
+bool
+mu_device_is_banned(const struct mu_params_context *device)
+{
+    return is_located(device, true);
+}
+
+bool
+mu_device_is_opted_in(const struct mu_params_context *device)
+{
+    return is_located(device, false);
 }
 
 bool

@@ -318,8 +318,8 @@ mu_arming_prepare(struct mu_core *core)
 static bool
 is_agent_running(const struct mu_core *core)
 {
-    for (size_t i = 0; i < core->execution.execs.count; i++) {
-        const struct mu_core_exec *exec = &core->execution.execs.items[i];
+    for (size_t i = 0; i < core->execution.local.execs.count; i++) {
+        const struct mu_core_exec *exec = &core->execution.local.execs.items[i];
 
         if (exec->exec_id != 0 && exec->op_id == 0 &&
             (exec->kind == MU_CORE_EXEC_FLIGHT || exec->kind == MU_CORE_EXEC_END)) {

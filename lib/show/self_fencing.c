@@ -59,7 +59,8 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         const struct mu_leases_node *node = &leases->nodes[i];
 
         has_sbd |= node->is_left_to_sbd;
-        if (node->is_member && node->is_covered && !node->is_left_to_sbd) {
+        if (node->is_member && node->is_covered && !node->is_left_to_sbd &&
+            !leases->snapshot->status->nodes[i].is_remote) {
             online++;
             armed += node->is_bound;
             fenceable += !mu_leases_explain(leases, i, arena);
@@ -170,7 +171,8 @@ mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target
     for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
         int64_t wait_ms;
 
-        if (!mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, target) ||
+        if (leases->snapshot->status->nodes[i].is_remote ||
+            !mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, target) ||
             !leases->nodes[i].is_covered || leases->nodes[i].status.state == MU_LEASE_UNARMED) {
             continue;
         }

@@ -220,7 +220,8 @@ judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
     for (uint32_t i = 0; i < audit->events_count; i++) {
         const struct mu_audit_outcome *outcome;
 
-        if (audit->events[i].kind != MU_AUDIT_NODE) {
+        if (audit->events[i].kind != MU_AUDIT_NODE ||
+            (audit->remotes.is_tried[audit->events[i].first] && !audit->remotes.has_pairs)) {
             continue;
         }
         outcome = mu_audit_run(findings->arena, audit, audit->events[i]);
@@ -507,7 +508,13 @@ mu_finding_sort(struct mu_findings *findings)
 static void
 judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
 {
-    if (machine->is_unclean) {
+    if (machine->is_remote && !machine->has_answered) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                       machine->is_member ? "run \"journalctl -u muster-remoted\" on the node"
+                                          : "muster status",
+                       "the remote node was not checked: it %s",
+                       machine->is_member ? "did not respond in time" : "is not connected");
+    } else if (machine->is_unclean) {
         mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, "muster status",
                        "the node is unclean: it is not a cluster member until it has been fenced "
                        "and has rejoined");
@@ -936,7 +943,8 @@ judge_addresses(const struct mu_finding_view *view,
             const char *address = machines[i].addresses[k];
 
             judge_managed_address(view, &machines[i], address, findings);
-            for (uint32_t m = 0; m < i; m++) {
+            /* Workers often share the address of a local bridge. */
+            for (uint32_t m = 0; m < i && !machines[m].is_remote; m++) {
                 for (uint32_t n = 0; n < machines[m].addresses_count; n++) {
                     if (strcmp(machines[m].addresses[n], address) == 0) {
                         mu_finding_add(findings, MU_RISK_HIGH, machines[i].node,
@@ -957,6 +965,11 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
                           const struct mu_machine *machines, uint32_t count,
                           struct mu_findings *findings)
 {
+    uint32_t members = 0;
+
+    while (members < count && !machines[members].is_remote) {
+        members++;
+    }
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_machine *machine = &machines[i];
 
@@ -966,11 +979,11 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         }
         judge_agents(view->snapshot->config, machine, findings);
         judge_services(view, machine, findings);
-        judge_quorum_device(machine, count, findings);
+        judge_quorum_device(machine, members, findings);
         judge_alerts(machine, findings);
         judge_clock(machine, findings);
         judge_disks(machine, findings);
-        if (machine->hostname &&
+        if (machine->hostname && !machine->is_remote &&
             strcmp(machine->hostname, machine->node) != 0) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
                            "use hostnamectl to set the host name to the node's "
@@ -991,10 +1004,10 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         }
     }
     judge_versions(machines, count, findings);
-    judge_pace(machines, count, findings);
-    judge_links(machines, count, findings);
+    judge_pace(machines, members, findings);
+    judge_links(machines, members, findings);
     judge_addresses(view, machines, count, findings);
     if (view->leases) {
-        mu_finding_lease_check_machines(view->leases, machines, count, findings);
+        mu_finding_lease_check_machines(view->leases, machines, members, findings);
     }
 }

@@ -11,6 +11,7 @@
 #include "tools/common/self_fencing_text.h"
 #include "tools/common/request.h"
 #include "tools/common/snapshot.h"
+#include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
 
 static const char *
@@ -58,6 +59,8 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     json_t *status = NULL;
     json_t *cluster;
     const json_t *changed;
+    unsigned remote_count = 0;
+    unsigned online_count = 0;
     const json_t *node;
     size_t i;
     int code;
@@ -91,9 +94,20 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                          : "");
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
+        if (mu_status_fold_is_remote(node)) {
+            remote_count += !mu_field_is(node, "kind", "bundle");
+            online_count +=
+                !mu_field_is(node, "kind", "bundle") && mu_field_is_true(node, "online");
+            continue;
+        }
         mu_output_format("Node %-3lld       %s: %s\n",
                          (long long)mu_field_number(node, "id"),
                          text_of(node, "name"), text_of(node, "state"));
+    }
+    if (remote_count > 0) {
+        mu_output_format("Remote nodes:  %u of %u online%s\n", online_count, remote_count,
+                         mu_field_is_true(cluster, "remote_fencing_paused") ? "; fencing is paused"
+                                                                            : "");
     }
     json_decref(status);
     return MU_TOOL_OK;

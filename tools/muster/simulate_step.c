@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "sched/intent.h"
 #include "tools/common/output.h"
 #include "tools/muster/simulate.h"
 #include "whatif/audit.h"
@@ -174,7 +175,7 @@ static bool
 has_member(const struct mu_snapshot *snapshot)
 {
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        if (snapshot->status->nodes[i].is_member) {
+        if (snapshot->status->nodes[i].is_member && !snapshot->status->nodes[i].is_remote) {
             return true;
         }
     }
@@ -308,8 +309,7 @@ waiting_tell(const struct step *step, json_t *waiting)
             place->is_removed || !place->reason || top == MU_PLAN_NONE) {
             continue;
         }
-        top = mu_config_outermost(config, top);
-        if (config->resources[top].kind == MU_RESOURCE_CLONE &&
+        if (mu_intent_has_copies(config, top) &&
             !is_active(step->first, place->index, &node, &role)) {
             continue;
         }

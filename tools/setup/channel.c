@@ -51,7 +51,13 @@ mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
 int
 mu_setup_channel_listen(const char *address)
 {
-    return mu_tls_listen(address, MU_SETUP_CHANNEL_PORT);
+    int fd = mu_tls_listen(address, MU_SETUP_CHANNEL_PORT);
+
+    /* Hundreds of remote nodes can come at once. */
+    if (fd >= 0) {
+        (void)listen(fd, SOMAXCONN);
+    }
+    return fd;
 }
 
 /* Takes ownership of 'fd'. */
@@ -106,7 +112,12 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
         return fd;
     }
     error = channel_open(fd, key, MU_TLS_CLIENT, ret_channel);
-    if (error) {
+    if (error == -EPIPE) {
+        mu_errbuf_set(err,
+                      "the node at %s did not respond; it might be busy with other machines; try "
+                      "again",
+                      address);
+    } else if (error) {
         mu_errbuf_set(err,
                       "the node at %s rejected the join code; a code is valid "
                       "only once and for a limited time; run \"muster cluster "

@@ -30,7 +30,8 @@ is_on(const json_t *resource, const char *node)
     json_array_foreach(json_object_get(resource, "nodes"), i, place)
     {
         if (!node || mu_text_equal_or_null(json_string_value(place), node)) {
-            return mu_field_is(resource, "kind", "primitive");
+            return mu_field_is(resource, "kind", "primitive") &&
+                   !mu_field_text(resource, "remote_node");
         }
     }
     return false;
