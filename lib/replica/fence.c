@@ -357,8 +357,10 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     for (uint32_t i = 0; i < config->levels_count; i++) {
         most += 2 * config->levels[i].devices_count;
     }
-    steps.items = mu_arena_new(arena, struct step,
-                               most + config->resources_count + 1);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        most += config->resources[i].agent_class == MU_AGENT_FENCE;
+    }
+    steps.items = mu_arena_new(arena, struct step, most + 1);
     if (strcmp(fence->action, "on") == 0) {
         unfence_steps_make(state, target, arena, &steps);
         return steps;
