@@ -606,22 +606,30 @@ threshold_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
                             : 0});
 }
 
+/* One reason covers all nodes: one for each would make a status cost resources times nodes. */
 static void
-discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
-                uint32_t node)
+discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    if (resource->has_exclusive_discovery ||
-        mu_state_top(resource)->has_exclusive_discovery) {
-        for (uint32_t i = 0; i < resource->children_count; i++) {
-            discovery_apply(sched, resource->children[i], node);
+    int32_t *bans = mu_explain_before(sched, resource->scores);
+
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        discovery_apply(sched, resource->children[i]);
+    }
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        bool is_banned = resource->scores[node] != MU_SCORE_ABSENT &&
+                         (!resource->discovery ||
+                          resource->discovery[node] != MU_DISCOVERY_EXCLUSIVE);
+
+        if (is_banned) {
+            resource->scores[node] = -MU_SCORE_INFINITY;
         }
-        if (resource->scores[node] != MU_SCORE_ABSENT &&
-            (!resource->discovery ||
-             resource->discovery[node] != MU_DISCOVERY_EXCLUSIVE)) {
-            mu_score_set(sched, resource, node, -MU_SCORE_INFINITY,
-                         &(struct mu_plan_reason){.kind = MU_REASON_EXCLUSIVE});
+        if (bans) {
+            bans[node] = is_banned ? -MU_SCORE_INFINITY : MU_SCORE_ABSENT;
         }
     }
+    mu_explain_note(sched, resource,
+                    &(struct mu_plan_reason){
+                        .kind = MU_REASON_EXCLUSIVE, .node = MU_PLAN_NONE, .scores = bans});
 }
 
 void
@@ -653,8 +661,8 @@ mu_location_apply(struct mu_sched *sched)
         for (size_t k = 0; k < failed.count; k++) {
             threshold_apply(sched, top, failed.items[k]);
         }
-        for (uint32_t node = 0; top->has_exclusive_discovery && node < sched->nodes_count; node++) {
-            discovery_apply(sched, top, node);
+        if (top->has_exclusive_discovery) {
+            discovery_apply(sched, top);
         }
     }
 }
