@@ -17,11 +17,14 @@ from xml.etree import ElementTree
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../lab")
 from engines import Muster, Pacemaker
-from lab import GATE_AGENT, Lab, kernel
+from lab import GATE_AGENT, Lab, LabError, kernel
 
 SERVICES = 5
 LIMIT_S = 300
 STATES = "/run/gate-*"
+# The log and the line that show a remote node as connected.
+CONNECTED = ("musterd.log", r'node "(\w+)" is active')
+PEER_CONNECTED = ("pacemaker/pacemaker.log", r"Result of start operation for (\w+) on \w+: ok")
 
 
 @contextlib.contextmanager
@@ -91,19 +94,34 @@ class Cluster:
                 for one in status.iterfind("resources/resource[@role='Started'][@failed='false']")
                 for host in one.iterfind("node") if {one.get("id"), host.get("name")} <= online}
 
-    def wait_connected(self, members: list[str]) -> tuple[float, float]:
-        """Return when TCP and the status show it. Only the second question costs the cluster."""
-        tables = [f"/proc/{self.lab.node(name)['pid']}/net/tcp" for name in members]
-        count = len(self.lab.remotes)
+    def time_connecting(self, members: list[str], nodes: list[str],
+                        cause: Callable[[], object]) -> tuple[float, float]:
+        """Call 'cause', and return when the logs and then a status show 'nodes' as connected.
 
-        def has_sockets() -> bool:
-            text = "".join(kernel.read_text(table) for table in tables)
-            return len(set(re.findall(r" (\w+):0C31 01 ", text))) >= count
+        Following the logs costs the cluster nothing, whereas a status request runs the scheduler.
+        Each Muster member logs every node, but a Pacemaker member only those that it connects.
+        """
+        path, pattern = PEER_CONNECTED if self.is_peer else CONNECTED
+        shared = set(nodes)
+        with contextlib.ExitStack() as stack:
+            logs = [(stack.enter_context(open(f"{self.lab.root(member)}/var/log/{path}", "rb")),
+                     shared if self.is_peer else set(nodes)) for member in members]
+            for log, _ in logs:
+                log.seek(0, os.SEEK_END)
 
-        def has_status() -> bool:
-            return sum(host in members for host in self.hosts(members[0]).values()) == count
-        return (self.wait(has_sockets, "all remote nodes have a TCP connection", 0.02),
-                self.wait(has_status, "all remote nodes are online"))
+            def are_logged() -> bool:
+                for log, waiting in logs:
+                    lines, newline, rest = log.read().rpartition(b"\n")
+                    log.seek(-len(rest), os.SEEK_CUR)
+                    waiting.difference_update(re.findall(pattern, (lines + newline).decode()))
+                return not any(waiting for _, waiting in logs)
+
+            def are_shown() -> bool:
+                hosts = self.hosts(members[0])
+                return all(hosts.get(node) in members for node in self.lab.remotes)
+            cause()
+            return (self.wait(are_logged, "all remote nodes connect", 0.02),
+                    self.wait(are_shown, "the status shows all remote nodes as online"))
 
     def daemons(self, node: str) -> list[int]:
         pattern = self.engine.daemons if node in self.lab.nodes else r"-remoted( |$)"
@@ -137,6 +155,12 @@ class Cluster:
                 text=ElementTree.tostring(config, "unicode"))
         self.settle()
 
+    def check_daemons(self) -> None:
+        """The lab restarts a daemon that has crashed, so the figures alone would not show that."""
+        for node in self.lab.nodes + self.lab.remotes:
+            if "crashed" in self.lab.log(node, "musterd.log"):
+                raise LabError(f'the daemon of node "{node}" has crashed')
+
     def settle(self) -> None:
         self.lab.run("node1", f"{self.tools}/crm_resource", "--wait", "--timeout", f"{LIMIT_S}s")
 
@@ -144,9 +168,10 @@ class Cluster:
         lab, count = self.lab, len(self.lab.remotes)
         self.configure(services)
         cpu_ms, since = self.cpu_ms(), time.monotonic()
-        lab.run("node1", f"{self.tools}/crm_attribute", "--type", "rsc_defaults", "--name",
-                "target-role", "--update", "Started")
-        self.values["connect"] = self.wait_connected(lab.nodes)[1] - since
+        logged, shown = self.time_connecting(lab.nodes, lab.remotes, lambda: lab.run(
+            "node1", f"{self.tools}/crm_attribute", "--type", "rsc_defaults", "--name",
+            "target-role", "--update", "Started"))
+        self.values |= {"connect": logged - since, "connect_shown": shown - since}
         waiting = list(lab.remotes)
 
         def has_started() -> bool:
