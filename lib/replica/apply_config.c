@@ -421,8 +421,7 @@ proposal_commit(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     struct mu_state_proposal proposal = state->proposal;
-    struct mu_removed former =
-        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_REMOTE);
+    struct mu_removed former;
     struct mu_outcome *outcome;
     int r;
 
@@ -431,6 +430,8 @@ proposal_commit(struct mu_apply *apply)
         mu_apply_jobs_commit(apply, &proposal);
         return;
     }
+    former =
+        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_REMOTE);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {
