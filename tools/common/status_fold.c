@@ -12,7 +12,6 @@
 #include "tools/common/load_text.h"
 
 enum {
-    REMOTE_LISTED_MAX = 8, /* With no more remote nodes, nothing is folded. */
     NODES_LISTED_MAX = 2,  /* More similar ones are folded. */
     PROBLEMS_LISTED_MAX = 2,
     RESOURCES_LISTED_MAX = 4,
@@ -508,7 +507,7 @@ mu_status_fold(const json_t *status, struct mu_arena *arena)
         remote_count += mu_status_fold_is_remote(node);
         (void)mu_index_add(&fold.node_index, text_of(node, "name"), (uint32_t)i);
     }
-    if (remote_count <= REMOTE_LISTED_MAX) {
+    if (remote_count <= MU_STATUS_FOLD_REMOTE_MAX) {
         return NULL;
     }
     index_resources(&fold);

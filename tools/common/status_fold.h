@@ -21,6 +21,9 @@
 
 #include "base/arena.h"
 
+/* With no more remote nodes, nothing is folded. */
+enum { MU_STATUS_FOLD_REMOTE_MAX = 8 };
+
 /* Tells whether an entry of "nodes" is a remote, guest or bundle node. */
 bool mu_status_fold_is_remote(const json_t *node);
 

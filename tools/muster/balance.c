@@ -138,7 +138,9 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct
     mu_text_buffer_add(text, "Load without jobs (balance=%s, threshold %d%%, hold %s)\n",
                        mu_balance_mode_name(balance->policy.mode), balance->policy.threshold,
                        mu_balance_span(&tool->arena, balance->policy.hold_ms));
-    mu_table_write(&table, text);
+    if (table.rows.count > 1) {
+        mu_table_write(&table, text);
+    }
     if (hidden > 0) {
         mu_text_buffer_add(text, "%u nodes report no overload; use -v to show them\n", hidden);
     }

@@ -15,6 +15,7 @@
 #include "sched/node_state.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+#include "tools/common/line_fold.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
@@ -975,7 +976,7 @@ print_answer(struct answer *answer)
         mu_field_text(json_object_get(status_get(answer), "cluster"), "waiting_for");
 
     if (!awaited) {
-        mu_output_print(answer->text.data ? answer->text.data : "");
+        mu_line_fold_print(answer->tool, answer->snapshot->status, answer->text.data);
         return;
     }
     mu_output_format("the cluster has not started%s%s\n"
