@@ -66,6 +66,19 @@ class Remote(OnFile):
         self.assertIn("remote-addr has no effect without remote-node", said)
         self.assertNotIn("not configured", said)
 
+    def test_an_agent_need_not_be_on_this_machine(self):
+        self.load(f"primitive s ocf:workers:Only {MONITOR}\n")
+        self.assertIn('error: resource "s"', self.run_tool("verify").stderr)
+        self.load(f"primitive w1 {REMOTE}\n")
+        self.assertIn('warning: resource "s"', self.run_tool("verify").stderr)
+
+    def test_reports_on_many_nodes_are_summarized(self):
+        self.load("node alpha\nproperty fencing-enabled=false\n" +
+                  "".join(f"primitive w{i} {REMOTE}\n" for i in range(1, 31)))
+        for words in (["simulate", "node-up", "alpha"], ["why", "w1"]):
+            self.assertIn("more like this: w[", self.good(*words))
+            self.assertNotIn("more like this", self.good(*words, "-v"))
+
     def test_check_counts_probes(self):
         self.load("".join(f"primitive w{i} {REMOTE}\nprimitive s{i} {DUMMY} {MONITOR}\n"
                           for i in range(1, 73)) +

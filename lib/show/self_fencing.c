@@ -39,6 +39,31 @@ arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences
                      clean(cause, arena));
 }
 
+/* Guests are left out, because they are fenced by the stop of their container. */
+static json_t *
+remotes_add(const struct mu_snapshot *snapshot, json_t *summary)
+{
+    int online = 0;
+    int armed = 0;
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+        const struct mu_config_node *entry = node->remote_state == MU_REMOTE_STATE_ONLINE
+                                                 ? mu_config_find_node(snapshot->config, node->name)
+                                                 : NULL;
+
+        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE) {
+            online++;
+            armed += node->is_armed;
+        }
+    }
+    if (online > 0) {
+        (void)json_object_set_new(summary, "remote_online", json_integer(online));
+        (void)json_object_set_new(summary, "remote_armed", json_integer(armed));
+    }
+    return summary;
+}
+
 json_t *
 mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
 {
@@ -82,10 +107,12 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         }
     }
     times = mu_leases_get_times(leases, MU_CONFIG_NONE);
-    return json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online, "armed", armed,
-                     "unknown", unknown, "fenceable", fenceable, "failover_ms",
-                     ms_build(fenceable > 0 ? times.failover_ms : 0), "outage_ms",
-                     ms_build(times.outage_ms), "witness", witness, "disks", disks);
+    return remotes_add(leases->snapshot,
+                       json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online,
+                                 "armed", armed, "unknown", unknown, "fenceable", fenceable,
+                                 "failover_ms", ms_build(fenceable > 0 ? times.failover_ms : 0),
+                                 "outage_ms", ms_build(times.outage_ms), "witness", witness,
+                                 "disks", disks));
 }
 
 json_t *

@@ -83,6 +83,26 @@ mu_finding_add(struct mu_findings *findings, enum mu_risk risk,
                             .remedy = remedy};
 }
 
+/* Without self-fencing, the validation of the configuration reports the missing device. */
+static void
+judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
+                     struct mu_findings *findings)
+{
+    const struct mu_status_node *node = &view->snapshot->status->nodes[index];
+    const struct mu_config_node *entry = mu_config_find_node(view->snapshot->config, node->name);
+    const struct mu_fenceable means = {.snapshot = view->snapshot, .leases = view->leases};
+
+    if (view->leases && entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+        node->remote_state == MU_REMOTE_STATE_ONLINE &&
+        !mu_fenceable_test(&means, index, findings->arena)) {
+        mu_finding_add(findings, MU_RISK_HIGH, node->name,
+                       "give the node a watchdog or a fence device; for the cause, run: muster "
+                       "fence check",
+                       "the remote node is not armed, and no fence device can fence it: if the "
+                       "node fails, its resources are not recovered");
+    }
+}
+
 static void
 judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
 {
@@ -104,8 +124,12 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
         const char *node = status->nodes[n].name;
         enum mu_device_cover cover;
 
+        if (status->nodes[n].is_remote) {
+            judge_remote_fencing(view, n, findings);
+            continue;
+        }
         /* See finding_lease.c for the nodes that self-fencing covers. */
-        if (status->nodes[n].is_remote || (view->leases && view->leases->nodes[n].is_covered) ||
+        if ((view->leases && view->leases->nodes[n].is_covered) ||
             mu_fenceable_test(&means, n, findings->arena)) {
             continue;
         }
@@ -530,40 +554,44 @@ judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
     }
 }
 
-/* What plain locations say of a primitive and of what it is in. */
-static bool
-may_run_on(const struct mu_config *config, uint32_t primitive, const char *node)
+/* Returns the node with its attributes, for rules. */
+static const struct mu_status_node *
+node_find(const struct mu_snapshot *snapshot, const struct mu_machine *machine)
 {
-    bool is_named = false;
-
-    for (uint32_t at = primitive; at != MU_CONFIG_NONE;
-         at = config->resources[at].parent) {
-        for (uint32_t i = 0; i < config->locations_count; i++) {
-            const struct mu_config_location *location = &config->locations[i];
-
-            if (location->resource != at || !location->node ||
-                mu_text_casecmp(location->node, node) != 0) {
-                continue;
-            }
-            if (location->score <= -MU_SCORE_INFINITY) {
-                return false;
-            }
-            is_named |= location->score >= 0;
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        if (mu_text_casecmp(snapshot->status->nodes[i].name, machine->node) == 0) {
+            return &snapshot->status->nodes[i];
         }
     }
-    return is_named || config->options.symmetric_cluster;
+    return NULL;
+}
+
+/* What location constraints say of a primitive and of what it is in. */
+static bool
+may_run_on(const struct mu_snapshot *snapshot, uint32_t primitive,
+           const struct mu_status_node *node)
+{
+    const struct mu_params_context context = {.config = snapshot->config,
+                                              .resource = primitive,
+                                              .node = node,
+                                              .now_ms = snapshot->now_ms};
+
+    return !mu_device_is_banned(&context) &&
+           (snapshot->config->options.symmetric_cluster || mu_device_is_opted_in(&context));
 }
 
 static void
-judge_agents(const struct mu_config *config, const struct mu_machine *machine,
+judge_agents(const struct mu_snapshot *snapshot, const struct mu_machine *machine,
              struct mu_findings *findings)
 {
+    const struct mu_config *config = snapshot->config;
+    const struct mu_status_node *node = node_find(snapshot, machine);
+
     for (uint32_t i = 0; i < machine->agents_count; i++) {
         const struct mu_machine_agent *agent = &machine->agents[i];
         uint32_t primitive = mu_config_find_resource(config, agent->resource);
 
-        if (primitive == MU_CONFIG_NONE ||
-            !may_run_on(config, primitive, machine->node)) {
+        if (primitive == MU_CONFIG_NONE || !may_run_on(snapshot, primitive, node)) {
             continue;
         }
         mu_finding_add(
@@ -647,12 +675,13 @@ judge_services(const struct mu_finding_view *view,
                const struct mu_machine *machine, struct mu_findings *findings)
 {
     const struct mu_config *config = view->snapshot->config;
+    const struct mu_status_node *node = node_find(view->snapshot, machine);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         enum mu_agent_class class = config->resources[i].agent_class;
 
         if ((class == MU_AGENT_SYSTEMD || class == MU_AGENT_SERVICE) &&
-            may_run_on(config, i, machine->node)) {
+            may_run_on(view->snapshot, i, node)) {
             judge_service(view, machine, i, findings);
         }
     }
@@ -977,7 +1006,7 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         if (!machine->has_answered) {
             continue;
         }
-        judge_agents(view->snapshot->config, machine, findings);
+        judge_agents(view->snapshot, machine, findings);
         judge_services(view, machine, findings);
         judge_quorum_device(machine, members, findings);
         judge_alerts(machine, findings);

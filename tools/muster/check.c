@@ -250,6 +250,13 @@ leases_get(struct check *check, struct mu_finding_view *view)
     return code;
 }
 
+/* A remote node's agents need not be on this machine, and each node has checked its own. */
+static bool
+has_remote_machine(const struct check *check)
+{
+    return check->machines_count > 0 && check->machines[check->machines_count - 1].is_remote;
+}
+
 /* What 'muster verify' says belongs to the same report. */
 static void
 judge_language(struct check *check, const struct mu_doc *doc)
@@ -265,6 +272,9 @@ judge_language(struct check *check, const struct mu_doc *doc)
         const char *remedy = object ? mu_text_make(&check->tool->arena, "%s %s", edit_command, object)
                                     : edit_command;
 
+        if (report.items[i].reason == MU_REPORT_REASON_AGENT && has_remote_machine(check)) {
+            continue;
+        }
         mu_finding_add(&check->findings,
                        report.items[i].severity == MU_REPORT_ERROR
                            ? MU_RISK_HIGH
