@@ -52,11 +52,26 @@ class RemoteSetup(LabTest):
         self.lab.wait_remotes(["remote1", "remote2"])
         self.refused("remote7", command, "muster cluster add")
         self.assertIn("already", self.lab.muster("remote1", *command).stdout)
+        self.lab.run("remote2", "hostname", "node1")
+        self.assertIn("already the remote node remote2",
+                      self.lab.muster("remote2", *command).stdout)
+        self.lab.run("remote7", "hostname", "Remote2")
+        self.refused("remote7", self.invite(), "already exists as a remote node")
+        self.lab.run("remote7", "hostname", "remote7")
+        self.assertIn("systemctl stop muster-remoted",
+                      self.lab.muster("remote1", "cluster", "stop", "--dry-run").stdout)
+        self.assertIn("it is a remote node",
+                      self.tool("fence", "check", "--watchdog", "remote1").stderr)
+        for words in (["add"], ["backup", "/tmp/b"], ["force-start", "--yes"], ["stop", "--all"]):
+            self.assertIn("run the command on a cluster node",
+                          self.lab.muster("remote1", "cluster", *words, check=False).stderr)
 
         self.good("node", "attribute", "remote1", "set", "rack", "7")
         self.good("configure", text=f"primitive one {DUMMY}\nlocation near one 100: remote1\n")
         self.lab.wait(lambda: self.resource("one")["nodes"] == ["remote1"], "it runs there")
         self.assertIn("--move", self.tool("cluster", "remove", "remote1").stderr)
+        self.assertIn("move or stop: one",
+                      self.good("cluster", "remove", "--move", "--dry-run", "remote1"))
         self.assertEqual(self.tool("cluster", "destroy", "--yes", node="remote1").returncode, 1)
         self.asked = None
         self.good("cluster", "remove", "--move", "remote1")
@@ -72,6 +87,9 @@ class RemoteSetup(LabTest):
         self.lab.cut("remote3")
         self.lab.wait(lambda: self.lab.nodes_told("node1")["remote3"]["state"] == "offline",
                       "it is down")
+        self.lab.run("remote7", "hostname", "REMOTE3")
+        self.refused("remote7", self.invite("--remote"), "differ in more than case")
+        self.lab.run("remote7", "hostname", "remote7")
         self.assertIn("cluster destroy", self.good("cluster", "remove", "remote3"))
         self.wait_gone("remote3")
 
@@ -135,6 +153,7 @@ class WholeCluster(LabTest):
         self.assertEqual(self.lab.both(state), {("remote1", state): running[state]})
         self.assertNotIn("start of one", self.good("history"))
 
+        self.assertIn("remote1", self.good("cluster", "destroy", "--all", "--dry-run"))
         self.assertIn("remote1", self.good("cluster", "destroy", "--all", "--yes"))
         self.assertFalse(self.lab.files("remote1", state))
         self.lab.wait(lambda: not self.lab.files("remote1", KEY), "the key is deleted")

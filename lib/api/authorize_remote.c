@@ -36,8 +36,8 @@ mu_authorize_remote_request(const struct mu_authorize_client *client,
     if (strcmp(kind->name, "config") == 0) {
         mu_errbuf_set(err,
                       "permission denied: remote node \"%s\" cannot change the configuration; run "
-                      "the command on a cluster member, or set node attributes with \"--lifetime "
-                      "reboot\"",
+                      "the command on a cluster member, or set a transient attribute "
+                      "(\"muster node status-attr\", \"crm_attribute --lifetime reboot\")",
                       who->remote_node);
         return -EPERM;
     }

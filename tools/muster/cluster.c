@@ -22,6 +22,19 @@ text_of(const json_t *object, const char *name)
     return text ? text : "-";
 }
 
+/* On a remote node, the status is that of its connection host. */
+static void
+write_local(const json_t *status)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *node = mu_live_node(status, mu_field_text(cluster, "local"));
+    bool is_remote = node && mu_status_fold_is_remote(node);
+
+    mu_output_format("This node:     %s, %s %s\n", text_of(cluster, "local"),
+                     is_remote ? "muster-remoted" : "musterd",
+                     text_of(is_remote ? node : cluster, "version"));
+}
+
 static void
 write_tolerance(struct mu_tool *tool, const json_t *status)
 {
@@ -76,8 +89,7 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     }
     changed = json_object_get(cluster, "changed");
     mu_output_format("Cluster:       %s\n", text_of(cluster, "name"));
-    mu_output_format("This node:     %s, musterd %s\n",
-                     text_of(cluster, "local"), text_of(cluster, "version"));
+    write_local(status);
     mu_output_format("Quorum:        %s\n",
                      mu_field_is_true(cluster, "quorate")
                          ? "yes"

@@ -6,6 +6,7 @@
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
+#include "tools/common/local_daemon.h"
 #include "tools/common/output.h"
 #include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
@@ -105,6 +106,9 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
 
     (void)argc;
     (void)argv;
+    if (!code && mu_local_daemon_is_remote()) {
+        code = mu_tool_fail(tool, MU_LOCAL_DAEMON_MEMBERS_ONLY);
+    }
     if (!code && !tool->is_forced && mu_adoption_is_unfinished(status)) {
         code = mu_tool_fail(tool, MU_ADOPTION_UNFINISHED);
     }

@@ -24,6 +24,7 @@
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
+#include "tools/common/status_fold.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
@@ -157,6 +158,17 @@ is_member(struct mu_tool *tool, const char *name)
     return is_so;
 }
 
+static bool
+is_remote_node(struct mu_tool *tool, const char *name)
+{
+    json_t *status = mu_setup_machine_status(tool);
+    const json_t *node = mu_field_find_any_case(json_object_get(status, "nodes"), "name", name);
+    bool is_so = node && mu_status_fold_is_remote(node);
+
+    json_decref(status);
+    return is_so;
+}
+
 /* Adds it to the nodelist, where it may be from an attempt that did not end.
  * '*ret_is_new' tells whether it is there because of us. */
 static int
@@ -166,6 +178,13 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
 {
     const struct mu_ringconf_node *known = mu_ringconf_find(conf, node->name);
 
+    if (is_remote_node(admit->tool, node->name)) {
+        mu_errbuf_set(err,
+                      "node \"%s\" already exists as a remote node; give this machine a different "
+                      "host name, or run \"muster cluster remove %s\" on a cluster node first",
+                      node->name, node->name);
+        return -EEXIST;
+    }
     if (!known) {
         return mu_setup_members_change(
             admit->tool,

@@ -14,6 +14,8 @@
 #include "base/text.h"
 #include "sys/clock.h"
 
+#define REMOTE_HINT " (with --remote for a remote node)"
+
 enum {
     MESSAGE_SIZE_MAX = 1 << 20,
     CONNECT_MS = 10000,
@@ -97,7 +99,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
 
     if (fd == -EDESTADDRREQ) {
         mu_errbuf_set(err,
-                      "invalid value \"%s\" for ADDRESS: expected the IP "
+                      "invalid value \"%s\" for ADDRESS: the name cannot be resolved; use the IP "
                       "address of a cluster node",
                       address);
         return fd;
@@ -107,7 +109,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
                       "cannot connect to %s: %s; the node is not accepting "
                       "join requests, or a firewall blocks TCP port %d; run "
                       "\"muster cluster add\" on that node to get a new join "
-                      "code",
+                      "code" REMOTE_HINT,
                       address, strerror(-fd), MU_SETUP_CHANNEL_PORT);
         return fd;
     }
@@ -121,7 +123,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
         mu_errbuf_set(err,
                       "the node at %s rejected the join code; a code is valid "
                       "only once and for a limited time; run \"muster cluster "
-                      "add\" on that node to get a new code",
+                      "add\" on that node to get a new code" REMOTE_HINT,
                       address);
     }
     return error;

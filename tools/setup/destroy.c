@@ -66,6 +66,7 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
         mu_setup_resources_on(tool, destroy->status, node, false);
     const char *unmanaged =
         mu_setup_resources_on(tool, destroy->status, node, true);
+    const char *remotes = mu_setup_remote_names(tool, destroy->status, true);
 
     mu_output_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
     if (!destroy->status) {
@@ -90,6 +91,15 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
                      destroy->keeps_corosync ? ""
                                              : ", corosync.conf and the key",
                      mu_setup_state_directory(tool));
+    if (*remotes && destroy->is_all) {
+        mu_output_format("On the remote nodes %s:\n"
+                         "  stop and disable muster-remoted, and delete the key\n",
+                         remotes);
+    } else if (*remotes && !*destroy->others) {
+        mu_output_format("On the remote nodes %s:\n"
+                         "  stop the resources; keep muster-remoted and the key\n",
+                         remotes);
+    }
 }
 
 static int

@@ -10,6 +10,7 @@
 #include "sys/remote_key.h"
 #include "tools/common/arguments.h"
 #include "tools/common/field.h"
+#include "tools/common/local_daemon.h"
 #include "tools/common/output.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
@@ -278,9 +279,7 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
                                    "as printed by \"muster cluster init\" or "
                                    "\"muster cluster add\"");
     }
-    /* The package muster-remote has only the second daemon. */
-    if (mu_arguments_has(tool, "--remote") ||
-        (access("/usr/sbin/musterd", F_OK) < 0 && access("/usr/sbin/muster-remoted", F_OK) == 0)) {
+    if (mu_arguments_has(tool, "--remote") || mu_local_daemon_lacks_musterd()) {
         code = mu_setup_self_fencing_refuse(tool);
         return code ? code : mu_setup_remote_join(tool, argv[0], argv[1]);
     }

@@ -88,7 +88,8 @@ is_available(const struct batch *batch, const struct joiner *joiner, const json_
              struct mu_errbuf *err)
 {
     const struct mu_setup_remote_entry *entry = &joiner->entry;
-    bool is_taken = mu_field_is_true(mu_live_node(status, entry->name), "online");
+    bool is_taken = mu_field_is_true(
+        mu_field_find_any_case(json_object_get(status, "nodes"), "name", entry->name), "online");
     int fd;
 
     for (const struct joiner *other = batch->joiners; other < joiner; other++) {

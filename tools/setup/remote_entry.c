@@ -135,6 +135,18 @@ mu_setup_remote_entry_check(const struct mu_doc *cib, const struct mu_config *co
                       entry->guest, other, other);
         return -EINVAL;
     }
+    /* Commands and constraints take node names in any case. */
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        const char *name = config->nodes[i].name;
+
+        if (mu_text_casecmp(name, entry->name) == 0 && strcmp(name, entry->name) != 0) {
+            mu_errbuf_set(err,
+                          "node \"%s\" already exists, and node names must differ in more than "
+                          "case; give this machine a different host name",
+                          name);
+            return -EINVAL;
+        }
+    }
     node = mu_config_find_node(config, entry->name);
     if ((!node || node->connection == MU_CONFIG_NONE) &&
         mu_config_find_resource(config, entry->name) != MU_CONFIG_NONE) {

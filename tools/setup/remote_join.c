@@ -45,14 +45,26 @@ systemctl(const char *verb)
                (const char *[]){"systemctl", "-q", verb, MU_SETUP_REMOTE_UNIT, NULL}, true) == 0;
 }
 
-static bool
-is_online(struct join *join)
+/* Returns the name under which this machine is online, which need not be its host name; or null. */
+static const char *
+online_name(struct mu_tool *tool)
 {
-    json_t *status = mu_setup_machine_status(join->tool);
-    bool is_so = mu_field_is_true(mu_live_node(status, join->machine.name), "online");
+    json_t *status = mu_setup_machine_status(tool);
+    const char *local = mu_field_text(json_object_get(status, "cluster"), "local");
+    const char *name = mu_field_is_true(mu_live_node(status, local), "online")
+                           ? mu_arena_strdup(&tool->arena, local)
+                           : NULL;
 
     json_decref(status);
-    return is_so;
+    return name;
+}
+
+/* An interrupt makes the current step fail, but is not that step's fault. */
+static int
+step_fail(struct join *join, const char *text)
+{
+    return mu_tool_fail(join->tool, "%s",
+                        mu_setup_machine_is_interrupted() ? "interrupted" : text);
 }
 
 static int
@@ -73,8 +85,8 @@ daemon_start(struct join *join)
     join->is_started = !systemctl("is-active");
     return systemctl("enable") && systemctl("start")
                ? MU_TOOL_OK
-               : mu_tool_fail(join->tool, "cannot start muster-remoted; see \"journalctl -u "
-                                          "muster-remoted\"");
+               : step_fail(join, "cannot start muster-remoted; see \"journalctl -u "
+                                 "muster-remoted\"");
 }
 
 static void
@@ -110,7 +122,7 @@ channel_open(struct join *join, const char *member, const char *code_text)
          i++) {
         error = mu_setup_channel_connect(member, &key, &join->channel, &err);
     }
-    return error ? mu_tool_fail(join->tool, "%s", err.text) : MU_TOOL_OK;
+    return error ? step_fail(join, err.text) : MU_TOOL_OK;
 }
 
 /* Sends 'message', whose reference is taken. Returns the answer, a new reference; or null after
@@ -122,9 +134,8 @@ exchange(struct join *join, json_t *message)
 
     if (mu_setup_channel_send(join->channel, message) ||
         mu_setup_channel_receive(join->channel, ANSWER_MS, &answer)) {
-        (void)mu_tool_fail(join->tool,
-                           "lost the connection to the cluster node; run \"muster "
-                           "cluster add --remote\" on that node to get a new join code");
+        (void)step_fail(join, "lost the connection to the cluster node; run \"muster "
+                              "cluster add --remote\" on that node to get a new join code");
     } else if (mu_field_text(answer, "refused")) {
         (void)mu_tool_fail(join->tool, "%s", mu_field_text(answer, "refused"));
     } else if (json_object_get(answer, "ping")) {
@@ -171,7 +182,7 @@ online_wait(struct join *join)
     struct mu_tool *tool = join->tool;
     int64_t end_ms = mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : ONLINE_MS);
 
-    while (!is_online(join)) {
+    while (!online_name(tool)) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool,
                                 "node \"%s\" was added, but the cluster has not connected to it "
@@ -224,6 +235,7 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
 {
     struct join join = {.tool = tool, .address = mu_arguments_text(tool, "--address")};
     int code = mu_setup_machine_begin(tool, &join.machine);
+    const char *name;
 
     if (code) {
         return code;
@@ -240,8 +252,9 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
         return mu_tool_fail(tool, "this machine is set up as a cluster node; run \"muster cluster "
                                   "destroy\" first");
     }
-    if (mu_setup_remote_is_here(tool) && is_online(&join)) {
-        mu_output_format("This machine is already the remote node %s.\n", join.machine.name);
+    name = mu_setup_remote_is_here(tool) ? online_name(tool) : NULL;
+    if (name) {
+        mu_output_format("This machine is already the remote node %s.\n", name);
         return MU_TOOL_OK;
     }
     code = mu_setup_remote_check_none(tool);

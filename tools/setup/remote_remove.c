@@ -93,16 +93,20 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, const char *n
     const json_t *node = mu_live_node(status, name);
     struct removal removal = {.name = name, .guest = mu_field_text(node, "container")};
     bool is_online = mu_field_is_true(node, "online");
+    const char *running = mu_setup_resources_on(tool, status, name, false);
     bool is_retired;
     int code;
 
-    if (!is_online && *mu_setup_resources_on(tool, status, name, false)) {
+    if (!is_online && *running) {
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it is not connected and might still be "
                             "running resources; wait until it is connected or fenced",
                             name);
     }
     if (tool->is_dry_run) {
+        if (*running) {
+            mu_output_format("These resources would move or stop: %s\n", running);
+        }
         mu_output_format("Node \"%s\" would %sbe removed from the cluster configuration%s.\n", name,
                          is_online ? "stop and disable muster-remoted, delete its key, and " : "",
                          removal.guest ? "; its resource would keep running" : "");

@@ -3,6 +3,7 @@
  *
  * A new cluster takes a remote node that it has never reached for empty, and would start its
  * resources elsewhere. Once the node is online, it is probed first. */
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -118,10 +119,14 @@ mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
 int
 mu_setup_remote_stage_wait(struct mu_tool *tool)
 {
-    int64_t end_ms = mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : ONLINE_MS);
+    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : ONLINE_MS;
+    int64_t end_ms = mu_tool_now_ms() + wait_ms;
     const char *offline;
 
-    mu_output_line("Waiting for the remote nodes, which might still be running resources.");
+    mu_output_format("Waiting up to %lld s (--timeout) for the remote nodes, which might still be "
+                     "running resources.\n",
+                     (long long)(wait_ms / 1000));
+    (void)fflush(stdout);
     do {
         json_t *status;
 

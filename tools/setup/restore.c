@@ -261,8 +261,10 @@ node_start(struct mu_tool *tool, struct restore *restore)
     return code;
 }
 
+/* The warnings about a part of the configuration would not be true of the whole. */
 static bool
-xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, size_t size)
+xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, size_t size,
+         bool is_part)
 {
     char path[] = "/run/muster/restore.XXXXXX";
     const char *message = mu_setup_message(
@@ -274,7 +276,7 @@ xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, s
              mu_setup_machine_run((const char *[]){"muster", "--force", message,
                                                    "configure", "load",
                                                    "replace", path, NULL},
-                                  false);
+                                  is_part);
 
     (void)unlink(path);
     return rc == 0;
@@ -285,12 +287,13 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
 {
     const char *connections = mu_setup_remote_stage(
         tool, (struct mu_span){(const unsigned char *)restore->cib->data, restore->cib->size});
-    bool is_loaded = !connections || xml_load(tool, restore, connections, strlen(connections));
+    bool is_loaded =
+        !connections || xml_load(tool, restore, connections, strlen(connections), true);
 
     if (is_loaded && connections && mu_setup_remote_stage_wait(tool)) {
         return MU_TOOL_FAILED;
     }
-    if (!is_loaded || !xml_load(tool, restore, restore->cib->data, restore->cib->size)) {
+    if (!is_loaded || !xml_load(tool, restore, restore->cib->data, restore->cib->size, false)) {
         return mu_tool_fail(tool, "cannot load the configuration; check "
                                   "\"muster status\", then run this command "
                                   "again");

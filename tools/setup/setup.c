@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/setup/setup.h"
 
+#include "base/name_ranges.h"
 #include "base/text.h"
+#include "base/vec.h"
 #include "tools/common/field.h"
+
+enum { NAMES_LENGTH_MAX = 400 };
 
 int
 mu_setup_confirm(const struct mu_tool *tool, const char *question)
@@ -41,6 +45,7 @@ const char *
 mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
                       const char *node, bool is_unmanaged)
 {
+    MU_VEC(const char *) ids = {0};
     struct mu_text_buffer text;
     const json_t *one;
     size_t i;
@@ -52,7 +57,11 @@ mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
             mu_field_is_true(one, "managed") != is_unmanaged) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                mu_field_text(one, "id"));
+            *mu_vec_add(&tool->arena, &ids) = mu_field_text(one, "id");
         }
+    }
+    if (text.length > NAMES_LENGTH_MAX) {
+        return mu_name_ranges_format(&tool->arena, ids.items, ids.count, NAMES_LENGTH_MAX);
     }
     return text.length > 0 ? text.data : "";
 }
