@@ -1409,6 +1409,7 @@ mu_history_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         order[i] = (uint32_t)(keys[i] & 0xffffff);
     }
+    mu_remote_presume(sched);
     while (nodes_replay(sched, order, false) && sched->has_remote) {
     }
     (void)nodes_replay(sched, order, true);

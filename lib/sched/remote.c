@@ -147,6 +147,7 @@ stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
         node->connection ? node->connection->container : NULL;
     enum mu_remote_state state = node->status->remote_state;
 
+    node->is_online = node->is_pending = false;
     if (state == MU_REMOTE_STATE_DOWN) {
         return;
     }
@@ -180,6 +181,19 @@ online_judge(struct mu_sched *sched, struct mu_sched_node *node)
     if (connection && connection->role == MU_ROLE_STARTED &&
         connection->next_role == MU_ROLE_STOPPED) {
         node->is_shutting_down = true;
+    }
+}
+
+void
+mu_remote_presume(struct mu_sched *sched)
+{
+    for (uint32_t i = 0; sched->has_remote && i < sched->nodes_count; i++) {
+        struct mu_sched_node *node = &sched->nodes[i];
+
+        if (node->is_live && node->status->remote_state != MU_REMOTE_STATE_DOWN) {
+            node->is_online = true;
+            node->is_pending = node->status->remote_state != MU_REMOTE_STATE_ONLINE;
+        }
     }
 }
 

@@ -22,6 +22,10 @@ void mu_remote_link_removed(struct mu_sched *sched, struct mu_sched_resource *re
 /* Tells whether enough is known of its connection to judge 'node'. */
 bool mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *node);
 
+/* Takes the nodes of a live cluster as they are stated until they are judged, because the history
+ * of another node can name one as the target of a live migration. */
+void mu_remote_presume(struct mu_sched *sched);
+
 /* Sets the flags of 'node', before its history is read. */
 void mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node);
 
