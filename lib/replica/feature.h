@@ -58,6 +58,8 @@ enum {
     MU_FEATURE_JOB_END_TIME = 8,
     /* The state has remote nodes, and connections and bundles are run. */
     MU_FEATURE_REMOTE = 8,
+    /* With two voters, a state outranks a disk only by the epochs that it has promised. */
+    MU_FEATURE_PAIR_PROMISE = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
