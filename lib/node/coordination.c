@@ -244,13 +244,31 @@ is_cluster_shutdown_partial(const struct mu_core *core)
     return false;
 }
 
+/* An action can be held until all remote nodes are probed, and each result would cost a plan.
+ * The runner itself releases the action in the end. */
+static bool
+is_probing_remotes(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (state->remotes_count == 0 || core->now.ms - core->coordination.decide_sent.ms >= TICK_MS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].sequence != 0 && state->pending_ops[i].task == MU_TASK_MONITOR) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_plan_due(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     bool is_outdated =
         state->is_plan_dropped || state->plan_version != state->version ||
-        mu_runner_is_held(state);
+        (mu_runner_is_held(state) && !is_probing_remotes(core));
     bool is_finished =
         mu_runner_is_finished(state) && state->actions_count > 0;
 
