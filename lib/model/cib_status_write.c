@@ -221,6 +221,9 @@ remote_write(struct writer *writer, const struct mu_status_node *node)
     attribute(writer, "remote_node", "true");
     attribute(writer, "in_ccm", is_up ? "true" : "false");
     attribute(writer, "muster-remote-state", mu_cib_status_remote_states[node->remote_state]);
+    if (node->remote_state == MU_REMOTE_STATE_HELD && node->expected == MU_EXPECTED_DOWN) {
+        attribute(writer, "expected", mu_names_expected(node->expected));
+    }
     attribute(writer, "muster-avoid", node->avoid);
     attribute(writer, "muster-reconnect-delayed", node->is_reconnect_delayed ? "true" : NULL);
     attribute(writer, "muster-armed", node->is_armed ? "true" : NULL);

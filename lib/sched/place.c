@@ -557,6 +557,8 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         (void)mu_assign_node(sched, resource,
                              mu_state_current_node(sched, resource), true,
                              stops_if_nowhere);
+    } else if (mu_remote_place_rescue(sched, resource)) {
+        mu_explain_choice(sched, resource, MU_CHOICE_NONE, MU_STATE_NONE);
     } else if (sched->options->stop_all_resources) {
         mu_explain_choice(sched, resource, MU_CHOICE_STOP_ALL, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource, MU_STATE_NONE, true,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/remote_place.h"
 
+#include "base/text.h"
 #include "sched/assign.h"
 #include "sched/colocate.h"
 #include "sched/node_state.h"
@@ -200,6 +201,68 @@ mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connect
         mu_score_give(sched, connection, host, 1,
                       &(struct mu_plan_reason){.kind = MU_REASON_STICKINESS});
     }
+}
+
+static bool
+is_stranded(const struct mu_sched *sched, const struct mu_sched_resource *connection)
+{
+    const struct mu_sched_node *node = &sched->nodes[connection->remote_node];
+
+    if (node->status->remote_state != MU_REMOTE_STATE_HELD || !node->is_held ||
+        node->status->expected == MU_EXPECTED_DOWN || !connection->is_managed ||
+        connection->is_removed || connection->is_blocked ||
+        (host_of(sched, connection) == MU_STATE_NONE && node->status->is_reconnect_delayed) ||
+        (connection->container && connection->container->running_on.count != 1)) {
+        return false;
+    }
+    return sched->options->stop_all_resources || connection->next_role == MU_ROLE_STOPPED ||
+           !has_other_node(sched, connection->scores, MU_STATE_NONE);
+}
+
+/* Returns how well 'member' suits a stranded connection; 0: not at all. On a member in
+ * maintenance the connection stays, and so do the resources of its node. */
+static int
+refuge_rank(const struct mu_sched *sched, const struct mu_sched_resource *connection,
+            uint32_t member)
+{
+    enum { USABLE = 1, UNTRIED = 2, MAINTAINED = 4, ALLOWED = 8, HOST = 16, STARTING = 32 };
+    const struct mu_sched_node *node = &sched->nodes[member];
+    const char *avoid = sched->nodes[connection->remote_node].status->avoid;
+    bool is_host = connection->container && mu_state_runs_on(connection->container, member);
+
+    if (node->is_remote || !mu_state_is_well(node) || node->is_pending || node->is_held) {
+        return 0;
+    }
+    return USABLE + (mu_text_equal_or_null(avoid, node->name) ? 0 : UNTRIED) +
+           (node->is_in_maintenance ? MAINTAINED : 0) +
+           (connection->scores[member] >= 0 ? ALLOWED : 0) + (is_host ? HOST : 0) +
+           (host_of(sched, connection) == member ? STARTING : 0);
+}
+
+bool
+mu_remote_place_rescue(struct mu_sched *sched, struct mu_sched_resource *connection)
+{
+    uint32_t best = MU_STATE_NONE;
+    int best_rank = 0;
+
+    if (!mu_remote_is_live(sched, connection) || !is_stranded(sched, connection)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        int rank = refuge_rank(sched, connection, i);
+
+        if (rank > best_rank) {
+            best = i;
+            best_rank = rank;
+        }
+    }
+    if (best == MU_STATE_NONE) {
+        return false;
+    }
+    connection->next_role = MU_ROLE_STARTED;
+    connection->is_restored = true;
+    (void)mu_assign_node(sched, connection, best, true, true);
+    return true;
 }
 
 /* A node is not awaited if its connection might wait for anything in turn. */

@@ -19,6 +19,11 @@ uint32_t mu_remote_place_list(struct mu_sched *sched, struct mu_sched_resource *
 /* Narrows the choice for 'connection', once its colocations have been applied. */
 void mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connection);
 
+/* Places 'connection' although it is disabled or no member is eligible, if its node might have
+ * work and is not connected. The next plan then empties the node in order; without a connection
+ * it would be fenced, or reset itself. Returns whether it did. */
+bool mu_remote_place_rescue(struct mu_sched *sched, struct mu_sched_resource *connection);
+
 /* To be called when the listed connections have been placed: in a live cluster they are no load
  * for which a service would move. Also finds the nodes that are awaited. */
 void mu_remote_place_finish(struct mu_sched *sched);
