@@ -441,6 +441,19 @@ voters_restore(struct mu_core *core, struct mu_apply *apply, struct kept kept)
     mu_apply_completeness(apply);
 }
 
+/* After a forced start, a node that is missing might have gone on without this disk. */
+static bool
+is_last_membership_here(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_all = true;
+
+    for (uint32_t i = 0; i < core->storage.promised_count; i++) {
+        is_all &= mu_state_find_member(state, core->storage.promised_ids[i]) != NULL;
+    }
+    return is_all || state->members_count >= mu_state_majority(state);
+}
+
 void
 mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
 {
@@ -448,7 +461,9 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
 
     if (kept && is_promise_newest(core)) {
         voters_restore(core, apply, *kept);
-        mu_remotes_kept_restore(apply, &kept->remotes);
+        if (is_last_membership_here(core)) {
+            mu_remotes_kept_restore(apply, &kept->remotes);
+        }
     }
 }
 
@@ -497,12 +512,14 @@ kept_encode(struct mu_core *core)
     struct mu_state state = core->state;
     struct kept *kept = mu_arena_new(&core->scratch, struct kept, 1);
     struct mu_removed removed;
+    size_t reserved;
     size_t size;
     uint32_t tickets = 0;
     uint32_t locks = 0;
 
     kept->remotes = mu_remotes_kept_make(&state, &core->scratch);
-    size = mu_remotes_kept_size(&kept->remotes);
+    reserved = mu_removed_reserve(&state);
+    size = mu_remotes_kept_size(&kept->remotes) + reserved;
     while (tickets < state.tickets_count) {
         size += ticket_size(&state.tickets[tickets]);
         if (size > KEPT_SIZE_MAX) {
@@ -520,7 +537,7 @@ kept_encode(struct mu_core *core)
     state.tickets_count = tickets;
     state.locks_count = locks;
     removed = mu_removed_left(&core->scratch, &core->state,
-                              size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0);
+                              reserved + (size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0));
     state.removed = removed.items;
     state.removed_count = removed.count;
     kept->state = &state;

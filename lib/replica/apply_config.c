@@ -92,7 +92,8 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body,
         r = lease_check(apply, config, err);
     }
     if (r == 0 && mu_state_level(state) >= MU_FEATURE_REMOTE &&
-        !mu_remotes_check_config(state, config, apply->scratch, err)) {
+        (!mu_remotes_check_config(state, config, apply->scratch, err) ||
+         !mu_removed_check_config(state, config, err))) {
         r = -EBADMSG;
     }
     if (r == 0 && draft) {
@@ -437,7 +438,7 @@ proposal_commit(struct mu_apply *apply)
     if (r < 0) {
         return;
     }
-    mu_apply_remote_sync(apply, false);
+    mu_apply_remote_config(apply, &former, proposal.was_interrupted);
     mu_apply_roles_moved(apply);
     state->revisions = mu_revision_after(state->arena, state, &proposal);
     state->config_epoch += mu_revision_steps(&proposal);

@@ -108,6 +108,19 @@ migration_convert(struct mu_state *state, const struct mu_state_node *node)
     }
 }
 
+static bool
+is_stopping(const struct mu_state *state, const struct mu_state_node *node)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+
+        if (pending->remote_id == node->id && pending->task == MU_TASK_STOP) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
 {
@@ -115,6 +128,9 @@ mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
 
     if (node->executor_id == 0) {
         return;
+    }
+    if (is_stopping(state, node)) {
+        mu_apply_remote_doubt_lease(apply, node);
     }
     ops_cancel(apply, node->executor_id, node->id);
     migration_convert(state, node);
@@ -159,6 +175,9 @@ mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
     remote->attempts = 0;
     /* Another partition might have taken the node. */
     node->is_unheard = loss->is_unheard || !mu_remotes_is_decisive(state);
+    if (node->is_unheard) {
+        mu_apply_remote_doubt_lease(apply, node);
+    }
     loss_settle(apply, node,
                 mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
     remote->retry_ms = loss->cause == MU_LINK_CAUSE_MISBEHAVED
@@ -205,9 +224,11 @@ static void
 give_up(struct mu_apply *apply, struct mu_state_node *node, const char *why)
 {
     const struct mu_config *config = apply->state->config;
+    /* Without fencing an unclean remote node holds nothing up, and is shown as what it is. */
+    bool is_trusted = config && (!config->options.startup_fencing ||
+                                 (!config->options.fencing_enabled && is_guest(node)));
 
-    if (node->state == MU_NODE_STATE_UNKNOWN && config &&
-        !(config->options.fencing_enabled && config->options.startup_fencing)) {
+    if (mu_remotes_was_down(node) || (node->state == MU_NODE_STATE_UNKNOWN && is_trusted)) {
         mu_apply_remote_down(apply, node, why);
         mu_apply_touch(apply);
         return;
@@ -260,6 +281,9 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node,
     remote->failure = is_news ? mu_state_text(state, loss->reason) : remote->failure;
     remote->cause = loss->cause != MU_LINK_CAUSE_NONE ? loss->cause : MU_LINK_CAUSE_EXECUTOR;
     remote->attempts++;
+    if (mu_remotes_was_down(node) && loss->cause != MU_LINK_CAUSE_NONE) {
+        give_up(apply, node, "it is still unreachable");
+    }
     if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_is_decisive(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
         /* The daemon of a bundle node is the container's first process: it never restarts. */
@@ -354,7 +378,7 @@ link_begin(struct mu_apply *apply, struct mu_state_node *node, const struct mu_b
         .kept_serial = remote->kept_serial,
         .lease_wait_ms = remote->lease_wait_ms,
         .first_op_id = remote->first_op_id};
-    if (node->state == MU_NODE_STATE_DOWN) {
+    if (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN) {
         node->joined_view = state->view;
         remote->kept_serial = ++state->kept_serial;
     }
@@ -501,6 +525,9 @@ stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     if (node->state == MU_NODE_STATE_LOST_GRACE && mu_safety_is_left_alone(state, node)) {
         node->grace_until_ms = INT64_MAX;
         node->remote.watchdog_ms = node->remote.lease_wait_ms = 0; /* It does not reset itself. */
+    } else if (node->state == MU_NODE_STATE_LOST_GRACE && !was_leaving) {
+        /* It is connected again to be emptied, which might fail each time. */
+        node->remote.retry_ms = state->time_ms + RETRY_MISBEHAVED_MS;
     }
     if (was_leaving) {
         mu_apply_touch(apply);
@@ -593,7 +620,7 @@ attempts_tick(struct mu_apply *apply, int64_t skipped_ms)
     }
 }
 
-/* No member can take the connection, or it is disabled or removed. */
+/* No plan starts the connection: it is removed, or ordered after something that cannot start. */
 static bool
 is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
@@ -624,7 +651,11 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
             is_retry_due = true;
         } else if (is_awaited(node)) {
             node->remote.failed_ms += is_decisive ? skipped_ms : elapsed_ms;
-            if (is_decisive && is_abandoned(state, node)) {
+            if (mu_remotes_was_down(node) &&
+                !mu_runner_may_plan(state, node->name, MU_TASK_START)) {
+                mu_apply_remote_down(apply, node, "its connection is not started");
+                is_retry_due = true;
+            } else if (is_decisive && is_abandoned(state, node)) {
                 give_up(apply, node, "no member can run its connection");
             }
         }

@@ -13,6 +13,7 @@
 
 #include "replica/apply.h"
 #include "replica/remotes.h"
+#include "replica/removed.h"
 
 struct mu_link_loss {
     enum mu_link_cause cause; /* NONE: the connection was stopped. */
@@ -48,12 +49,21 @@ void mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms);
 
 /* Rows (apply_remote.c). */
 
-/* Adds and removes rows to match the configuration. */
-void mu_apply_remote_sync(struct mu_apply *apply, bool is_cold);
+/* Adds and removes rows to match a new configuration. 'former' has the primitives of the one
+ * before. With 'was_interrupted', a member that has left might have acted on it already. */
+void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
+                            bool was_interrupted);
 
 /* Follows a view that was applied to a state of 'epoch_before'. */
 void mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view,
-                          uint64_t epoch_before);
+                          uint64_t epoch_before, bool was_quorate);
+
+/* An executor might have told 'node', unknown to the state, not to reset itself: if it had a
+ * reason to, the lease of the node is no proof any more. */
+void mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node);
+
+/* A probe has found 'resource' stopped: if that is a container, its guest can be down. */
+void mu_apply_remote_probed(struct mu_apply *apply, const char *resource);
 
 /* Follows a TICK that has moved cluster time by 'elapsed_ms'. */
 void mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick,

@@ -5,33 +5,17 @@
 #include <string.h>
 
 #include "model/lease.h"
+#include "model/names.h"
 #include "replica/apply_link.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
-/* The container of a guest, which the configuration might lose before it is stopped. */
-static const char CONTAINER[] = "#container";
-
 /* For clocks that run at different rates, and for the last LINKS of a former ring. */
 static const int64_t LEASE_MARGIN_MS = 5000;
 static const int64_t WATCHDOG_MS_MAX = 3600000;
 static const int64_t AFTER_FENCING_MS = 1000;
-
-static const char *
-container_of(const struct mu_state *state, const struct mu_state_node *node)
-{
-    const struct mu_config_node *entry;
-
-    if (!node->is_remote || node->remote.kind == MU_REMOTE_KIND_REMOTE) {
-        return NULL;
-    }
-    entry = mu_remotes_find_config(state, node);
-    return entry && entry->container != MU_CONFIG_NONE
-               ? state->config->resources[entry->container].id
-               : mu_state_get_attribute(node, CONTAINER);
-}
 
 void
 mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const char *why)
@@ -72,12 +56,56 @@ mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
         const char *container =
-            node->state != MU_NODE_STATE_DOWN ? container_of(state, node) : NULL;
+            node->state != MU_NODE_STATE_DOWN ? mu_remotes_find_container(state, node) : NULL;
 
         if (container && strcmp(container, resource) == 0 &&
-            !mu_safety_may_run(state, container, NULL)) {
+            !mu_safety_may_run(state, container, node)) {
             guest_down(apply, node, "its container has stopped");
         }
+    }
+}
+
+/* The plan would start the container next, and its guest would then stay unknown until it has
+ * booted. The next plan tells whether probes are left. */
+void
+mu_apply_remote_probed(struct mu_apply *apply, const char *resource)
+{
+    const struct mu_state *state = apply->state;
+    uint32_t index = state->remotes_count > 0 ? mu_state_find_primitive(state->config, resource)
+                                              : MU_CONFIG_NONE;
+    uint32_t entry = index != MU_CONFIG_NONE ? state->config->resources[index].guest_node : index;
+    const struct mu_state_node *guest =
+        entry != MU_CONFIG_NONE
+            ? mu_state_find_node(state, mu_state_remote_id(state->config->nodes[entry].name))
+            : NULL;
+
+    if (guest && guest->state == MU_NODE_STATE_UNKNOWN &&
+        !mu_safety_may_run(state, resource, NULL)) {
+        mu_apply_touch(apply);
+    }
+}
+
+/* The plan is dropped only at the end, because it tells about the probes of all containers. */
+static void
+guests_settle(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    bool is_any = false;
+
+    for (uint32_t i = 0; state->is_quorate && i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        const char *container = node->executor_id == 0 && node->state != MU_NODE_STATE_DOWN
+                                    ? mu_remotes_find_container(state, node)
+                                    : NULL;
+
+        if (container && !mu_runner_may_plan(state, container, MU_TASK_MONITOR) &&
+            !mu_safety_may_run(state, container, node)) {
+            guest_down(apply, node, "its container does not run");
+            is_any = true;
+        }
+    }
+    if (is_any) {
+        mu_apply_touch(apply);
     }
 }
 
@@ -91,7 +119,7 @@ mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
     for (uint32_t i = 0; may_host && state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *guest = &state->nodes[i];
         const char *container =
-            guest->state != MU_NODE_STATE_DOWN ? container_of(state, guest) : NULL;
+            guest->state != MU_NODE_STATE_DOWN ? mu_remotes_find_container(state, guest) : NULL;
         const struct mu_state_history *last =
             container ? mu_evidence_find_last(state, node->id, container) : NULL;
 
@@ -163,16 +191,38 @@ policy_read(const struct mu_apply *apply)
                          : (struct mu_lease_policy){0};
 }
 
+static void
+container_note(struct mu_state *state, struct mu_state_node *node)
+{
+    const char *container = mu_remotes_find_container(state, node);
+
+    if (container) {
+        (void)mu_state_set_attribute(state, node, MU_REMOTES_CONTAINER, container);
+    }
+}
+
 void
 mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms)
 {
     const struct mu_lease_policy policy = policy_read(apply);
-    const char *container = container_of(apply->state, node);
 
     node->remote.watchdog_ms = watchdog_ms > 0 && watchdog_ms <= WATCHDOG_MS_MAX ? watchdog_ms : 0;
     terms_set(apply, node, &policy);
-    if (container) {
-        (void)mu_state_set_attribute(apply->state, node, CONTAINER, container);
+    container_note(apply->state, node);
+}
+
+void
+mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node)
+{
+    struct mu_lease_policy policy;
+
+    if (node->remote.lease_wait_ms == 0) {
+        return;
+    }
+    policy = policy_read(apply);
+    if (lease_wanted_ms(apply, node, &policy) == 0 ||
+        mu_remotes_has_unmanaged(apply->state, node)) {
+        node->remote.watchdog_ms = node->remote.lease_wait_ms = node->remote.lease_end_ms = 0;
     }
 }
 
@@ -180,9 +230,11 @@ mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t 
 static void
 doubt(struct mu_state *state, struct mu_state_node *node)
 {
+    container_note(state, node);
     node->state = MU_NODE_STATE_UNKNOWN;
     node->since_ms = state->wall_ms;
     node->was_fenced = false;
+    node->has_run = true;
     node->remote.is_unprobed = true;
     node->remote.failed_ms = state->time_ms;
     node->remote.silences = node->remote.attempts = 0;
@@ -219,8 +271,27 @@ rows_remove(struct mu_apply *apply)
     }
 }
 
-void
-mu_apply_remote_sync(struct mu_apply *apply, bool is_cold)
+/* Which of the nodes that get a row might be running resources already. */
+enum suspects {
+    SUSPECTS_NONE,
+    SUSPECTS_ENABLED, /* A connection that is disabled was stopped after its node was empty. */
+    SUSPECTS_ALL,
+};
+
+static bool
+is_disabled(const struct mu_state *state, const struct mu_config_node *entry)
+{
+    const struct mu_params_context context = {
+        .config = state->config, .resource = entry->connection, .now_ms = state->wall_ms};
+    const char *text = mu_params_meta(&context, "target-role", NULL);
+    enum mu_role role;
+
+    return entry->remote_kind == MU_REMOTE_KIND_REMOTE && text &&
+           mu_names_parse_role(text, &role) && role == MU_ROLE_STOPPED;
+}
+
+static void
+rows_sync(struct mu_apply *apply, enum suspects suspects)
 {
     struct mu_state *state = apply->state;
     const struct mu_config *config = state->config;
@@ -243,7 +314,8 @@ mu_apply_remote_sync(struct mu_apply *apply, bool is_cold)
                    !mu_state_find_node_by_name(state, entry->name)) {
             mu_apply_touch(apply);
             node = mu_state_add_remote(state, entry->name, entry->remote_kind);
-            if (is_cold) {
+            if (suspects == SUSPECTS_ALL ||
+                (suspects == SUSPECTS_ENABLED && !is_disabled(state, entry))) {
                 doubt(state, node);
             }
         }
@@ -252,6 +324,49 @@ mu_apply_remote_sync(struct mu_apply *apply, bool is_cold)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         if (state->nodes[i].executor_id != 0) {
             terms_set(apply, &state->nodes[i], &policy);
+        }
+    }
+}
+
+static bool
+is_service(const struct mu_config_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class != MU_AGENT_FENCE &&
+           resource->remote_node == MU_CONFIG_NONE;
+}
+
+static bool
+has_new_service(const struct mu_config *config, const struct mu_removed *former)
+{
+    uint32_t all = 0;
+    uint32_t known = 0;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        all += is_service(&config->resources[i]);
+    }
+    for (uint32_t i = 0; i < former->count; i++) {
+        uint32_t index = mu_config_find_resource(config, former->items[i].resource);
+
+        known += index != MU_CONFIG_NONE && is_service(&config->resources[index]);
+    }
+    return all > known;
+}
+
+/* Nodes that arrive together with resources can be those of an earlier cluster, and still run
+ * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
+void
+mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
+                       bool was_interrupted)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = state->config;
+    bool is_loaded = config->options.fencing_enabled && config->options.startup_fencing &&
+                     has_new_service(config, former);
+
+    rows_sync(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
+    for (uint32_t i = 0; was_interrupted && i < state->nodes_count; i++) {
+        if (state->nodes[i].executor_id == 0) {
+            mu_apply_remote_doubt_lease(apply, &state->nodes[i]);
         }
     }
 }
@@ -284,7 +399,7 @@ removed_restore(struct mu_apply *apply)
         node = mu_state_add_remote(state, name, MU_REMOTE_KIND_REMOTE);
         if (entry && entry->connection != MU_CONFIG_NONE && entry->container != MU_CONFIG_NONE) {
             node->remote.kind = entry->remote_kind;
-            (void)mu_state_set_attribute(state, node, CONTAINER,
+            (void)mu_state_set_attribute(state, node, MU_REMOTES_CONTAINER,
                                          config->resources[entry->container].id);
         }
         doubt(state, node);
@@ -309,12 +424,18 @@ level_settle(struct mu_state *state)
 }
 
 void
-mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, uint64_t epoch_before)
+mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, uint64_t epoch_before,
+                     bool was_quorate)
 {
     struct mu_state *state = apply->state;
     /* Others have had quorum without this state, and their own is gone. */
     bool has_missed = !view->is_cold && view->epoch > mu_state_epoch_after(epoch_before);
-    bool is_doubtful = has_missed || view->was_away || !mu_remotes_is_decisive(state);
+    /* Others can have had quorum too if none of them is here to tell. */
+    bool may_have_missed = !view->is_cold && state->is_quorate &&
+                           (!was_quorate || view->was_away) &&
+                           state->members_count < mu_state_majority(state);
+    bool is_decisive = mu_remotes_is_decisive(state);
+    bool is_doubtful = has_missed || may_have_missed || view->was_away || !is_decisive;
 
     for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
@@ -328,14 +449,17 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
         if (!node->is_remote || node->executor_id != 0 || !is_doubtful) {
             continue;
         }
-        if (node->state == MU_NODE_STATE_DOWN && has_missed) {
+        if ((node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node)) &&
+            (has_missed || may_have_missed)) {
             doubt(state, node);
+            node->has_run = has_missed || !is_decisive; /* See mu_remotes_was_down(). */
         }
+        mu_apply_remote_doubt_lease(apply, node);
         node->is_unheard |= node->state != MU_NODE_STATE_DOWN;
         node->remote.lost_position = state->position;
         node->remote.lease_end_ms = 0;
     }
-    mu_apply_remote_sync(apply, view->is_cold);
+    rows_sync(apply, view->is_cold ? SUSPECTS_ALL : SUSPECTS_NONE);
     if (view->is_cold) {
         removed_restore(apply);
     }
@@ -370,18 +494,9 @@ mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, in
         return;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        struct mu_state_node *node = &state->nodes[i];
-        const char *container = node->executor_id == 0 && node->state != MU_NODE_STATE_DOWN
-                                    ? container_of(state, node)
-                                    : NULL;
-
-        lease_tick(state, node, tick->position);
-        if (container && state->is_quorate && !mu_safety_may_run(state, container, NULL) &&
-            !mu_runner_may_plan(state, container, MU_TASK_MONITOR)) {
-            guest_down(apply, node, "its container does not run");
-            mu_apply_touch(apply);
-        }
+        lease_tick(state, &state->nodes[i], tick->position);
     }
+    guests_settle(apply);
     mu_apply_link_tick(apply, elapsed_ms);
     rows_remove(apply);
 }
@@ -410,4 +525,5 @@ mu_apply_remote_plan(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         state->nodes[i].remote.is_unprobed &= state->nodes[i].executor_id == 0 || has_probe[i];
     }
+    guests_settle(apply);
 }

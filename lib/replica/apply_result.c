@@ -280,6 +280,8 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
     }
     if (flight->task == MU_TASK_STOP) {
         mu_apply_remote_stopped(apply, flight->op.resource);
+    } else if (flight->task == MU_TASK_MONITOR) {
+        mu_apply_remote_probed(apply, flight->op.resource);
     }
 }
 

@@ -266,6 +266,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     uint32_t level_before = mu_state_level(state);
     uint64_t epoch_before = state->epoch;
     bool is_new_epoch = view->epoch != state->epoch;
+    bool was_quorate = state->is_quorate;
 
     state->position++;
     state->view = view->number;
@@ -303,7 +304,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         }
     }
     members_replace(apply, view, is_new_epoch);
-    mu_apply_remote_view(apply, view, epoch_before);
+    mu_apply_remote_view(apply, view, epoch_before, was_quorate);
     if (view->is_cold) {
         mu_removed_expect(state);
     }

@@ -61,6 +61,20 @@ mu_remotes_find_config(const struct mu_state *state, const struct mu_state_node 
     return entry && entry->connection != MU_CONFIG_NONE ? entry : NULL;
 }
 
+const char *
+mu_remotes_find_container(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_config_node *entry;
+
+    if (!node->is_remote || node->remote.kind == MU_REMOTE_KIND_REMOTE) {
+        return NULL;
+    }
+    entry = mu_remotes_find_config(state, node);
+    return entry && entry->container != MU_CONFIG_NONE
+               ? state->config->resources[entry->container].id
+               : mu_state_get_attribute(node, MU_REMOTES_CONTAINER);
+}
+
 const struct mu_state_node *
 mu_remotes_find_by_connection(const struct mu_state *state, const char *resource)
 {
@@ -107,6 +121,35 @@ mu_remotes_is_empty(const struct mu_state *state, const struct mu_state_node *no
 {
     return !node->is_unheard && !node->remote.is_unprobed && !mu_safety_has_runs(state, node->id) &&
            !mu_safety_holds_any(state, node);
+}
+
+bool
+mu_remotes_was_down(const struct mu_state_node *node)
+{
+    return node->is_remote && node->state == MU_NODE_STATE_UNKNOWN && !node->has_run;
+}
+
+bool
+mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    const struct mu_pending_op *pending = NULL;
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES &&
+            !mu_safety_is_managed(state, row->op.resource)) {
+            return true;
+        }
+    }
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (pending->task != MU_TASK_MONITOR &&
+            !mu_safety_is_managed(state, pending->op.resource)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool

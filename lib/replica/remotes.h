@@ -19,6 +19,10 @@ enum {
     MU_REMOTES_PAUSE_COUNT_MIN = 5,
 };
 
+/* The node attribute that names the container of a guest, which the configuration might lose
+ * before it is stopped. */
+#define MU_REMOTES_CONTAINER "#container"
+
 /* Guest and bundle nodes do not count. */
 struct mu_remotes_census {
     uint32_t total;
@@ -41,6 +45,10 @@ bool mu_remotes_is_unreachable(const struct mu_state_node *node);
 const struct mu_config_node *mu_remotes_find_config(const struct mu_state *state,
                                                     const struct mu_state_node *node);
 
+/* Returns the container of the guest or bundle 'node', even if that was removed; else null. */
+const char *mu_remotes_find_container(const struct mu_state *state,
+                                      const struct mu_state_node *node);
+
 /* Returns the node of the connection resource 'resource', or null if it is no connection. */
 const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state *state,
                                                           const char *resource);
@@ -57,6 +65,13 @@ bool mu_remotes_is_connection(const struct mu_state *state, const struct mu_agen
 
 /* Tells whether the remote 'node' is known to run no resource and no job. */
 bool mu_remotes_is_empty(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Tells whether the remote 'node' was down, but another partition might have used it since. One
+ * attempt to connect decides: if that fails, the node is down again without fencing. */
+bool mu_remotes_was_down(const struct mu_state_node *node);
+
+/* Tells whether the remote 'node' might run a resource that no plan would stop. */
+bool mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Tells whether this partition has quorum, and no other one can have it. */
 bool mu_remotes_is_decisive(const struct mu_state *state);

@@ -18,9 +18,9 @@ mu_remotes_kept_make(const struct mu_state *state, struct mu_arena *arena)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        if (node->is_remote && node->state == MU_NODE_STATE_DOWN) {
+        if (node->is_remote && (node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node))) {
             kept.down_ids[kept.down_count++] = node->id;
-        } else if (node->remote.lease_wait_ms > 0) {
+        } else if (node->remote.lease_wait_ms > 0 && !mu_remotes_has_unmanaged(state, node)) {
             kept.armed_ids[kept.armed_count++] = node->id;
             if (node->remote.lease_wait_ms > kept.lease_wait_ms) {
                 kept.lease_wait_ms = node->remote.lease_wait_ms;
@@ -58,7 +58,7 @@ mu_remotes_kept_restore(struct mu_apply *apply, const struct mu_remotes_kept *ke
         struct mu_state_node *node = mu_state_get_node(state, kept->down_ids[i]);
 
         if (node && node->is_remote && !mu_safety_has_runs(state, node->id)) {
-            mu_apply_remote_down(apply, node, "it was already down when the cluster stopped");
+            node->has_run = false; /* See mu_remotes_was_down(). */
         }
     }
     for (uint32_t i = 0; i < kept->armed_count; i++) {
@@ -67,6 +67,7 @@ mu_remotes_kept_restore(struct mu_apply *apply, const struct mu_remotes_kept *ke
         if (node && node->is_remote) {
             node->remote.lease_wait_ms = kept->lease_wait_ms;
             node->remote.lost_position = state->position;
+            mu_apply_remote_doubt_lease(apply, node);
         }
     }
 }

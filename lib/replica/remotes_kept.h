@@ -6,7 +6,8 @@
  *
  * It is stored beside the promise. A node that is not listed as down must be reached or fenced,
  * so a list that is older than the state errs on the safe side, except for a node that has
- * connected since: the runner holds back its starts until the list is stored again. */
+ * connected since: the runner holds back its starts until the list is stored again. A
+ * minority with quorum stores no list, so a node that is listed as down is still tried once. */
 
 #include "replica/apply.h"
 
@@ -15,7 +16,7 @@ struct mu_remotes_kept {
     uint64_t serial;       /* Its 'kept_serial'. */
     uint32_t *down_ids;    /* Nodes that ran nothing. */
     uint32_t down_count;
-    uint32_t *armed_ids;   /* Other nodes that reset themselves without a lease. */
+    uint32_t *armed_ids;   /* Other nodes that surely reset themselves without a lease. */
     uint32_t armed_count;
     int64_t lease_wait_ms; /* The longest among them. */
 };

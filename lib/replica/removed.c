@@ -18,6 +18,9 @@ enum { LATE_COUNT_MAX = 4 };
 /* What a row needs on disk beside its texts. */
 enum { ROW_SIZE = 5 * sizeof(uint64_t) };
 
+/* Two thirds of the room beside a promise; see node/storage.c. */
+enum { RESERVE_SIZE_MAX = 16 << 10 };
+
 struct mu_removed
 mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has_implied)
 {
@@ -402,6 +405,72 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
     }
 }
 
+static size_t
+row_size(const struct mu_state_removed *row)
+{
+    return ROW_SIZE + strlen(row->resource) + strlen(row->class_name) + strlen(row->provider) +
+           strlen(row->type);
+}
+
+static size_t
+left_size(const struct mu_state *state)
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        size += is_left(state, &state->removed[i]) ? row_size(&state->removed[i]) : 0;
+    }
+    return size;
+}
+
+size_t
+mu_removed_reserve(const struct mu_state *state)
+{
+    size_t size = state->remotes_count > 0 ? left_size(state) : 0;
+
+    return size < RESERVE_SIZE_MAX ? size : RESERVE_SIZE_MAX;
+}
+
+bool
+mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
+                        struct mu_errbuf *err)
+{
+    uint32_t nodes = 0;
+    size_t size = 0;
+
+    if (state->remotes_count == 0 || !state->config) {
+        return true;
+    }
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        const struct mu_config_resource *resource = &state->config->resources[i];
+        const struct mu_state_removed row = {
+            .resource = resource->id,
+            .class_name = resource->class_name,
+            .provider = resource->provider ? resource->provider : "",
+            .type = resource->type};
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            mu_config_find_resource(config, resource->id) != MU_CONFIG_NONE) {
+            continue;
+        }
+        if (!mu_removed_is_connection(state, &row)) {
+            size += row_size(&row);
+        } else if (is_left(state, &row)) {
+            size += row_size(&row);
+            nodes++;
+        }
+    }
+    if (nodes == 0 || size + left_size(state) <= RESERVE_SIZE_MAX) {
+        return true;
+    }
+    mu_errbuf_set(err,
+                  "cannot remove so many resources together with remote, guest or bundle nodes "
+                  "that are not down (%u): a restart of the cluster could lose track of them; "
+                  "stop their connections, guests or bundles first, or remove fewer at a time",
+                  nodes);
+    return false;
+}
+
 struct mu_removed
 mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
                 size_t size_max)
@@ -415,8 +484,7 @@ mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
         const struct mu_state_removed *one = &state->removed[i];
 
         if (is_left(state, one)) {
-            size += ROW_SIZE + strlen(one->resource) + strlen(one->class_name) +
-                    strlen(one->provider) + strlen(one->type);
+            size += row_size(one);
             list.items[list.count++] = *one;
         }
     }

@@ -39,6 +39,15 @@ struct mu_removed mu_removed_left(struct mu_arena *arena,
                                   const struct mu_state *state,
                                   size_t size_max);
 
+/* Returns how many bytes on disk the list of 'state' needs before anything else gets room: a
+ * remote node that a cold start has forgotten is never fenced. */
+size_t mu_removed_reserve(const struct mu_state *state);
+
+/* Tells whether all that 'config' removes together with remote nodes that are not down fits into
+ * that room; if not, 'err' says so. */
+bool mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
+                             struct mu_errbuf *err);
+
 /* A cluster begins again with 'state', which was read from a disk: completes
  * its list from the log of revisions. */
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);

@@ -195,6 +195,19 @@ awaits_disks(const struct mu_state *state, const struct mu_state_node *node)
     return false;
 }
 
+/* Tells whether 'action' on 'node' would bring a resource to a node that awaits disks. */
+static bool
+brings_early(const struct mu_state *state, const struct mu_state_action *action,
+             const struct mu_state_node *node)
+{
+    if (action->task == MU_TASK_MIGRATE_TO && state->remotes_count > 0) {
+        node = mu_state_find_node_by_name(state, mu_state_get_meta(action, "migrate_target"));
+    } else if (action->task != MU_TASK_START) {
+        return false;
+    }
+    return node && awaits_disks(state, node);
+}
+
 /* No limit of parallel work concerns a connection, but an attempt that failed is not
  * repeated at once. */
 static enum limit
@@ -229,7 +242,7 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
     if (mu_remotes_is_connection(state, &action->agent)) {
         return connection_limit(state, action);
     }
-    if (node && action->task == MU_TASK_START && awaits_disks(state, node)) {
+    if (brings_early(state, action, node)) {
         return LIMIT_BUSY;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {

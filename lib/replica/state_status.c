@@ -127,6 +127,21 @@ op_cmp(const void *a, const void *b)
     return strcmp(left->id, right->id);
 }
 
+/* A guest that is removed with its container is emptied before that stops. */
+static const char *
+former_container(const struct mu_state *state, const struct mu_state_history *row)
+{
+    const struct mu_state_node *node =
+        state->removed_count > 0 && mu_remotes_is_connection(state, &row->agent)
+            ? mu_state_find_node(state, mu_state_remote_id(row->op.resource))
+            : NULL;
+    const char *container = node ? mu_remotes_find_container(state, node) : NULL;
+
+    return container && mu_state_find_primitive(state->config, container) == MU_CONFIG_NONE
+               ? container
+               : NULL;
+}
+
 /* Rows are sorted by resource: each run of them is one resource. */
 static void
 histories_fill(const struct mu_state *state, uint32_t node_id,
@@ -148,6 +163,7 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
             resource->class_name = row->agent.class_name;
             resource->provider = null_if_empty(row->agent.provider);
             resource->type = row->agent.type;
+            resource->container = former_container(state, row);
             resource->ops = &ops[i];
         }
         resource = &resources[to->resources_count - 1];
@@ -283,6 +299,9 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->is_armed = from->remote.watchdog_ms > 0;
     to->avoid = avoided ? avoided->name : NULL;
     to->is_reconnect_delayed = from->remote.retry_ms != 0;
+    if (mu_state_is_left_alone(from) || mu_remotes_was_down(from)) {
+        to->expected = MU_EXPECTED_DOWN; /* It is not fenced for want of a connection. */
+    }
 }
 
 /* Without fencing a lost node runs nothing. With shutdown-lock the scheduler would still
