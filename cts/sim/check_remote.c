@@ -24,7 +24,7 @@ static const int64_t MONITOR_US = 25000000;
 static bool
 has_fencing(const struct mu_sim *sim)
 {
-    return sim->configs.versions[0].wishes.has_fencing;
+    return sim->configs.versions_count == 0 || sim->configs.versions[0].wishes.has_fencing;
 }
 
 void
@@ -161,6 +161,9 @@ is_wanted(const struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, u
     if (self->kind == MU_REMOTE_KIND_REMOTE) {
         return !self->is_dead && wishes->removed != machine && wishes->disabled != machine;
     }
+    if (mu_sim_remote_is_dropped(sim, wishes, self->container)) {
+        return false;
+    }
     return self->kind == MU_REMOTE_KIND_GUEST ? wishes->stopped != self->container + 1
                                               : self->is_powered;
 }
@@ -177,12 +180,16 @@ service_judge(struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, uin
         const struct mu_sim_copy *copy = &remotes->machines[i].services[index];
 
         active += copy->is_active;
-        if (copy->is_active && !is_replica && copy->watched_us < sim->world.now_us - MONITOR_US) {
+        if (copy->is_active && !is_replica && copy->watched_us < sim->world.now_us - MONITOR_US &&
+            !mu_sim_remote_is_dropped(sim, wishes, index)) {
             return "a monitor of";
         }
     }
     if (active > service->most) {
         return "the stop of a second";
+    }
+    if (mu_sim_remote_is_dropped(sim, wishes, index)) {
+        return active > 0 ? "the stop of the removed" : NULL;
     }
     if (is_replica) {
         return NULL; /* There might be too few hosts; the service in it must run. */

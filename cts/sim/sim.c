@@ -42,7 +42,7 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 
 /* What 'make check' runs: under sanitizers everything takes much longer. */
 #ifdef __SANITIZE_ADDRESS__
-static const char *const default_seeds[] = {"1-200", "6000001-6000030",
+static const char *const default_seeds[] = {"1-200", "6000001-6000030", "6500001-6500005",
                                             "8000001-8000010", "8500001-8500010",
                                             "10000001-10000020",
                                             "500000001-500000020",
@@ -52,7 +52,7 @@ static const char *const default_seeds[] = {"1-200", "6000001-6000030",
                                             "900000001-900000020",
                                             "1000000001-1000000020"};
 #else
-static const char *const default_seeds[] = {"1-1000", "6000001-6000150",
+static const char *const default_seeds[] = {"1-1000", "6000001-6000150", "6500001-6500020",
                                             "8000001-8000050", "8500001-8500050",
                                             "10000001-10000100",
                                             "500000001-500000200",

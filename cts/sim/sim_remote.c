@@ -323,8 +323,8 @@ mu_sim_remote_start(struct mu_sim *sim, uint32_t machine)
     mu_sim_remote_step(sim, machine, event);
 }
 
-static void
-cut(struct mu_sim *sim, uint32_t machine, uint32_t mask, int64_t duration_us)
+void
+mu_sim_remote_cut(struct mu_sim *sim, uint32_t machine, uint32_t mask, int64_t duration_us)
 {
     sim->remotes.machines[machine].cut_mask = mask;
     sim->remotes.machines[machine].cut_us = sim->world.now_us + duration_us;
@@ -393,7 +393,8 @@ mu_sim_remote_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fault)
     } else if (kind <= FAULT_SHUTDOWN) {
         daemon_fault(sim, fault, kind);
     } else if (kind <= FAULT_CUT) {
-        cut(sim, fault->node, kind == FAULT_CUT ? fault->mask : UINT32_MAX, fault->duration_us);
+        mu_sim_remote_cut(sim, fault->node, kind == FAULT_CUT ? fault->mask : UINT32_MAX,
+                          fault->duration_us);
     } else if (kind == FAULT_BREAK) {
         mu_sim_link_break(sim, fault->node);
     } else if (kind == FAULT_CRASH) {
@@ -402,7 +403,7 @@ mu_sim_remote_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fault)
         user_fence(sim, fault->node);
     } else if (kind == FAULT_NETWORK) {
         for (uint32_t i = 0; i < sim->options.remotes_count; i++) {
-            cut(sim, MU_SIM_REMOTE_FIRST + i, UINT32_MAX, fault->duration_us);
+            mu_sim_remote_cut(sim, MU_SIM_REMOTE_FIRST + i, UINT32_MAX, fault->duration_us);
         }
     } else {
         *(kind == FAULT_REPEAT ? &self->repeat_us

@@ -38,6 +38,7 @@ struct mu_sim_remote_wishes {
     uint32_t favored;  /* A member that the connection to the first remote node prefers. */
     uint32_t stopped;  /* A service, counted from 1. */
     uint32_t rotation; /* Shifts the nodes that the services prefer. */
+    uint32_t dropped;  /* A guest that is not configured, nor its container; or the bundle. */
 };
 
 struct mu_sim_service {
@@ -119,11 +120,17 @@ struct mu_sim_remotes {
 void mu_sim_remote_draw(struct mu_prng *prng, struct mu_sim_options *options, bool is_large);
 /* Makes the machines and services, and queues their faults. */
 void mu_sim_remote_init(struct mu_sim *sim);
+/* For scripts: makes 'remotes_count' remote nodes r1..., a guest guest1 in vm1, the replicas of
+ * a bundle "box" around "inner", and the services s0 to s2. Nothing goes wrong by itself. */
+void mu_sim_remote_init_calm(struct mu_sim *sim);
 /* Each returns the index by name, or UINT32_MAX. */
 uint32_t mu_sim_remote_find_machine(const struct mu_sim *sim, const char *name);
 uint32_t mu_sim_remote_find_service(const struct mu_sim *sim, const char *name);
 /* Parts of the next version of the configuration. */
 void mu_sim_remote_change(struct mu_sim *sim);
+/* Tells whether 'wishes' leave a service out, as a part of a guest or bundle that is dropped. */
+bool mu_sim_remote_is_dropped(const struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes,
+                              uint32_t service);
 void mu_sim_remote_write_nodes(struct mu_sim *sim, struct mu_text_buffer *text);
 void mu_sim_remote_write_resources(struct mu_sim *sim, struct mu_text_buffer *text);
 void mu_sim_remote_write_constraints(struct mu_sim *sim, struct mu_text_buffer *text);
@@ -139,6 +146,8 @@ void mu_sim_remote_start(struct mu_sim *sim, uint32_t machine);
 void mu_sim_remote_step(struct mu_sim *sim, uint32_t machine, struct mu_remote_event event);
 /* Records that there is a reason to fence the machine for 'duration_us' from now. */
 void mu_sim_remote_trouble(struct mu_sim *sim, uint32_t machine, int64_t duration_us);
+/* The members in 'mask' cannot reach the machine for so long. */
+void mu_sim_remote_cut(struct mu_sim *sim, uint32_t machine, uint32_t mask, int64_t duration_us);
 void mu_sim_remote_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fault);
 void mu_sim_remote_heal(struct mu_sim *sim);
 /* The daemon of a member has ended. */

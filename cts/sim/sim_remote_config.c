@@ -6,6 +6,9 @@
 
 enum { GUESTS_MAX = 2, REPLICAS_COUNT = 2, SERVICES_LARGE = 200, FAULTS_MAX = 6 };
 
+/* From this seed on, guests and bundles are removed too. The others keep their traces. */
+enum { DROPS_SEED = 6500001 };
+
 void
 mu_sim_remote_draw(struct mu_prng *prng, struct mu_sim_options *options, bool is_large)
 {
@@ -115,23 +118,12 @@ shape_make(struct mu_sim *sim, uint32_t services_count, uint32_t guests_count)
     }
 }
 
-void
-mu_sim_remote_init(struct mu_sim *sim)
+static void
+machines_begin(struct mu_sim *sim)
 {
     struct mu_sim_remotes *remotes = &sim->remotes;
-    struct mu_prng *prng = &remotes->prng;
-    bool is_large = sim->options.remotes_count == MU_SIM_REMOTE_LARGE;
-    uint32_t services_count;
 
-    mu_prng_init(prng, sim->options.seed ^ 0x72656d6f7465);
     mu_index_init(&remotes->names, &sim->world.arena);
-    remotes->has_clone = mu_sim_world_chance(prng, 400) && !is_large;
-    remotes->has_bundle = mu_sim_world_chance(prng, 200) && !is_large;
-    remotes->isolation_cuts = mu_sim_world_chance(prng, 500);
-    services_count = is_large ? SERVICES_LARGE : (uint32_t)mu_sim_world_draw(prng, 1, 6);
-    shape_make(sim, services_count,
-               mu_sim_world_chance(prng, 400) ? (uint32_t)mu_sim_world_draw(prng, 1, GUESTS_MAX)
-                                              : 0);
     for (uint32_t i = 0; i < remotes->services_count; i++) {
         name_add(sim, remotes->services[i].name, remotes->machines_count + i);
     }
@@ -143,6 +135,34 @@ mu_sim_remote_init(struct mu_sim *sim)
             mu_sim_remote_power_on(sim, i);
         }
     }
+}
+
+void
+mu_sim_remote_init_calm(struct mu_sim *sim)
+{
+    mu_prng_init(&sim->remotes.prng, 0);
+    sim->remotes.has_bundle = true;
+    shape_make(sim, 3, 1);
+    machines_begin(sim);
+}
+
+void
+mu_sim_remote_init(struct mu_sim *sim)
+{
+    struct mu_sim_remotes *remotes = &sim->remotes;
+    struct mu_prng *prng = &remotes->prng;
+    bool is_large = sim->options.remotes_count == MU_SIM_REMOTE_LARGE;
+    uint32_t services_count;
+
+    mu_prng_init(prng, sim->options.seed ^ 0x72656d6f7465);
+    remotes->has_clone = mu_sim_world_chance(prng, 400) && !is_large;
+    remotes->has_bundle = mu_sim_world_chance(prng, 200) && !is_large;
+    remotes->isolation_cuts = mu_sim_world_chance(prng, 500);
+    services_count = is_large ? SERVICES_LARGE : (uint32_t)mu_sim_world_draw(prng, 1, 6);
+    shape_make(sim, services_count,
+               mu_sim_world_chance(prng, 400) ? (uint32_t)mu_sim_world_draw(prng, 1, GUESTS_MAX)
+                                              : 0);
+    machines_begin(sim);
     for (int64_t left = mu_sim_world_draw(prng, 0, FAULTS_MAX); left > 0; left--) {
         struct mu_sim_fault fault = {.kind = MU_SIM_FAULT_REMOTE};
 
@@ -167,7 +187,14 @@ mu_sim_remote_change(struct mu_sim *sim)
 {
     struct mu_sim_remote_wishes *wishes = &sim->configs.wishes.remote;
     uint32_t count = sim->options.remotes_count;
+    uint32_t first_guest = MU_SIM_REMOTE_FIRST + count;
 
+    if (sim->options.seed >= DROPS_SEED && sim->remotes.machines_count > first_guest &&
+        count < MU_SIM_REMOTE_LARGE && mu_sim_world_chance(&sim->remotes.prng, 500)) {
+        wishes->dropped =
+            toggle(sim, wishes->dropped, first_guest, sim->remotes.machines_count - first_guest);
+        return;
+    }
     switch (count > 0 ? mu_sim_world_draw(&sim->remotes.prng, 0, 7) : -1) {
     case 0:
         wishes->removed = toggle(sim, wishes->removed, MU_SIM_REMOTE_FIRST, count);
@@ -191,6 +218,19 @@ mu_sim_remote_change(struct mu_sim *sim)
     default:
         break;
     }
+}
+
+bool
+mu_sim_remote_is_dropped(const struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes,
+                         uint32_t service)
+{
+    const struct mu_sim_machine *machines = sim->remotes.machines;
+    const struct mu_sim_service *self = &sim->remotes.services[service];
+
+    if (machines[wishes->dropped].kind == MU_REMOTE_KIND_BUNDLE) {
+        return self->most == REPLICAS_COUNT || machines[self->guest].kind == MU_REMOTE_KIND_BUNDLE;
+    }
+    return wishes->dropped != 0 && self->guest == wishes->dropped;
 }
 
 static void
@@ -297,6 +337,9 @@ mu_sim_remote_write_resources(struct mu_sim *sim, struct mu_text_buffer *text)
     for (uint32_t i = 0; i < remotes->services_count; i++) {
         const struct mu_sim_service *service = &remotes->services[i];
 
+        if (mu_sim_remote_is_dropped(sim, &sim->configs.wishes.remote, i)) {
+            continue;
+        }
         if (service->most == UINT32_MAX) {
             mu_text_buffer_add(text, "<clone id=\"workers\"><meta_attributes id=\"workers-meta\">");
             pair_write(text, "workers", "promotable", "true");
