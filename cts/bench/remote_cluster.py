@@ -44,7 +44,7 @@ def pairs(tag: str, name: str, values: dict[str, str]) -> str:
     return f'<{tag} id="{name}">{items}</{tag}>'
 
 
-def sections(lab: Lab, services: int) -> dict[str, str]:
+def sections(lab: Lab, services: int, is_peer: bool) -> dict[str, str]:
     """Everything is stopped at first. A service is probed only on its own node."""
     resources = ['<primitive id="power" class="stonith" type="fence_lab">'
                  + pairs("instance_attributes", "power-params",
@@ -62,7 +62,9 @@ def sections(lab: Lab, services: int) -> dict[str, str]:
                              "</operations></primitive>")
             constraints.append(f'<rsc_location id="{name}-home" rsc="{name}" node="{node}"'
                                ' score="100" resource-discovery="exclusive"/>')
-    return {"crm_config": pairs("cluster_property_set", "options", {"startup-fencing": "false"}),
+    # Pacemaker would take the load of the whole lab for that of one node, and slow down.
+    options = {"startup-fencing": "false"} | ({"load-threshold": "10000%"} if is_peer else {})
+    return {"crm_config": pairs("cluster_property_set", "options", options),
             "resources": "".join(resources), "constraints": "".join(constraints),
             "rsc_defaults": pairs("meta_attributes", "defaults",
                                   {"target-role": "Stopped", "resource-stickiness": "100"})}
@@ -147,7 +149,7 @@ class Cluster:
                             " { test -s authkey || echo bench >authkey; }")
         cibadmin = [f"{self.tools}/cibadmin", "--scope", "configuration"]
         config = ElementTree.fromstring(lab.run("node1", *cibadmin, "--query").stdout)
-        for tag, content in sections(lab, services).items():
+        for tag, content in sections(lab, services, self.is_peer).items():
             for old in config.findall(tag):
                 config.remove(old)
             config.append(ElementTree.fromstring(f"<{tag}>{content}</{tag}>"))
