@@ -8,6 +8,7 @@
 #include "replica/state.h"
 
 static const int64_t FOR_EVER_US = INT64_C(1) << 40;
+static const int64_t SLOW_US = 90000000;
 
 static bool
 machine_act(struct mu_sim *sim, uint32_t machine, const char *what)
@@ -22,6 +23,8 @@ machine_act(struct mu_sim *sim, uint32_t machine, const char *what)
         mu_sim_remote_cut(sim, machine, 0, 0);
     } else if (strcmp(what, "break") == 0) {
         mu_sim_link_break(sim, machine);
+    } else if (strcmp(what, "slow") == 0) {
+        sim->remotes.machines[machine].stop_us = SLOW_US;
     } else {
         return false;
     }

@@ -73,6 +73,9 @@ work_begin(struct mu_sim *sim, struct mu_sim_work *work)
                               : mu_sim_world_draw_wide(&sim->remotes.prng, 2000,
                                                        sim->agents.duration_us_max);
 
+    if (self->stop_us > 0 && is_named(work, "stop")) {
+        duration_us = self->stop_us;
+    }
     work->began_us = sim->world.now_us;
     work->target_boots = boots_of(sim, work->target);
     if (!work->is_recurring && work->service != UINT32_MAX) {

@@ -217,6 +217,16 @@ mu_arming_is_bound(const struct mu_core *core)
     return core->arming.report && core->arming.report->is_bound;
 }
 
+bool
+mu_arming_may_be_fenced(const struct mu_core *core)
+{
+    const struct mu_guard_report *report = core->arming.report;
+
+    return mu_arming_is_gated(core) &&
+           (!report || report->state == MU_GUARD_NO_LEASE ||
+            (report->has_lapsed && report->lease_id != core->arming.lease_id));
+}
+
 /* Only a connected guard binds, and only after an order that says NONE. The first such order
  * follows the first report, which shows whether the guard wants to bind. */
 bool

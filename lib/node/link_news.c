@@ -6,6 +6,7 @@
  * would prolong the leases when it thaws. */
 
 #include "node/core_private.h"
+#include "replica/remotes.h"
 
 static const int64_t MESSAGE_MS = 1000;
 
@@ -124,6 +125,10 @@ mu_link_news_delivered(struct mu_core *core, uint64_t sequence)
     links->round_sequence = 0;
     if (core->phase != MU_CORE_ACTIVE || !core->membership.is_decided || !core->state.is_quorate ||
         !member || member->incarnation != core->incarnation) {
+        return;
+    }
+    /* One of two nodes keeps its quorum when it is fenced by its lease. */
+    if (mu_arming_may_be_fenced(core) && !mu_remotes_is_decisive(&core->state)) {
         return;
     }
     links->confirmed_round = links->round;

@@ -230,7 +230,9 @@ refuge_rank(const struct mu_sched *sched, const struct mu_sched_resource *connec
     const char *avoid = sched->nodes[connection->remote_node].status->avoid;
     bool is_host = connection->container && mu_state_runs_on(connection->container, member);
 
-    if (node->is_remote || !mu_state_is_well(node) || node->is_pending || node->is_held) {
+    /* A member without a lease might have been fenced. */
+    if (node->is_remote || !mu_state_is_well(node) || node->is_pending || node->is_held ||
+        node->has_no_lease) {
         return 0;
     }
     return USABLE + (mu_text_equal_or_null(avoid, node->name) ? 0 : UNTRIED) +
