@@ -111,7 +111,7 @@ mu_agent_unit_take(const char *folder, const char *unit)
     }
     (void)mu_text_format(text, sizeof(text),
                          "# Written by musterd: the cluster manages this "
-                         "unit.\n[Unit]\nBefore=musterd.service\n%s",
+                         "unit.\n[Unit]\nBefore=musterd.service muster-remoted.service\n%s",
                          is_service ? "[Service]\nRestart=no\n" : "");
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {
