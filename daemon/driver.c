@@ -809,7 +809,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->outlook = mu_resilience_new(&outlook);
     driver->balancer = mu_balancer_new(&(struct mu_balancer_config){
         driver->config.loop, driver->core, snapshot_take, api_submit, on_changed, driver});
-    driver->asks = mu_asks_new(driver->config.loop, &handler);
+    driver->asks = mu_asks_new(driver->config.loop, &handler, driver->core);
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
         mu_errbuf_set(err, "out of memory");
@@ -855,11 +855,22 @@ service_step(void *user, struct mu_event *event)
     }
 }
 
+static struct mu_keyring
+keyring_of(const struct mu_driver *driver)
+{
+    return (struct mu_keyring){.authkey_path = driver->identity.key_file,
+                               .state_directory = driver->config.settings->state_folder};
+}
+
 static int
 open_transport(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    return mu_transport_new(&(struct mu_transport_config){driver->config.loop, &driver->identity,
-                                                          driver->asks, service_step, driver},
+    return mu_transport_new(&(struct mu_transport_config){.loop = driver->config.loop,
+                                                          .identity = &driver->identity,
+                                                          .keyring = keyring_of(driver),
+                                                          .asks = driver->asks,
+                                                          .step = service_step,
+                                                          .user = driver},
                             &driver->transport, err);
 }
 
@@ -1110,7 +1121,10 @@ identity_refresh(struct mu_driver *driver)
 {
     if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE &&
         driver->exit_code == MU_DRIVER_EXIT_OK) {
+        const struct mu_keyring keyring = keyring_of(driver);
+
         mu_identity_refresh(driver->config.settings->state_folder, &driver->identity);
+        mu_keyring_remember(&keyring);
     }
 }
 
@@ -1119,6 +1133,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
 {
     struct mu_driver *driver = context;
     const char *name = mu_ring_map_find(map, node_id);
+    const struct mu_keyring keyring = keyring_of(driver);
     struct mu_errbuf why;
 
     identity_refresh(driver);
@@ -1128,6 +1143,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         state_retire(driver, why.text);
         return;
     }
+    mu_keyring_remember(&keyring);
     if (driver->is_booted &&
         strcmp(driver->cluster_name, map->cluster_name) != 0) {
         driver->is_renamed = true;

@@ -27,6 +27,42 @@ peers[-1].send(b"GET / HTTP/1.0\\r\\n\\r\\n")
 print("connected", flush=True)
 sys.stdin.read()
 """
+CLIENT = """import json, socket, struct, sys
+def send(peer, **request):
+    text = json.dumps(request).encode()
+    peer.sendall(b"MUS1" + struct.pack("<II", 1, len(text)) + text)
+def read(peer, size):
+    data = b""
+    while len(data) < size:
+        data += peer.recv(size - len(data)) or sys.exit("closed")
+    return data
+def receive(peer):
+    return read(peer, struct.unpack("<8xI", read(peer, 12))[0]).decode()
+"""
+SUBSCRIBER = CLIENT + """peer = socket.socket(socket.AF_UNIX)
+peer.connect("/run/muster/musterd.sock")
+peer.settimeout(150)
+send(peer, request="events")
+print(receive(peer), flush=True)
+while "quoted: " not in (event := receive(peer)):
+    pass
+print(event)
+"""
+CLIENTS = CLIENT + """peers = [socket.socket(socket.AF_UNIX) for _ in range(3)]
+for peer in peers:
+    peer.connect("/run/muster/musterd.sock")
+    while send(peer, request="version") or "result" not in receive(peer):
+        pass
+print("connected", flush=True)
+sys.stdin.readline()
+send(peers[0], request="refresh", node="remote1", resource="vault")
+send(peers[1], request="attribute", node="remote1", name="shape", value="round")
+# The daemon refuses this itself, after it has passed the others on.
+send(peers[2], request="x" * 70000)
+receive(peers[2])
+print("sent", flush=True)
+print(receive(peers[0]), receive(peers[1]), sep="\\n")
+"""
 PROMOTABLE = f"""#!/bin/sh
 state=/run/promotable
 case $1 in
@@ -37,7 +73,7 @@ start) echo 0 >$state; {HELPERS}/crm_master -v 10 ;;
 promote) echo 8 >$state ;;
 demote) echo 0 >$state ;;
 stop) rm -f $state ;;
-monitor) exit $(cat $state 2>/dev/null || echo 7) ;;
+monitor) [ -e $state ] || exit 7; {HELPERS}/crm_master -v 10; exit $(cat $state) ;;
 esac
 """
 KEY = "muster-remote-key-1 {} " + "0" * 64
@@ -110,6 +146,8 @@ class RemoteInput(LabTest):
         return self.lab.run("remote1", f"{HELPERS}/{words[0]}", *words[1:], check=False)
 
     def wait_promoted(self):
+        self.lab.wait(lambda: "remote1" in self.helper("crm_resource", "-r", "copies", "-W").stdout,
+                      "the cluster has found the resource")
         self.lab.wait(lambda: self.lab.shell("remote1", "cat /run/promotable", check=False)
                       == "8\n", "the agent's promotion score takes effect")
 
@@ -119,7 +157,6 @@ class RemoteInput(LabTest):
         self.assertEqual(self.helper("attrd_updater", "-n", "color", "-U", "red").returncode, 0)
         self.assertEqual(self.helper("crm_attribute", "-l", "reboot", "-n", "color", "-Gq").stdout,
                          "red\n")
-        self.assertIn("remote1", self.helper("crm_resource", "-r", "copies", "-W").stdout)
         self.assertEqual(self.lab.cluster("remote1")["local"], "remote1")
 
     def test_a_remote_node_changes_nothing_else_and_reads_no_secret(self):
@@ -139,16 +176,69 @@ class RemoteInput(LabTest):
             self.assertIn("[removed]", text)
             self.assertNotIn(SECRET, text)
 
+    def test_no_response_or_event_quotes_a_secret(self):
+        self.wait_promoted()
+        quote = f"quoted: {SECRET} now"
+        command, environment = self.lab.command_in("remote1", ["python3", "-c", SUBSCRIBER])
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE,
+                              text=True) as subscriber:
+            self.assertIn("subscribed", subscriber.stdout.readline())
+            self.lab.run("node1", f"{HELPERS}/attrd_updater", "-n", "note", "-U", quote)
+            self.good("resource", "meta", "vault", "set", "priority", "1", "--message", quote)
+            self.assertIn("quoted: [removed] now", subscriber.stdout.readline())
+        self.good("job", "submit", "--hold", "--", "echo", quote)
+        for words in (["status"], ["nodes"], ["history"], ["revisions"], ["cib"], ["jobs", "id=1"]):
+            self.assertIn(SECRET, self.good("api", *words), words)
+            text = self.lab.run("remote1", "muster", "api", *words).stdout
+            self.assertIn("held" if words[0] == "jobs" else "[removed]", text, words)
+            self.assertNotIn(SECRET, text, words)
+        done = self.lab.run("remote1", "muster", "api", "job-output", "id=1", check=False)
+        self.assertIn("permission denied", done.stdout + done.stderr)
+
     def test_peers_without_a_key_do_not_keep_the_cluster_out(self):
         self.wait_promoted()
         command, environment = self.lab.command_in("remote2", ["python3", "-c", STRANGERS])
         with subprocess.Popen(command, env=environment, stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE, text=True) as strangers:
             self.assertEqual(strangers.stdout.readline(), "connected\n")
-            count = self.lab.log("remote1", "musterd.log").count("connected as")
+            count = self.connections_count()
             self.lab.shell("node1", "kill -KILL $(cat /run/muster/musterd.pid)")
-            self.lab.wait(lambda: self.lab.log("remote1", "musterd.log").count("connected as")
-                          > count, "the cluster connects again")
+            self.lab.wait(lambda: self.connections_count() > count, "the cluster connects again")
+
+    def connections_count(self):
+        return self.lab.log("remote1", "musterd.log").count("connected as")
+
+    def test_a_node_keeps_its_key_when_the_authkey_is_replaced(self):
+        self.wait_promoted()
+        count = self.connections_count()
+        self.lab.shell("node1", "cp /etc/corosync/authkey /run/authkey;"
+                                "head -c 256 /dev/urandom >/etc/corosync/authkey")
+        self.addCleanup(self.lab.shell, "node1", "cp /run/authkey /etc/corosync/authkey")
+        self.lab.shell("node1", "kill -KILL $(cat /run/muster/musterd.pid)")
+        self.lab.wait(lambda: self.connections_count() > count, "the cluster connects again")
+
+    def requests_interrupt(self):
+        """Returns the responses to two requests that a musterd has taken with it."""
+        command, environment = self.lab.command_in("remote1", ["python3", "-c", CLIENTS])
+        with subprocess.Popen(command, env=environment, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, text=True) as clients:
+            self.assertEqual(clients.stdout.readline(), "connected\n")
+            self.lab.shell("node1", "kill -STOP $(cat /run/muster/musterd.pid)")
+            try:
+                print(file=clients.stdin, flush=True)
+                self.assertEqual(clients.stdout.readline(), "sent\n")
+            finally:
+                self.lab.shell("node1", "kill -KILL $(cat /run/muster/musterd.pid)")
+            return clients.stdout.readlines()
+
+    def test_only_an_idempotent_request_is_repeated_after_a_takeover(self):
+        def is_shown():
+            refresh, attribute = self.requests_interrupt()
+            return "it is unknown whether" in refresh and '"result"' in attribute
+
+        self.wait_promoted()
+        # On a starved machine the connection can break before the requests are sent.
+        self.lab.wait(is_shown, "the refresh is not sent again, but the attribute is")
 
     def test_bad_peers_are_named_in_the_status(self):
         unseen = dict(EXPECTED)

@@ -6,9 +6,11 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "load/report.h"
 #include "model/names.h"
 #include "node/core.h"
 #include "remote/link.h"
+#include "remote/work.h"
 #include "replica/remotes.h"
 #include "replica/state.h"
 
@@ -28,7 +30,11 @@ static struct peer {
     const char *probed_password;
     const char *started_password;
     const char *stopped_password;
+    struct mu_exec_result probe_result; /* Replaces the usual one if it has an exit code. */
+    struct mu_exec_result stop_result;
+    uint64_t run_number; /* Of the newest job run that it was given. */
     unsigned opens_count;
+    bool is_unresolved;
     bool is_silent;
     bool is_deaf;
     bool ignores_monitors;
@@ -71,13 +77,39 @@ peer_run(const struct mu_link_frame *frame)
         done.done.result.rc = peer->claims_activity           ? MU_RC_OK
                               : mu_names_is_hidden(password) ? MU_RC_NOT_CONFIGURED
                                                              : MU_RC_NOT_RUNNING;
+        done.done.result = peer->probe_result.rc != 0 ? peer->probe_result : done.done.result;
     } else if (strcmp(request->op.name, "stop") == 0) {
+        done.done.result = peer->stop_result;
         peer->stopped_password = password;
     } else if (strcmp(request->op.name, "start") == 0) {
         peer->started_password = password;
     }
     if (frame->run.sequence != 0 || !peer->ignores_monitors) {
         peer_send(done);
+    }
+}
+
+static void
+peer_send_work(struct mu_work work)
+{
+    peer_send(
+        (struct mu_link_frame){.type = MU_LINK_JOB, .payload = mu_work_encode(&work, &arena)});
+}
+
+static void
+peer_work(struct mu_span payload)
+{
+    static const struct mu_load load = {.cpu_capacity_milli = 4000,
+                                        .memory_total_mib = 1000,
+                                        .memory_available_mib = 1000};
+    struct mu_work work;
+
+    ck_assert(mu_work_decode(payload, &arena, &work));
+    if (work.type == MU_WORK_MEASURE) {
+        peer_send_work(
+            (struct mu_work){.type = MU_WORK_LOAD, .bytes = mu_load_encode(&load, &arena)});
+    } else if (work.type == MU_WORK_BEGIN) {
+        peer->run_number = work.order.number;
     }
 }
 
@@ -98,6 +130,8 @@ peer_receive(struct mu_span bytes)
         peer->grant = frame.beat;
     } else if (frame.type == MU_LINK_DO) {
         peer_run(&frame);
+    } else if (frame.type == MU_LINK_JOB) {
+        peer_work(frame.payload);
     }
 }
 
@@ -127,7 +161,11 @@ link_perform(const struct mu_effect *effect)
         peer->is_tried_after_pause = !is_paused();
         if (!peer->is_cut_off) {
             *mu_vec_add(&arena, &events) = (struct mu_event){
-                .type = MU_EVENT_LINK, .link = {.id = peer->id, .cluster = "alpha"}};
+                .type = MU_EVENT_LINK,
+                .link = {.id = peer->id,
+                         .change = peer->is_unresolved ? MU_LINK_CLOSED : MU_LINK_OPENED,
+                         .fault = MU_LINK_FAULT_UNRESOLVED,
+                         .cluster = "alpha"}};
         }
     }
     for (peer = peers; peer < peers + PEERS_COUNT; peer++) {
@@ -311,10 +349,93 @@ START_TEST(secrets_go_only_where_the_resource_may_run)
 }
 END_TEST
 
+static const struct mu_state_history *
+failure_find(void)
+{
+    return mu_state_find_history(
+        mu_core_get_state(core),
+        &(struct mu_state_history){
+            .node_id = row()->id, .op.resource = "db", .slot = MU_SLOT_FAILURE});
+}
+
+static void
+request_send(struct mu_request request)
+{
+    request.client = 1;
+    request.request = (uint64_t)now.ms;
+    request.user = "root";
+    step((struct mu_event){.type = MU_EVENT_REQUEST, .request = request});
+    pass(100);
+}
+
+START_TEST(a_stop_that_fails_without_secrets_has_a_way_out)
+{
+    bool is_stopped_by_hand = _i == 1;
+
+    peer->claims_activity = true;
+    peer->stop_result.rc = MU_RC_NOT_CONFIGURED;
+    configure(NULL, "-INFINITY");
+    /* "Not configured" would keep the resource off every node. */
+    ck_assert_int_eq(failure_find()->rc, MU_RC_INVALID_PARAM);
+    ck_assert_ptr_nonnull(strstr(failure_find()->exit_reason, "stop it there by hand"));
+    peer->claims_activity = !is_stopped_by_hand;
+    if (!is_stopped_by_hand) {
+        configure(NULL, "100");
+    }
+    request_send((struct mu_request){.type = MU_REQUEST_CLEANUP, .resource = "db"});
+    pass(2000);
+    ck_assert_str_eq(peer->probed_password, is_stopped_by_hand ? MU_NAMES_HIDDEN : "hunter2");
+    /* A probe that finds the resource active is kept in the same slot. */
+    ck_assert(!failure_find() || failure_find()->rc == MU_RC_OK);
+}
+END_TEST
+
+START_TEST(an_exit_reason_is_recorded_without_control_characters)
+{
+    peer->probe_result = (struct mu_exec_result){
+        .rc = 1, .exit_reason = mu_text_make(&arena, "\033[2J\xff\n%0900d", 0)};
+    configure(NULL, "100");
+    ck_assert_ptr_null(strpbrk(failure_find()->exit_reason, "\033\xff\n"));
+    ck_assert_uint_lt(strlen(failure_find()->exit_reason), MU_REASON_SIZE_MAX);
+}
+END_TEST
+
+START_TEST(only_the_present_executor_passes_on_a_change)
+{
+    struct mu_request request = {
+        .type = MU_REQUEST_ATTRIBUTE, .node = "r1", .name = "score", .value = "new"};
+
+    configure(NULL, "100");
+    request.remote_id = row()->id;
+    request_send(request);
+    ck_assert_pstr_eq(mu_state_get_attribute(row(), "score"), "new");
+    peer->is_cut_off = true;
+    failure_await("no answer", 4000);
+    request.value = "stale";
+    request_send(request);
+    pass(4000);
+    ck_assert_pstr_eq(mu_state_get_attribute(row(), "score"), "new");
+}
+END_TEST
+
+START_TEST(a_failing_name_service_is_no_silence_of_the_node)
+{
+    configure(NULL, "100");
+    peer->is_unresolved = true;
+    step((struct mu_event){
+        .type = MU_EVENT_LINK,
+        .link = {.id = peer->id, .change = MU_LINK_CLOSED, .fault = MU_LINK_FAULT_HANGUP}});
+    pass(6000);
+    ck_assert_uint_gt(peer->opens_count, 3);
+    ck_assert_int_eq(row()->state, MU_NODE_STATE_LOST_GRACE);
+}
+END_TEST
+
 START_TEST(a_violation_closes_the_link_and_the_node_is_connected_again)
 {
     static const char *const TEXTS[] = {"not given", "unexpected or invalid WELCOME", "decoded",
-                                        "floods", "invalid JOB"};
+                                        "floods", "invalid JOB", "invalid load report",
+                                        "a query that it was not sent"};
     static const struct mu_span GARBAGE = {.data = (const unsigned char *)"\xff\xff", .size = 2};
 
     configure(NULL, "100");
@@ -327,6 +448,9 @@ START_TEST(a_violation_closes_the_link_and_the_node_is_connected_again)
         peer_send_bytes(GARBAGE);
     } else if (_i == 4) {
         peer_send((struct mu_link_frame){.type = MU_LINK_JOB, .payload = GARBAGE});
+    } else if (_i > 4) {
+        peer_send_work(
+            (struct mu_work){.type = _i == 5 ? MU_WORK_LOAD : MU_WORK_REPLY, .bytes = GARBAGE});
     }
     for (int i = 0; _i == 3 && i < 6000; i++) {
         peer_send((struct mu_link_frame){.type = MU_LINK_NEWS, .text = "none"});
@@ -393,9 +517,9 @@ START_TEST(no_work_starts_before_the_node_is_armed)
 }
 END_TEST
 
-/* All nodes run an instance of "db", and then the network fails. */
+/* All nodes run an instance of "db". */
 static void
-pause_begin(void)
+configure_all(void)
 {
     const char *connections = "";
 
@@ -418,6 +542,60 @@ pause_begin(void)
         "<rsc_location id='a' rsc='dbs' node='n1' score='-INFINITY'/>"
         "</constraints></configuration>",
         connections));
+}
+
+static struct mu_span
+spec_make(void)
+{
+    const char *words[] = {"true"};
+    struct mu_writer writer;
+
+    mu_writer_init(&writer, &arena);
+    mu_job_spec_visit(&(struct mu_archive){.writer = &writer, .arena = &arena},
+                      &(struct mu_job_spec){.words = words, .words_count = 1});
+    return mu_writer_get(&writer);
+}
+
+START_TEST(a_node_cannot_end_the_job_run_of_another)
+{
+    const struct mu_jobs *jobs = &mu_core_get_state(core)->jobs;
+    const struct mu_job_entry entry = {
+        .type = MU_JOB_ENTRY_SUBMIT,
+        .user = "ann",
+        .text = "",
+        .job = {.name = "night",
+                .user = "ann",
+                .queue = "",
+                .node = "r2",
+                .resource = "",
+                .series = "",
+                .parts = 1,
+                .spec = spec_make()}};
+    struct mu_work end = {.type = MU_WORK_END};
+
+    configure_all();
+    step((struct mu_event){.type = MU_EVENT_JOB,
+                           .job = {.client = 1, .request = 1, .entry = &entry}});
+    pass(3000);
+    end.number = peers[1].run_number;
+    ck_assert_uint_ne(end.number, 0);
+    peer_send_work(end);
+    failure_await("has reported on a job run that it was not given; check", 1000);
+    pass(2000);
+    ck_assert_ptr_nonnull(mu_job_table_find_run(jobs, end.number));
+    peer = &peers[1];
+    peer_send_work(end);
+    pass(2000);
+    ck_assert_ptr_null(mu_job_table_find_run(jobs, end.number));
+    ck_assert_uint_eq(peers[1].opens_count, 1);
+}
+END_TEST
+
+/* The network fails. */
+static void
+pause_begin(void)
+{
+    configure_all();
     for (int i = 0; i < PEERS_COUNT; i++) {
         ck_assert_ptr_nonnull(peers[i].started_password);
         peers[i].is_cut_off = true;
@@ -480,7 +658,12 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 300);
     tcase_add_loop_test(tcase, secrets_go_only_where_the_resource_may_run, 0, 2);
-    tcase_add_loop_test(tcase, a_violation_closes_the_link_and_the_node_is_connected_again, 0, 5);
+    tcase_add_loop_test(tcase, a_violation_closes_the_link_and_the_node_is_connected_again, 0, 7);
+    tcase_add_loop_test(tcase, a_stop_that_fails_without_secrets_has_a_way_out, 0, 2);
+    tcase_add_test(tcase, an_exit_reason_is_recorded_without_control_characters);
+    tcase_add_test(tcase, only_the_present_executor_passes_on_a_change);
+    tcase_add_test(tcase, a_failing_name_service_is_no_silence_of_the_node);
+    tcase_add_test(tcase, a_node_cannot_end_the_job_run_of_another);
     tcase_add_loop_test(tcase, a_node_that_neglects_its_link_loses_it, 0, 3);
     tcase_add_test(tcase, a_pause_of_the_member_is_no_silence_of_the_node);
     tcase_add_test(tcase, a_refusal_is_recorded_without_control_characters);

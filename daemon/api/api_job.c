@@ -228,7 +228,9 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
     if (answer_wait(api, call)) {
         return;
     }
-    for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
+    /* Remote nodes leave half of the places to local clients. */
+    for (size_t i = call->credentials->remote_node[0] ? MU_API_JOB_WAITERS_COUNT / 2 : 0;
+         i < MU_API_JOB_WAITERS_COUNT; i++) {
         if (api->job_waiters[i].client == 0) {
             api->job_waiters[i] =
                 (struct mu_api_job_waiter){call->client, (uint64_t)id, state->config_index};

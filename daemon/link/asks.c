@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "api/remote_pace.h"
+#include "api/request_kind.h"
 #include "base/panic.h"
 #include "remote/ask.h"
 #include "remote/link.h"
@@ -27,6 +29,7 @@ struct client {
     uint64_t number; /* On the link. */
     struct mu_api_credentials credentials;
     char *request; /* On the heap, until it is handled. */
+    enum { UNPARSED, READ, CHANGE } request_type;
     bool is_answer_due;
     bool is_told; /* The handler knows the client. */
     bool is_gone;
@@ -50,10 +53,12 @@ struct mu_asks_node {
     STAILQ_HEAD(, answer) answers;
     size_t events_size;      /* Of those answers. */
     struct mu_instant turn; /* No request is handled before. */
+    struct mu_remote_pace pace;
 };
 
 struct mu_asks {
     struct mu_ipc_handler handler;
+    const struct mu_core *core;
     TAILQ_HEAD(, mu_asks_node) nodes;
     struct mu_loop_timer work;
     struct mu_arena scratch;
@@ -196,6 +201,20 @@ request_handle(struct mu_asks_node *node, struct client *client, struct mu_insta
     node->turn.ms += cost_ms > COST_MIN_MS ? cost_ms : COST_MIN_MS;
 }
 
+/* Returns false if the request of 'client' is a change that must wait. */
+static bool
+request_admit(struct mu_asks_node *node, struct client *client, struct mu_instant now)
+{
+    const struct mu_state *state = mu_core_get_state(node->asks->core);
+
+    if (client->request_type == UNPARSED) {
+        const struct mu_request_kind *kind = mu_request_kind_parse(client->request);
+
+        client->request_type = kind && kind->is_change ? CHANGE : READ;
+    }
+    return client->request_type == READ || !state || mu_remote_pace_admit(&node->pace, state, now);
+}
+
 /* Does one thing for the node, or arms the timer for it. The node can be freed if true. */
 static bool
 node_serve(struct mu_asks_node *node, struct mu_instant now)
@@ -221,8 +240,14 @@ node_serve(struct mu_asks_node *node, struct mu_instant now)
         work_arm(node->asks, node->turn);
         return false;
     }
-    request_handle(node, waiting, now);
-    return true;
+    for (client = waiting; client; client = TAILQ_NEXT(client, entry)) {
+        if (client->request && request_admit(node, client, now)) {
+            request_handle(node, client, now);
+            return true;
+        }
+    }
+    work_arm(node->asks, mu_instant_after(now, COST_MIN_MS));
+    return false;
 }
 
 static void
@@ -280,6 +305,7 @@ ask_take(struct mu_asks_node *node, uint64_t number, const struct mu_ask *ask)
     client = found ? found : client_add(node, number, ask);
     client->request = strdup(ask->request);
     mu_assert(client->request);
+    client->request_type = UNPARSED;
     client->is_answer_due = true;
     return NULL;
 }
@@ -333,12 +359,12 @@ mu_asks_close(struct mu_asks_node *node)
 }
 
 struct mu_asks *
-mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler)
+mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler, const struct mu_core *core)
 {
     struct mu_asks *asks = malloc(sizeof(*asks));
 
     mu_assert(asks);
-    *asks = (struct mu_asks){.handler = *handler, .next_id = FIRST_CLIENT};
+    *asks = (struct mu_asks){.handler = *handler, .core = core, .next_id = FIRST_CLIENT};
     TAILQ_INIT(&asks->nodes);
     mu_loop_timer_init(&asks->work, loop, on_work, asks);
     mu_arena_init(&asks->scratch, SCRATCH_SIZE_MAX);

@@ -5,7 +5,8 @@
 /* Asks: presents the clients on remote nodes to the API, and sends them its answers.
  *
  * The nodes take turns, and each gets at most a tenth of the daemon's time. A node is not served
- * while an answer to it waits. lib/api/authorize_remote.h decides what a client may do.
+ * while an answer to it waits. lib/api/authorize_remote.h decides what a client may do, and
+ * lib/api/remote_pace.h when a change must wait.
  *
  * Invariant: the handler is only called from the loop, as by daemon/api/ipc.h. */
 
@@ -13,14 +14,16 @@
 #include <stdint.h>
 
 #include "daemon/api/ipc.h"
+#include "node/core.h"
 #include "node/link_io.h"
 #include "sys/tls_stream.h"
 
 struct mu_asks;
 struct mu_asks_node; /* The clients of one link. */
 
-/* 'handler' is copied. */
-struct mu_asks *mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler);
+/* 'handler' is copied; 'core' must outlive the result. */
+struct mu_asks *mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler,
+                            const struct mu_core *core);
 
 /* All nodes must be closed. Calls no handler. Null is accepted. */
 void mu_asks_free(struct mu_asks *asks);

@@ -14,10 +14,9 @@
 #include "daemon/link/resolver.h"
 #include "remote/link.h"
 #include "sys/clock.h"
-#include "sys/remote_key.h"
 
 enum {
-    KEYS_MAX = 2,
+    ADDRESS_MS = 1200,  /* For one of several addresses; TCP repeats its SYN after 1 s. */
     STALE_MS = 300,     /* After this, the addresses of an earlier lookup are used. */
     RESOLVE_MS = 2500,  /* Less than the core waits, so that it learns the cause. */
     OPEN_MS = 60000,    /* The core has a shorter deadline. */
@@ -32,13 +31,13 @@ struct link {
     struct mu_resolver_host *host;
     uint32_t addresses_tried;
     uint32_t address; /* The one that is being tried, modulo the host's count. */
-    struct mu_tls_key keys[KEYS_MAX];
+    struct mu_tls_key keys[MU_KEYRING_KEYS_MAX];
     uint32_t keys_count;
     uint32_t key; /* The one that is being tried. */
     struct mu_tls_stream *stream;
     bool is_open;
     struct mu_asks_node *asker; /* Null before the first request. */
-    struct mu_loop_timer timer; /* Ends the wait for the resolver, or reports the fault. */
+    struct mu_loop_timer timer; /* Ends a wait for the resolver or an address; reports a fault. */
     enum mu_link_fault fault;
     char *text; /* Not null: the link has failed. */
 };
@@ -238,12 +237,16 @@ link_connect(struct link *link)
                       "cannot resolve \"%s\": %s; correct the address of the connection, or add "
                       "the name to /etc/hosts on all members",
                       host->name, host->is_pending ? "timed out" : gai_strerror(host->error));
-        link_fail(link, MU_LINK_FAULT_UNREACHABLE, text.text);
+        link_fail(link, MU_LINK_FAULT_UNRESOLVED, text.text);
         return;
     }
     do {
         error = stream_open(link);
     } while (error && link_advance(link, MU_TLS_FAULT_CONNECT, error));
+    /* The node is fenced if two members wait in vain at an address that drops packets. */
+    if (link->stream && link->addresses_tried + 1 < host->count) {
+        mu_loop_timer_arm(&link->timer, mu_instant_after(mu_clock_now(), ADDRESS_MS));
+    }
 }
 
 static void
@@ -254,6 +257,12 @@ on_timer(void *user)
     struct mu_event_link event = {.id = link->id, .change = MU_LINK_CLOSED, .fault = link->fault};
     char *text = link->text;
 
+    if (link->stream) {
+        if (mu_tls_stream_is_connecting(link->stream)) {
+            on_failed(link, MU_TLS_FAULT_CONNECT, ETIMEDOUT);
+        }
+        return;
+    }
     if (!text) {
         link_connect(link);
         return;
@@ -277,25 +286,6 @@ on_resolved(void *user, const struct mu_resolver_host *host)
             link_connect(link);
         }
     }
-}
-
-/* Returns how many keys the node can have; if none, with a message. */
-static uint32_t
-keys_derive(const struct mu_transport *transport, const char *node, const char *salt,
-            struct mu_remote_key ret_keys[static KEYS_MAX], struct mu_errbuf *err)
-{
-    const char *const paths[KEYS_MAX] = {transport->config.identity->key_file,
-                                         MU_REMOTE_KEY_PACEMAKER_PATH};
-    struct mu_remote_secret secret;
-    uint32_t count = 0;
-
-    for (size_t i = 0; i < KEYS_MAX; i++) {
-        if (mu_remote_key_read_secret(paths[i], &secret, i == 0 ? err : NULL) == 0) {
-            mu_remote_key_derive(&secret, node, salt, &ret_keys[count++]);
-        }
-    }
-    explicit_bzero(&secret, sizeof(secret));
-    return count;
 }
 
 static struct link *
@@ -326,11 +316,12 @@ static void
 link_open(struct mu_transport *transport, const struct mu_effect_link *effect)
 {
     struct link *link = link_add(transport, effect);
-    struct mu_remote_key keys[KEYS_MAX];
+    struct mu_remote_key keys[MU_KEYRING_KEYS_MAX];
     struct mu_errbuf cause = {.text = ""};
     struct mu_errbuf text;
 
-    link->keys_count = keys_derive(transport, effect->node, effect->salt, keys, &cause);
+    link->keys_count =
+        mu_keyring_derive(&transport->config.keyring, effect->node, effect->salt, keys, &cause);
     for (uint32_t i = 0; i < link->keys_count; i++) {
         link->keys[i] = keys[i].key;
     }
@@ -357,9 +348,9 @@ static size_t
 replica_key_format(const struct mu_transport *transport, const char *node,
                    char text[MU_REMOTE_KEY_TEXT_SIZE])
 {
-    struct mu_remote_key keys[KEYS_MAX];
+    struct mu_remote_key keys[MU_KEYRING_KEYS_MAX];
 
-    if (keys_derive(transport, node, "", keys, NULL) == 0) {
+    if (mu_keyring_derive(&transport->config.keyring, node, "", keys, NULL) == 0) {
         return 0;
     }
     mu_remote_key_format(&keys[0], text);

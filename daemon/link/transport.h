@@ -4,13 +4,13 @@
 
 /* Transport: carries the links of a member to remote nodes, as node/link_io.h specifies.
  *
- * It tries each address of a node, and the key from Corosync's authkey before that from
- * Pacemaker's.
+ * It tries each address of a node, and each key that daemon/link/keyring.h derives.
  *
  * Invariant: events are only reported from the loop, never while an effect is performed. */
 
 #include "daemon/exec/exec.h"
 #include "daemon/link/asks.h"
+#include "daemon/link/keyring.h"
 #include "daemon/store/identity.h"
 #include "node/effect.h"
 #include "node/event.h"
@@ -21,6 +21,7 @@ struct mu_transport;
 struct mu_transport_config {
     struct mu_loop *loop;
     const struct mu_identity *identity; /* Valid before the first effect. */
+    struct mu_keyring keyring;
     struct mu_asks *asks;
     void (*step)(void *user, struct mu_event *event);
     void *user;

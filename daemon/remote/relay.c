@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "api/request_kind.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/api/ipc.h"
@@ -22,6 +23,9 @@ static const char unconnected[] =
                   "cluster member, and \\\"journalctl -u muster-remoted\\\" here");
 static const char oversized[] = REFUSAL(
     -7, "the request is too large for a remote node; run the command on a cluster member");
+static const char doubtful[] =
+    REFUSAL(-110, "the connection to the cluster was lost, and it is unknown whether the request "
+                  "was applied; check the cluster state before you retry");
 static const char subscription[] = "{\"request\":\"events\"}";
 static const char subscribed[] = "{\"result\":{\"subscribed\":true}}";
 
@@ -30,6 +34,7 @@ struct client {
     uint64_t id;
     struct mu_api_credentials credentials;
     char *request; /* On the heap, until it is answered. */
+    bool is_doubtful; /* A former executor might have carried the request out. */
     bool is_subscribed;
     bool is_unknown; /* The executor has yet to get the subscription. */
     enum { NOTHING, REQUEST, SUBSCRIPTION } sent; /* What the executor has not answered. */
@@ -83,6 +88,7 @@ client_respond(const struct mu_remoted_relay *relay, struct client *client, cons
 {
     free(client->request);
     client->request = NULL;
+    client->is_doubtful = false;
     mu_ipc_send(relay->ipc, client->id, MU_FRAME_RESPONSE, text, size);
 }
 
@@ -92,6 +98,12 @@ on_work(void *user)
     struct mu_remoted_relay *relay = user;
     struct client *client;
 
+    TAILQ_FOREACH(client, &relay->clients, entry) {
+        if (client->is_doubtful &&
+            !mu_request_kind_is_repeatable(mu_request_kind_parse(client->request))) {
+            client_respond(relay, client, doubtful, strlen(doubtful));
+        }
+    }
     if (!relay->is_connected && !mu_instant_is_due(relay->patience_end, mu_clock_now())) {
         mu_loop_timer_arm(&relay->work, relay->patience_end);
         return;
@@ -201,6 +213,7 @@ executor_change(struct mu_remoted_relay *relay, bool is_connected)
     struct client *client;
 
     TAILQ_FOREACH(client, &relay->clients, entry) {
+        client->is_doubtful |= client->sent == REQUEST;
         client->sent = NOTHING;
         client->is_unknown = client->is_subscribed;
     }

@@ -4,9 +4,11 @@
 
 /* Relay: serves the local socket by passing requests to the executor, as remote/ask.h specifies.
  *
- * A new executor gets all unanswered requests and all subscriptions again, so a client does not
- * notice a takeover; a request can then be carried out twice. Requests wait for an executor only
- * as long as a takeover can take, and are refused afterwards. */
+ * A new executor gets unanswered requests and all subscriptions again, so a client does not notice
+ * a takeover. Requests wait for an executor only as long as a takeover can take, and are refused
+ * afterwards.
+ *
+ * Invariant: a change that is not idempotent is sent at most once. */
 
 #include "base/errbuf.h"
 #include "remote/remote.h"

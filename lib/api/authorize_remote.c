@@ -117,6 +117,10 @@ attribute_check(const struct mu_state *state, const struct mu_state_node *node,
                       change->name, MU_NAME_SIZE_MAX - 1, VALUE_SIZE_MAX);
         return -E2BIG;
     }
+    if (change->name[mu_text_shown(change->name, MU_TEXT_LINE)] != '\0') {
+        mu_errbuf_set(err, "invalid attribute name: it contains a control character");
+        return -EINVAL;
+    }
     if ((change->value || change->delay_ms > 0) && !mu_state_get_attribute(node, change->name) &&
         attributes_count(state, node) >= ATTRIBUTES_COUNT_MAX) {
         mu_errbuf_set(err,
@@ -130,7 +134,7 @@ attribute_check(const struct mu_state *state, const struct mu_state_node *node,
 
 int
 mu_authorize_remote_change(const struct mu_authorize_client *client,
-                           const struct mu_request *change, struct mu_errbuf *err)
+                           struct mu_request *change, struct mu_errbuf *err)
 {
     const char *asker = client->who->remote_node;
     const struct mu_state_node *node =
@@ -145,5 +149,15 @@ mu_authorize_remote_change(const struct mu_authorize_client *client,
                       asker);
         return -EPERM;
     }
+    /* Whether an earlier fencing can still take effect is read from that history. */
+    if (change->type == MU_REQUEST_CLEANUP &&
+        mu_text_equal_or_null(change->name, MU_CLEANUP_FENCING)) {
+        mu_errbuf_set(err,
+                      "permission denied: remote node \"%s\" cannot clear the fencing history; run "
+                      "the command on a cluster member",
+                      asker);
+        return -EPERM;
+    }
+    change->remote_id = mu_state_remote_id(asker);
     return is_attribute ? attribute_check(client->state, node, change, err) : 0;
 }

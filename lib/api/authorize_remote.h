@@ -15,9 +15,8 @@ MU_NODISCARD int mu_authorize_remote_request(const struct mu_authorize_client *c
                                              const struct mu_request_kind *kind,
                                              struct mu_errbuf *err);
 
-/* The same for a decoded change whose kind has been authorized. */
+/* The same for a decoded change whose kind has been authorized. Sets its 'remote_id'. */
 MU_NODISCARD int mu_authorize_remote_change(const struct mu_authorize_client *client,
-                                            const struct mu_request *change,
-                                            struct mu_errbuf *err);
+                                            struct mu_request *change, struct mu_errbuf *err);
 
 #endif /* MU_API_AUTHORIZE_REMOTE_H */

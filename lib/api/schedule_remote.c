@@ -7,6 +7,7 @@
 #include "api/schedule_request.h"
 #include "base/text.h"
 #include "job/schedule_config.h"
+#include "model/exposure.h"
 #include "model/series_name.h"
 #include "replica/safety.h"
 
@@ -66,22 +67,30 @@ timing_check(const struct mu_state *state, const struct mu_job *job, struct mu_e
     return 0;
 }
 
+/* A node can claim that any schedule is active on it. Returns -EPERM if it may not run there. */
 static int
 schedule_read(const struct mu_schedule_reader *reader, const struct mu_state *state,
               const struct mu_state_node *node, uint32_t resource, struct mu_schedule *ret_schedule)
 {
-    const struct mu_status_node seen = {.name = node->name,
-                                        .id = node->name,
-                                        .config_node = mu_state_find_configured(state, node->name),
-                                        .is_remote = true,
-                                        .attributes = node->attributes,
-                                        .attributes_count = node->attributes_count};
+    const struct mu_params_context context = {
+        .config = state->config,
+        .resource = resource,
+        .node = mu_state_node_status(state, node->id, reader->arena),
+        .now_ms = state->wall_ms};
 
-    return mu_schedule_config_read(
-        reader,
-        &(struct mu_schedule_place){
-            .config = state->config, .resource = resource, .node = &seen, .now_ms = state->wall_ms},
-        ret_schedule);
+    if (!mu_exposure_may_run(&context)) {
+        mu_errbuf_set(reader->err,
+                      "permission denied: schedule \"%s\" may not run on remote node \"%s\"; see "
+                      "its location constraints",
+                      state->config->resources[resource].id, node->name);
+        return -EPERM;
+    }
+    return mu_schedule_config_read(reader,
+                                   &(struct mu_schedule_place){.config = state->config,
+                                                               .resource = resource,
+                                                               .node = context.node,
+                                                               .now_ms = state->wall_ms},
+                                   ret_schedule);
 }
 
 /* Each node refuses a task whose user has another ID there, so the remote node may name it. */

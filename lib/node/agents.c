@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "model/exposure.h"
+#include "model/names.h"
 #include "node/core_private.h"
 #include "replica/removed.h"
 
@@ -120,6 +121,39 @@ secrets_mask(struct mu_core *core, const struct mu_params_context *context,
     if (masked != request->params && !mu_exposure_may_run(context)) {
         request->params = masked;
         exec->is_masked = true;
+    }
+}
+
+static bool
+is_excluded(struct mu_core *core, const struct mu_agents *agents, const char *resource)
+{
+    uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
+    struct mu_params_context context;
+
+    if (primitive == MU_CONFIG_NONE) {
+        return false;
+    }
+    context = context_make(core, agents->node_id, primitive);
+    return !mu_exposure_may_run(&context);
+}
+
+void
+mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
+                  const struct mu_core_exec *exec, struct mu_link_done *done)
+{
+    struct mu_exec_result *result = &done->result;
+    bool is_withheld = false;
+
+    if (result->rc == MU_RC_NOT_CONFIGURED && is_excluded(core, agents, exec->op.resource)) {
+        result->rc = MU_RC_INVALID_PARAM;
+    }
+    for (uint32_t i = 0; exec->is_masked && i < done->params_count; i++) {
+        is_withheld |= strstr(done->params[i].value, MU_NAMES_HIDDEN) != NULL;
+    }
+    if (is_withheld && strcmp(exec->op.name, "stop") == 0 &&
+        (result->end != MU_OP_END_EXITED || result->rc != MU_RC_OK)) {
+        result->exit_reason = "the agent got no secrets, because the resource may not run on this "
+                              "node; stop it there by hand or allow it there, then clean it up";
     }
 }
 

@@ -126,4 +126,9 @@ void mu_migration_receive(struct mu_core *core, uint32_t sender_id, uint64_t op_
 /* Retries acknowledgements, and gives up migrations whose target cannot take them. */
 void mu_migration_consider(struct mu_core *core, struct mu_agents *agents);
 
+/* Adjusts the result that a remote node reports for a resource that may not run there:
+ * "not configured" would stop the resource on all nodes, and a failed stop needs a remedy. */
+void mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
+                       const struct mu_core_exec *exec, struct mu_link_done *done);
+
 #endif /* MU_NODE_AGENTS_H */

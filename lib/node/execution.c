@@ -488,6 +488,7 @@ mu_execution_done(struct mu_core *core, struct mu_agents *agents, uint64_t exec_
     }
     exec = *found;
     found->exec_id = 0;
+    mu_agents_confine(core, agents, &exec, done);
     /* A masked value must not make the configuration look invalid. */
     if (exec.is_masked && is_look(&exec) &&
         (done->result.rc == MU_RC_NOT_CONFIGURED || done->result.rc == MU_RC_INVALID_PARAM)) {

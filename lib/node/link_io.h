@@ -18,7 +18,8 @@ enum mu_link_change {
 };
 
 enum mu_link_fault {
-    MU_LINK_FAULT_UNREACHABLE, /* No answer, no route, or the name does not resolve. */
+    MU_LINK_FAULT_UNREACHABLE, /* No answer, or no route. */
+    MU_LINK_FAULT_UNRESOLVED,  /* The name has no address, which says nothing about the node. */
     MU_LINK_FAULT_REFUSED,     /* The machine answers, but nothing listens on the port. */
     MU_LINK_FAULT_HANDSHAKE,   /* No key, a wrong key, or another program listens. */
     MU_LINK_FAULT_HANGUP,      /* The peer has closed or reset the connection. */

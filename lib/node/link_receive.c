@@ -92,7 +92,12 @@ static void
 done_receive(struct mu_core *core, struct mu_core_link *link, struct mu_link_frame *frame)
 {
     struct mu_exec_result *result = &frame->done.result;
+    char reason[MU_REASON_SIZE_MAX];
 
+    if (result->exit_reason) {
+        mu_text_clean_to(reason, sizeof(reason), result->exit_reason, MU_TEXT_LINE);
+        result->exit_reason = mu_arena_strdup(&core->scratch, reason);
+    }
     /* Other values have a meaning of their own in a RESULT message. */
     if (result->rc < 0 || result->rc > UINT8_MAX) {
         result->rc = 1;
@@ -121,6 +126,18 @@ beat_receive(struct mu_core *core, struct mu_core_link *link, const struct mu_li
         return;
     }
     mu_link_lease_receive(core, link, beat);
+}
+
+static void
+job_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span payload)
+{
+    const char *offense = link->phase == MU_LINK_PHASE_UP
+                              ? mu_remote_work_receive(core, link->node_id, payload)
+                              : NULL;
+
+    if (offense) {
+        violation(core, link, offense);
+    }
 }
 
 static void
@@ -161,8 +178,8 @@ frame_dispatch(struct mu_core *core, struct mu_core_link *link, struct mu_link_f
         link->news_due = mu_instant_after(core->now, HANDOVER_MS);
         return true;
     case MU_LINK_JOB:
-        return link->phase != MU_LINK_PHASE_UP ||
-               mu_remote_work_receive(core, link->node_id, frame->payload);
+        job_receive(core, link, frame->payload);
+        return true;
     case MU_LINK_ASK:
         ask_receive(core, link, frame);
         return true;

@@ -333,29 +333,33 @@ reply_receive(struct mu_core *core, struct mu_remote_work_node *node, const char
     return true;
 }
 
-bool
+const char *
 mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span payload)
 {
     struct mu_remote_work_node *node = node_find(core, node_id);
     struct mu_work work;
 
     if (!mu_work_is_from_remote(payload) || !mu_work_decode(payload, &core->scratch, &work)) {
-        return false;
+        return "has sent an invalid JOB frame";
     }
     if (!node || node->session == 0) {
-        return true;
+        return NULL;
     }
     if (work.type == MU_WORK_LOAD) {
-        return mu_remote_loads_measured(core, node_id, work.bytes);
+        return mu_remote_loads_measured(core, node_id, work.bytes)
+                   ? NULL
+                   : "has sent an invalid load report";
     }
     if (work.type == MU_WORK_END && core->phase != MU_CORE_ACTIVE) {
         node_disown(core, node); /* The node repeats the end when its runs are begun again. */
-        return true;
+        return NULL;
     }
     if (work.type == MU_WORK_END) {
-        return end_receive(core, node, &work);
+        return end_receive(core, node, &work) ? NULL
+                                              : "has reported on a job run that it was not given";
     }
-    return reply_receive(core, node, work.text);
+    return reply_receive(core, node, work.text) ? NULL
+                                                : "has replied to a query that it was not sent";
 }
 
 /* ---- After each event ----------------------------------------------------------------- */

@@ -49,9 +49,8 @@ struct mu_core_remote_work {
 /* The session of a node has changed, or work is admitted there now. */
 void mu_remote_work_changed(struct mu_core *core, uint32_t node_id);
 
-/* Takes the payload of a JOB frame. Returns false if the node has violated the protocol. */
-MU_NODISCARD bool mu_remote_work_receive(struct mu_core *core, uint32_t node_id,
-                                         struct mu_span payload);
+/* Takes the payload of a JOB frame. Returns null, or how the node has violated the protocol. */
+const char *mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span payload);
 
 /* Takes MU_EVENT_REMOTE_QUERY. */
 void mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_query *event);

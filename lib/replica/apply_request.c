@@ -670,6 +670,29 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
     mu_unreachable();
 }
 
+/* A former executor must not overwrite what a remote node has since set through another. */
+static int
+origin_check(const struct mu_apply *apply, const struct mu_body_request *body,
+             struct mu_errbuf *err)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_state_node *node = mu_state_find_node(state, body->remote_id);
+    bool is_connecting = false;
+
+    if (body->remote_id == 0 || (node && node->executor_id == apply->sender_id)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+
+        is_connecting |= pending->remote_id == body->remote_id && pending->link_epoch != 0 &&
+                         pending->node_id == apply->sender_id;
+    }
+    mu_errbuf_set(err, "request not applied: the connection of the remote node is moving to "
+                       "another member; try again");
+    return is_connecting ? -EAGAIN : -ENOTCONN;
+}
+
 /* Whether it would matter if it were done twice. */
 static bool
 changes_state(enum mu_request_type type)
@@ -690,7 +713,8 @@ mu_apply_request(struct mu_apply *apply, const struct mu_body_request *body)
         mu_apply_answer(apply, body->request, 0, "done");
         return;
     }
-    r = request_do(apply, body, &err);
+    r = origin_check(apply, body, &err);
+    r = r < 0 ? r : request_do(apply, body, &err);
     if (r == 0 && changes_state(body->type)) {
         mu_state_add_request(state, apply->sender_incarnation, body->request);
     }

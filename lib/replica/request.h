@@ -55,6 +55,7 @@ struct mu_request {
     bool is_all;            /* CLEANUP: also forget successes (refresh). */
     int64_t delay_ms;       /* ATTRIBUTE: count together with what other nodes
                                say within this time; 0: at once. */
+    uint32_t remote_id;     /* The remote node that the client is on; or 0. */
 };
 
 #endif /* MU_REPLICA_REQUEST_H */

@@ -418,6 +418,14 @@ mu_tls_stream_is_busy(const struct mu_tls_stream *stream)
     return stream->is_resuming || stream->phase != OPEN;
 }
 
+/* The loop might not have reported yet that the connection was made. */
+bool
+mu_tls_stream_is_connecting(const struct mu_tls_stream *stream)
+{
+    return stream->phase == CONNECTING &&
+           poll(&(struct pollfd){.fd = stream->fd, .events = POLLOUT}, 1, 0) == 0;
+}
+
 /* Unread input would make close() reset the connection, and drop the last message sent. */
 static void
 input_discard(int fd)

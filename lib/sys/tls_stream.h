@@ -68,6 +68,9 @@ void mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message);
 /* Tells whether bytes wait to be sent; 'drained' or 'failed' follows then. */
 bool mu_tls_stream_is_busy(const struct mu_tls_stream *stream);
 
+/* Tells whether the peer has yet to accept the TCP connection. */
+bool mu_tls_stream_is_connecting(const struct mu_tls_stream *stream);
+
 /* Closes the stream; bytes that still wait are lost. Null is accepted. */
 void mu_tls_stream_free(struct mu_tls_stream *stream);
 
