@@ -9,7 +9,8 @@
  * not abort.
  *
  * If the input starts with "LINK", the core is alone and has a remote node, and all bodies are
- * frames of that node; FLAG_PART gives a frame the number of an operation. */
+ * frames of that node; FLAG_PART gives a frame the number of an operation, and with FLAG_RAW a body
+ * is the payload of a JOB frame. A job waits for that node's first load report. */
 
 #include <stdint.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 
 #include "base/arena.h"
 #include "base/limits.h"
+#include "job/spec.h"
 #include "node/core.h"
 #include "remote/link.h"
 #include "wire/msg.h"
@@ -218,6 +220,38 @@ configure(struct mad *mad)
     listen(mad);
 }
 
+static struct mu_span
+spec_make(struct mu_arena *arena)
+{
+    const char *words[] = {"true"};
+    struct mu_writer writer;
+
+    mu_writer_init(&writer, arena);
+    mu_job_spec_visit(&(struct mu_archive){.writer = &writer, .arena = arena},
+                      &(struct mu_job_spec){.words = words, .words_count = 1});
+    return mu_writer_get(&writer);
+}
+
+static void
+job_submit(struct mad *mad)
+{
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
+                                       .user = "fuzz",
+                                       .text = "",
+                                       .job = {.name = "job",
+                                               .user = "fuzz",
+                                               .queue = "",
+                                               .node = "w",
+                                               .resource = "",
+                                               .series = "",
+                                               .parts = 8,
+                                               .spec = spec_make(&mad->arena)}};
+
+    step(mad, &(struct mu_event){.type = MU_EVENT_JOB,
+                                 .job = {.client = 1, .request = 2, .entry = &entry}});
+    listen(mad);
+}
+
 static void
 begin(struct mad *mad, bool is_alone)
 {
@@ -244,6 +278,7 @@ begin(struct mad *mad, bool is_alone)
         listen(mad);
     }
     if (is_alone) {
+        job_submit(mad);
         return;
     }
     group.group.members = members;
@@ -260,7 +295,10 @@ send_frame(struct mad *mad, unsigned type, unsigned flags, struct mu_span body)
                              .link = {.id = mad->link_id, .change = MU_LINK_FRAME, .bytes = body}};
     struct mu_link_frame frame;
 
-    if (flags & FLAG_PART && mu_link_frame_decode(&mad->arena, body, &frame)) {
+    if (flags & FLAG_RAW) {
+        event.link.bytes = mu_link_frame_encode(
+            &mad->arena, &(struct mu_link_frame){.type = MU_LINK_JOB, .payload = body});
+    } else if (flags & FLAG_PART && mu_link_frame_decode(&mad->arena, body, &frame)) {
         frame.number = mad->numbers[(mad->numbers_count - 1 - type) % 4];
         event.link.bytes = mu_link_frame_encode(&mad->arena, &frame);
     }
