@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "api/authorize_remote.h"
 #include "api/node_query.h"
 #include "api/request.h"
 #include "base/text.h"
@@ -14,8 +13,8 @@
 #include "model/acl_root.h"
 #include "show/show.h"
 
-bool
-mu_authorize_has_acls(const struct mu_state *state)
+static bool
+is_acl_enabled(const struct mu_state *state)
 {
     const char *value = mu_config_option(state->config, "enable-acl");
     bool is_true = false;
@@ -34,12 +33,8 @@ mu_authorize_client(struct mu_acl_view *cache, const struct mu_state *state,
     if (who->uid == 0 || !state || !state->config) {
         return client;
     }
-    if (who->remote_node[0]) {
-        client.view = mu_acl_view_make(cache, state, &(struct mu_acl_user){"", ""}, true, wall_ms);
-        return client;
-    }
     /* Without ACLs, a view only hides the secrets from clients that cannot write. */
-    is_reader = !mu_authorize_has_acls(state);
+    is_reader = !is_acl_enabled(state);
     if (!is_reader || !who->may_change) {
         client.view = mu_acl_view_make(cache, state, &user, is_reader, wall_ms);
     }
@@ -150,8 +145,7 @@ mu_authorize_request(const struct mu_authorize_client *client,
                       who->user);
         return -EPERM;
     }
-    return who->remote_node[0] ? mu_authorize_remote_request(client, kind, err)
-                               : acl_check(client->view, who, kind, err);
+    return acl_check(client->view, who, kind, err);
 }
 
 /* Returns the patch that puts 'configuration' into 'seen', or null if they are equal. */
@@ -273,7 +267,6 @@ path_of(const struct mu_request *change, struct mu_arena *arena)
         return "/cib/status/tickets";
     case MU_REQUEST_FORCE_START:
     case MU_REQUEST_WITHDRAW:
-    case MU_REQUEST_FENCE_RELEASE:
         return "/cib/status";
     case MU_REQUEST_CONFIG:
     case MU_REQUEST_NODE_QUERY:
@@ -359,9 +352,6 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
     struct mu_node_query query;
     struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = query.node};
 
-    if (client->who->remote_node[0]) {
-        return mu_authorize_remote_change(client, change, err);
-    }
     if (change->type != MU_REQUEST_NODE_QUERY) {
         return request_authorize(client, change, scratch, err);
     }

@@ -7,8 +7,6 @@
 
 #include "base/text.h"
 
-static struct mu_text_buffer *diverted;
-
 static void
 write_in(FILE *file, const char *text, enum mu_text_form form)
 {
@@ -36,17 +34,9 @@ write_in(FILE *file, const char *text, enum mu_text_form form)
 }
 
 void
-mu_output_divert(struct mu_text_buffer *text)
-{
-    diverted = text;
-}
-
-void
 mu_output_print(const char *text)
 {
-    if (text && diverted) {
-        mu_text_buffer_add(diverted, "%s", text);
-    } else if (text) {
+    if (text) {
         mu_output_write(stdout, text);
     }
 }
@@ -55,7 +45,7 @@ void
 mu_output_line(const char *text)
 {
     mu_output_print(text);
-    mu_output_print("\n");
+    (void)fputc('\n', stdout);
 }
 
 void
